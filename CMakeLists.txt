@@ -54,6 +54,10 @@ if(PROJECT_IS_TOP_LEVEL)
     LIBS tl::expected fmt::fmt nlohmann_json::nlohmann_json)
 endif()
 
+if(HOLDFAST_TESTS)
+  include(tools/cmake/UnitTests.cmake)
+endif()
+
 # Innermost first; each folder's list names what it may link (docs/internals/architecture.md).
 add_subdirectory(protocol/env)
 add_subdirectory(protocol/model)

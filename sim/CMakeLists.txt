@@ -10,17 +10,19 @@ holdfast_layer(sim
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(world_test APART
-  SOURCES determinism_test.cc world_fault_test.cc world_link_test.cc world_test.cc
+holdfast_test(world_test PROGRAM world_tests
+  SOURCES determinism_test.cc names_for_test.h world_fault_test.cc world_link_test.cc world_test.cc
   DEPS sim)
 
 # A world without its processes.
-holdfast_test(sim_test
+holdfast_test(sim_test PROGRAM world_tests
   SOURCES sim_non_voter_network_test.cc plan_test.cc sim_network_test.cc sim_parts_test.cc streams_test.cc
   DEPS sim
   LIBS rapidcheck rapidcheck_gtest)
 
-holdfast_test(sim_conformance_test SOURCES port_conformance_test.cc DEPS sim env_conformance)
+holdfast_test(sim_conformance_test PROGRAM world_tests
+  SOURCES port_conformance_test.cc ${PROJECT_SOURCE_DIR}/protocol/env/conformance/port_conformance.h
+  DEPS sim env_conformance)
 
 add_executable(world_bench EXCLUDE_FROM_ALL world_bench.cc)
 target_link_libraries(world_bench PRIVATE holdfast::sim holdfast_warnings benchmark::benchmark)

@@ -12,7 +12,7 @@ namespace {
 using testing::HasSubstr;
 
 // Two nodes pass a ball; from pass `changed` on it is another ball.
-void play(EventSink& sink, int passes, int changed) {
+void play_ball(EventSink& sink, int passes, int changed) {
   ToyNodeFactory cast;
   int number = 0;
   const auto pass = [&](Toy& toy) {
@@ -35,18 +35,18 @@ constexpr int kNever = 1'000;
 
 TEST(Determinism, EqualRunsAreEqual) {
   EventLog log;
-  play(log, 50, kNever);
+  play_ball(log, 50, kNever);
   EXPECT_EQ(log.records().size(), 50u);
   EventFollower follower(log);
-  play(follower, 50, kNever);
+  play_ball(follower, 50, kNever);
   EXPECT_FALSE(follower.finish().has_value());
 }
 
 TEST(Determinism, TheFirstDifferingEventIsNamedWithTheTwentyBefore) {
   EventLog log;
-  play(log, 50, kNever);
+  play_ball(log, 50, kNever);
   EventFollower follower(log);
-  play(follower, 50, 40);
+  play_ball(follower, 50, 40);
   const auto divergence = follower.finish();
   ASSERT_TRUE(divergence.has_value());
   // Pass 40 is made in the step of event 38 (from 0), whose requests differ.
@@ -62,9 +62,9 @@ TEST(Determinism, TheFirstDifferingEventIsNamedWithTheTwentyBefore) {
 
 TEST(Determinism, ARunThatEndsEarlyOrLateDiffersThere) {
   EventLog log;
-  play(log, 30, kNever);
+  play_ball(log, 30, kNever);
   EventFollower longer(log);
-  play(longer, 31, kNever);
+  play_ball(longer, 31, kNever);
   EXPECT_EQ(longer.finish()->second->index, 29u) << "the step that passes on once more";
   EventFollower none(log);
   const auto divergence = none.finish();
@@ -75,7 +75,7 @@ TEST(Determinism, ARunThatEndsEarlyOrLateDiffersThere) {
 
 TEST(Determinism, ALogIsSavedAndLoadedAndDamageIsRefused) {
   EventLog log;
-  play(log, 10, kNever);
+  play_ball(log, 10, kNever);
   std::string bytes = log.save();
   const auto loaded = EventLog::load(bytes);
   ASSERT_TRUE(loaded.has_value()) << loaded.error();

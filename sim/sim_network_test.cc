@@ -9,13 +9,11 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "sim/names_for_test.h"
 #include "sim/toy_node_factory.h"
 
 namespace holdfast::sim {
 namespace {
-
-constexpr NodeId kOne{1};
-constexpr NodeId kTwo{2};
 
 NetworkOptions plain() {
   NetworkOptions options = quiet_options(3).network;

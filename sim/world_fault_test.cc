@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "sim/names_for_test.h"
 #include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
@@ -14,14 +15,6 @@ namespace holdfast::sim {
 namespace {
 
 using testing::ElementsAre;
-
-constexpr NodeId kOne{1};
-constexpr NodeId kTwo{2};
-constexpr NodeId kThree{3};
-
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
 
 class WorldFaultTest : public testing::Test {
  protected:

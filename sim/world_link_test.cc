@@ -6,19 +6,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "sim/names_for_test.h"
 #include "sim/toy_node_factory.h"
 #include "sim/world.h"
 
 namespace holdfast::sim {
 namespace {
-
-constexpr NodeId kOne{1};
-constexpr NodeId kTwo{2};
-constexpr NodeId kThree{3};
-
-constexpr Duration ms(std::int64_t n) {
-  return Duration::milliseconds(n);
-}
 
 constexpr std::int64_t kOut = static_cast<std::int64_t>(Direction::kOut);
 constexpr std::int64_t kIn = static_cast<std::int64_t>(Direction::kIn);

@@ -11,13 +11,15 @@ holdfast_layer(storage
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(storage_format_test
+holdfast_test(storage_format_test PROGRAM storage_tests
   SOURCES tests/key_format_test.cc tests/log_file_test.cc tests/log_sectors_test.cc memory_file_fixture.h tests/env_test.cc
   DEPS storage LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(leveldb_store_test SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)
-holdfast_test(store_test SOURCES tests/runs_test.cc tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(inspect_test SOURCES tests/inspect_test.cc DEPS storage)
-holdfast_test(rescue_test SOURCES tests/rescue_test.cc DEPS storage)
+holdfast_test(leveldb_store_test PROGRAM storage_tests
+  SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)
+holdfast_test(store_test PROGRAM storage_tests
+  SOURCES store_conformance.h tests/runs_test.cc tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(inspect_test PROGRAM storage_tests SOURCES tests/inspect_test.cc DEPS storage)
+holdfast_test(rescue_test PROGRAM storage_tests SOURCES tests/rescue_test.cc DEPS storage)
 
 add_executable(store_bench store_bench.cc)
 target_link_libraries(store_bench PRIVATE holdfast::storage holdfast_warnings benchmark::benchmark)

@@ -21,10 +21,10 @@ target_include_directories(holdfast_calls SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(calls_test
+holdfast_test(calls_test PROGRAM encoding_tests
   SOURCES tests/append_queue_test.cc tests/change_progress_test.cc tests/codec_test.cc tests/health_summary_test.cc tests/route_test.cc
   DEPS calls
   LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)
-target_include_directories(calls_test SYSTEM PRIVATE ${generated})
+target_include_directories(encoding_tests SYSTEM PRIVATE ${generated})
 
 holdfast_fuzz(client_codec_fuzz SOURCE encoding/codec_fuzz.cc DEPS calls)

@@ -28,14 +28,16 @@ target_include_directories(holdfast_codec SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(codec_test SOURCES codec_test.cc DEPS codec LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(line_codec_test SOURCES line_codec_test.cc DEPS codec LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(codec_refusal_test SOURCES codec_refusal_test.cc DEPS codec)
-target_include_directories(codec_refusal_test SYSTEM PRIVATE ${generated})
-add_dependencies(codec_refusal_test holdfast_codec)
-holdfast_test(mesos_golden_test SOURCES mesos_golden_test.cc ${mesos_schema} DEPS codec
-              LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)
-target_include_directories(mesos_golden_test SYSTEM PRIVATE ${generated})
+holdfast_test(codec_test PROGRAM encoding_tests SOURCES codec_test.cc hex_for_test.h DEPS codec
+  LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(line_codec_test PROGRAM encoding_tests
+  SOURCES line_codec_test.cc DEPS codec LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(codec_refusal_test PROGRAM encoding_tests SOURCES codec_refusal_test.cc DEPS codec)
+add_library(holdfast_mesos_schema STATIC ${mesos_schema})
+target_include_directories(holdfast_mesos_schema SYSTEM PUBLIC ${generated})
+target_link_libraries(holdfast_mesos_schema PUBLIC protobuf::libprotobuf-lite)
+holdfast_test(mesos_golden_test PROGRAM encoding_tests SOURCES mesos_golden_test.cc DEPS codec
+  LIBS rapidcheck rapidcheck_gtest holdfast_mesos_schema)
 holdfast_fuzz(codec_fuzz SOURCE codec_fuzz.cc DEPS codec)
 
 add_executable(codec_bench codec_bench.cc)

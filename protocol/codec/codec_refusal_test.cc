@@ -16,7 +16,7 @@ namespace {
 
 using testing::HasSubstr;
 
-std::string framed(const wire::Envelope& envelope) {
+std::string with_checksum(const wire::Envelope& envelope) {
   const std::string rest = envelope.SerializePartialAsString();
   const std::uint64_t sum = hash_bytes(rest);
   return std::string(reinterpret_cast<const char*>(&sum), sizeof sum) + rest;
@@ -71,7 +71,7 @@ wire::Envelope write_reply() {
   return envelope;
 }
 
-wire::Envelope learned() {
+wire::Envelope learned_notice() {
   wire::Envelope envelope = notice();
   fill(*envelope.mutable_learned()->mutable_action());
   return envelope;
@@ -237,11 +237,13 @@ const FrameCase kFrameCases[] = {
      write_reply,
      [](auto& e) { e.mutable_write_reply()->set_position(4); }},
     {"Learned.action.learned",
-     learned,
+     learned_notice,
      [](auto& e) { e.mutable_learned()->mutable_action()->set_learned(false); }},
-    {"Learned.action.position", learned, [](auto& e) { e.mutable_learned()->clear_action(); }},
+    {"Learned.action.position",
+     learned_notice,
+     [](auto& e) { e.mutable_learned()->clear_action(); }},
     {"Learned.action.performed",
-     learned,
+     learned_notice,
      [](auto& e) {
        e.mutable_learned()->mutable_action()->clear_performed();
        e.mutable_learned()->mutable_action()->clear_learned();
@@ -277,7 +279,7 @@ TEST(CodecRefusal, UndamagedFramesDecode) {
   Codec codec;
   for (const FrameCase& c : kFrameCases) {
     if (c.make == notice) continue;
-    const auto read = codec.decode(framed(c.make()));
+    const auto read = codec.decode(with_checksum(c.make()));
     EXPECT_TRUE(read.has_value()) << c.names << ": " << read.error().text;
   }
 }
@@ -287,7 +289,7 @@ TEST(CodecRefusal, DamagedFramesAreRefusedByName) {
   for (const FrameCase& c : kFrameCases) {
     wire::Envelope envelope = c.make();
     c.damage(envelope);
-    const auto read = codec.decode(framed(envelope));
+    const auto read = codec.decode(with_checksum(envelope));
     ASSERT_FALSE(read.has_value()) << c.names << "\n" << envelope.ByteSizeLong();
     EXPECT_THAT(read.error().text, HasSubstr(c.names));
   }
@@ -298,7 +300,7 @@ TEST(CodecRefusal, AnUnknownEnumeratorIsRefused) {
   wire::Envelope envelope = recover_reply();
   envelope.mutable_recover_reply()->clear_status();
   envelope.mutable_recover_reply()->mutable_unknown_fields()->append("\x08\x05");
-  EXPECT_FALSE(codec.decode(framed(envelope)).has_value());
+  EXPECT_FALSE(codec.decode(with_checksum(envelope)).has_value());
 }
 
 log::Record action_record() {

@@ -10,6 +10,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/codec/arbitrary.h"
+#include "protocol/codec/hex_for_test.h"
 
 namespace holdfast {
 namespace {
@@ -21,16 +22,6 @@ using codec::pick_position;
 using codec::same;
 
 constexpr std::size_t kKinds = std::variant_size_v<Message>;
-
-std::string from_hex(std::string_view hex) {
-  std::string bytes;
-  std::string digits;
-  for (const char c : hex)
-    if (c != ' ') digits += c;
-  for (std::size_t i = 0; i < digits.size(); i += 2)
-    bytes += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
-  return bytes;
-}
 
 Value mesos_append(std::string text) {
   Value value = Value::append(std::make_shared<const std::string>(std::move(text)), {});
@@ -44,7 +35,7 @@ Value mesos_tombstone() {
   return value;
 }
 
-Action written(Position at, Ballot ballot, Value value) {
+Action written_action(Position at, Ballot ballot, Value value) {
   Action action;
   action.position = at;
   action.promised = ballot;
@@ -53,8 +44,8 @@ Action written(Position at, Ballot ballot, Value value) {
   return action;
 }
 
-Action learned(Position at, Ballot ballot, Value value) {
-  Action action = written(at, ballot, std::move(value));
+Action learned_action(Position at, Ballot ballot, Value value) {
+  Action action = written_action(at, ballot, std::move(value));
   action.learned = true;
   return action;
 }
@@ -72,13 +63,13 @@ TEST(CodecGolden, MesosActionsKeepTheirBytes) {
   promise_only.promised = {7};
   const Golden golden[] = {
       {"0802 1a04 08051007", promise_only},
-      {"0802 1a0c 080010021802200128013200", learned({0}, {2}, Value::nop())},
+      {"0802 1a0c 080010021802200128013200", learned_action({0}, {2}, Value::nop())},
       {"0802 1a17 08011001180128023a0d0a0b68656c6c6f20776f726c64",
-       written({1}, {1}, mesos_append(hello))},
+       written_action({1}, {1}, mesos_append(hello))},
       {"0802 1a19 080110011801200128023a0d0a0b68656c6c6f20776f726c64",
-       learned({1}, {1}, mesos_append(hello))},
-      {"0802 1a0e 080b100118012001280342020807", learned({11}, {1}, Value::truncate({7}))},
-      {"0802 1a0e 0803100418042001280132020801", learned({3}, {4}, mesos_tombstone())},
+       learned_action({1}, {1}, mesos_append(hello))},
+      {"0802 1a0e 080b100118012001280342020807", learned_action({11}, {1}, Value::truncate({7}))},
+      {"0802 1a0e 0803100418042001280132020801", learned_action({3}, {4}, mesos_tombstone())},
   };
   Codec codec;
   for (const Golden& entry : golden) {
@@ -125,7 +116,8 @@ TEST(CodecGolden, OurFieldsKeepTheirBytes) {
   Codec codec;
   std::string bytes;
   codec.encode_record(
-      learned({1}, {1}, Value::append(std::make_shared<const std::string>("a"), {2, 3})), bytes);
+      learned_action({1}, {1}, Value::append(std::make_shared<const std::string>("a"), {2, 3})),
+      bytes);
   EXPECT_EQ(bytes,
             from_hex("0802 1a1f 08011001180120012802 3a13 0a0161 a106 1f4e961eb632c6e6"
                      "a80602 b00603"))
@@ -178,8 +170,8 @@ TEST(Codec, AMesosWriteAboveItsPromiseReadsAsPromised) {
 TEST(Codec, AnOutlineHasEverythingButThePayload) {
   Codec codec;
   std::string bytes;
-  const Action action =
-      learned({8}, {1}, Value::append(std::make_shared<const std::string>("payload"), {2, 3}));
+  const Action action = learned_action(
+      {8}, {1}, Value::append(std::make_shared<const std::string>("payload"), {2, 3}));
   codec.encode_record(action, bytes);
   const auto outline = codec.outline_record(bytes);
   ASSERT_TRUE(outline.has_value()) << outline.error().text;
@@ -193,7 +185,7 @@ TEST(Codec, AnOutlineHasEverythingButThePayload) {
 TEST(Codec, AMarkComesBackWithItsRecord) {
   Codec codec;
   std::string bytes;
-  Action vote = learned({8}, {1}, Value::nop());
+  Action vote = learned_action({8}, {1}, Value::nop());
   vote.learned = false;
   const RecordMark marks[] = {{}, {.learned_below = {9}}, {.learned_below = {3}, .alone = true}};
   for (const RecordMark& mark : marks) {
@@ -264,7 +256,7 @@ RC_GTEST_PROP(Codec, EveryRecordComesBackWhole, ()) {
 TEST(Codec, WhatEveryDecoderRefusesIsNotSent) {
   Codec codec;
   Envelope envelope{.sender = {1}, .boot = {2}};
-  const Action action = learned({5}, {3}, Value::nop());
+  const Action action = learned_action({5}, {3}, Value::nop());
   envelope.body = WriteReply{.answer = Answer::kReject, .position = {5}, .learned = action};
   EXPECT_DEATH(codec.encode(envelope), "require failed.*kAccept");
   envelope.body = WriteReply{.answer = Answer::kAccept, .position = {6}, .learned = action};
@@ -308,7 +300,7 @@ std::vector<Action> pick_neighbours() {
     value.stamp = stamp =
         is_rare() ? Stamp() : stamp.next(p / 4, value.size(), {is_rare() ? p : 0});
     if (is_rare()) value.checksum.reset();
-    all.push_back(learned({p}, {p / 10 + 1}, is_rare() ? Value::nop() : value));
+    all.push_back(learned_action({p}, {p / 10 + 1}, is_rare() ? Value::nop() : value));
   }
   return all;
 }
@@ -333,8 +325,8 @@ RC_GTEST_PROP(Runs,
               AChangedRecordIsRefusedOrHasConsecutivePositions,
               (std::size_t place, char byte)) {
   const Action one =
-      learned({5}, {1}, Value::append(std::make_shared<const std::string>("one"), {1, 1}));
-  const Action two = learned({6}, {1}, mesos_append("two"));
+      learned_action({5}, {1}, Value::append(std::make_shared<const std::string>("one"), {1, 1}));
+  const Action two = learned_action({6}, {1}, mesos_append("two"));
   Codec codec;
   std::string record;
   codec.encode_run(std::array{&one, &two}, record, {.learned_below = {6}});

@@ -13,6 +13,7 @@
 
 #include "protocol/codec/arbitrary.h"
 #include "protocol/codec/codec.h"
+#include "protocol/codec/hex_for_test.h"
 #include "protocol/codec/mesos_log.pb.h"
 
 namespace holdfast {
@@ -21,16 +22,6 @@ namespace {
 namespace mesos = ::mesos::internal::log;
 
 constexpr std::string_view kHello = "hello world";
-
-std::string from_hex(std::string_view hex) {
-  std::string digits;
-  for (const char c : hex)
-    if (c != ' ') digits += c;
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < digits.size(); i += 2)
-    bytes += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
-  return bytes;
-}
 
 mesos::Record metadata(mesos::Metadata::Status status, std::uint64_t promised) {
   mesos::Record record;

@@ -12,8 +12,10 @@ target_sources(holdfast_env_conformance INTERFACE
   FILES conformance/harness.h conformance/port_conformance.h conformance/scripted_node.h)
 target_link_libraries(holdfast_env_conformance INTERFACE holdfast::env GTest::gmock)
 
-holdfast_test(env_test
+holdfast_test(env_test PROGRAM base_tests
   SOURCES check_test.cc hash_test.cc random_test.cc time_test.cc
   DEPS env
   LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(env_conformance_test SOURCES conformance/toy_world_test.cc DEPS env env_conformance)
+holdfast_test(env_conformance_test PROGRAM base_tests
+  SOURCES conformance/port_conformance.h conformance/toy_world_test.cc
+  DEPS env env_conformance)

@@ -7,14 +7,13 @@
 #include <gtest/gtest.h>
 
 #include "protocol/fiber/manual_clock.h"
+#include "protocol/fiber/tick_for_test.h"
 
 namespace holdfast {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::Pair;
-
-constexpr Duration kTick = Duration::milliseconds(1);
 
 class GatherTest : public ::testing::Test {
  protected:

@@ -12,14 +12,13 @@
 #include "protocol/fiber/event.h"
 #include "protocol/fiber/manual_clock.h"
 #include "protocol/fiber/stack_pool.h"
+#include "protocol/fiber/tick_for_test.h"
 
 namespace holdfast {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
-
-constexpr Duration kTick = Duration::milliseconds(1);
 
 class SchedulerTest : public ::testing::Test {
  protected:

@@ -9,13 +9,12 @@
 
 #include "protocol/fiber/event.h"
 #include "protocol/fiber/manual_clock.h"
+#include "protocol/fiber/tick_for_test.h"
 
 namespace holdfast {
 namespace {
 
 using ::testing::ElementsAre;
-
-constexpr Duration kTick = Duration::milliseconds(1);
 
 class ScopeTest : public ::testing::Test {
  protected:

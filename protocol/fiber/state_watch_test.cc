@@ -10,11 +10,10 @@
 #include "protocol/fiber/scheduler.h"
 #include "protocol/fiber/scope.h"
 #include "protocol/fiber/stack_note.h"
+#include "protocol/fiber/tick_for_test.h"
 
 namespace holdfast {
 namespace {
-
-constexpr Duration kTick = Duration::milliseconds(1);
 
 // A node with one number that everybody sees.
 class Watched final : public StateWatch {

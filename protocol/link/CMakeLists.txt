@@ -8,7 +8,7 @@ holdfast_layer(link
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(link_test
+holdfast_test(link_test PROGRAM encoding_tests
   SOURCES address_test.cc hello_test.cc journal_test.cc terminal_text_test.cc units_test.cc
   DEPS link
   LIBS rapidcheck rapidcheck_gtest)

@@ -8,9 +8,11 @@ holdfast_layer(model
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(quorum_test SOURCES quorum_test.cc DEPS model)
-holdfast_test(position_map_test SOURCES position_map_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(key_table_test SOURCES key_table_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(founding_test SOURCES founding_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(text_test SOURCES text_test.cc DEPS model)
-holdfast_test(interval_set_test SOURCES interval_set_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(quorum_test PROGRAM base_tests SOURCES quorum_test.cc DEPS model)
+holdfast_test(position_map_test PROGRAM base_tests
+  SOURCES position_map_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(key_table_test PROGRAM base_tests SOURCES key_table_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(founding_test PROGRAM base_tests SOURCES founding_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(text_test PROGRAM base_tests SOURCES text_test.cc DEPS model)
+holdfast_test(interval_set_test PROGRAM base_tests
+  SOURCES interval_set_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)

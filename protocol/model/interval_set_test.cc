@@ -97,9 +97,9 @@ TEST(IntervalSetDeathTest, IntervalsAreNotReversed) {
 
 // ------------------------------------------------------------ against a set of single positions
 
-class Model {
+class PlainSet {
  public:
-  Model(std::uint64_t lowest, std::uint64_t highest) : lowest_(lowest), highest_(highest) {}
+  PlainSet(std::uint64_t lowest, std::uint64_t highest) : lowest_(lowest), highest_(highest) {}
 
   void add(Position first, Position last) {
     for (std::uint64_t p = first.value; p <= last.value; ++p)
@@ -161,7 +161,7 @@ class Model {
 
 constexpr std::uint64_t kSpan = 40;
 
-void compare(const IntervalSet& set, const Model& model, std::uint64_t lowest) {
+void compare(const IntervalSet& set, const PlainSet& model, std::uint64_t lowest) {
   RC_ASSERT(set.list() == model.list());
   RC_ASSERT(set.intervals() == model.list().size());
   RC_ASSERT(set.empty() == model.list().empty());
@@ -181,7 +181,7 @@ RC_GTEST_PROP(IntervalSet, IsASetOfPositions, (std::vector<std::uint32_t> choice
                                        (std::uint64_t{1} << 32) - kSpan / 2,
                                        Position::max().value - kSpan + 1);
   IntervalSet set;
-  Model model(lowest, lowest + kSpan - 1);
+  PlainSet model(lowest, lowest + kSpan - 1);
   for (const std::uint32_t choice : choices) {
     const std::uint64_t from = choice % kSpan;
     const std::uint64_t length = choice / kSpan % 8;

@@ -6,4 +6,4 @@ holdfast_layer(paxos
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(member_steps_test SOURCES member_steps_test.cc DEPS paxos)
+holdfast_test(member_steps_test PROGRAM core_tests UNIT replica SOURCES member_steps_test.cc DEPS paxos)

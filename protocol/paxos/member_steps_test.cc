@@ -9,7 +9,7 @@
 namespace holdfast {
 namespace {
 
-using Kind = MemberStep::Kind;
+using StepKind = MemberStep::Kind;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -39,20 +39,20 @@ std::vector<int> ids(const MemberList& list) {
 }
 
 TEST(MemberSteps, no_goal_is_done) {
-  EXPECT_EQ(next_step(list({member(1)}, {}), {}, {1}).kind, Kind::kDone);
+  EXPECT_EQ(next_step(list({member(1)}, {}), {}, {1}).kind, StepKind::kDone);
 }
 
 TEST(MemberSteps, newcomers_come_before_others_leave) {
   const MemberList now =
       list({member(1), member(2), member(3)}, {member(1), member(2), member(4, 9)});
   const MemberStep first = next_step(now, all_ready(now), {1});
-  ASSERT_EQ(first.kind, Kind::kWrite) << first.why;
+  ASSERT_EQ(first.kind, StepKind::kWrite) << first.why;
   EXPECT_THAT(ids(first.next), ElementsAre(1, 2, 3, 4));
   EXPECT_EQ(first.next.version, 5u);
   EXPECT_FALSE(first.next.goal.empty());
 
   const MemberStep second = next_step(first.next, all_ready(first.next), {1});
-  ASSERT_EQ(second.kind, Kind::kWrite) << second.why;
+  ASSERT_EQ(second.kind, StepKind::kWrite) << second.why;
   EXPECT_THAT(ids(second.next), ElementsAre(1, 2, 4));
   EXPECT_TRUE(second.next.goal.empty()) << "the last step completes the change";
 }
@@ -64,7 +64,7 @@ TEST(MemberSteps, silent_members_leave_first) {
   standing[2].ready = false;
   standing[2].silent = true;
   const MemberStep step = next_step(now, standing, {1});
-  ASSERT_EQ(step.kind, Kind::kWrite) << step.why;
+  ASSERT_EQ(step.kind, StepKind::kWrite) << step.why;
   EXPECT_THAT(ids(step.next), ElementsAre(1, 2));
 }
 
@@ -74,7 +74,7 @@ TEST(MemberSteps, no_step_leads_to_a_list_without_a_quorum_that_votes) {
   auto standing = all_ready(now);
   standing[0].ready = false;
   const MemberStep step = next_step(now, standing, {2});
-  EXPECT_EQ(step.kind, Kind::kWait);
+  EXPECT_EQ(step.kind, StepKind::kWait);
   EXPECT_THAT(step.why, HasSubstr("member 1"));
 }
 
@@ -85,7 +85,7 @@ TEST(MemberSteps, newcomers_are_waited_for) {
       {.id = {2}, .directory = {8}, .silent = true, .why = "does not answer"}};
   EXPECT_EQ(missing_newcomer(now, standing), "member 2 does not answer");
   const MemberStep step = next_step(now, standing, {1});
-  EXPECT_EQ(step.kind, Kind::kWait);
+  EXPECT_EQ(step.kind, StepKind::kWait);
   EXPECT_EQ(step.why, "member 2 does not answer");
 }
 
@@ -107,7 +107,7 @@ TEST(MemberSteps, no_id_is_given_again_before_all_others_were_given_as_often) {
     given.push_back(now.goal[1].id.value);
     while (!now.goal.empty()) {
       MemberStep step = next_step(now, all_ready(now), {1});
-      ASSERT_EQ(step.kind, Kind::kWrite) << step.why;
+      ASSERT_EQ(step.kind, StepKind::kWrite) << step.why;
       seal(step.next, now, {});
       now = std::move(step.next);
     }
@@ -126,14 +126,14 @@ TEST(MemberSteps, the_coordinator_leaves_last) {
   const MemberStep first = next_step(now, all_ready(now), {1});
   EXPECT_THAT(ids(first.next), ElementsAre(1, 3));
   const MemberStep second = next_step(first.next, all_ready(first.next), {1});
-  EXPECT_EQ(second.kind, Kind::kHandOver);
+  EXPECT_EQ(second.kind, StepKind::kHandOver);
   EXPECT_THAT(ids(second.next), ElementsAre(3));
 }
 
 TEST(MemberSteps, a_directory_under_the_same_id_is_another_member) {
   const MemberList now = list({member(1), member(2, 7)}, {member(1), member(2, 8)});
   const MemberStep step = next_step(now, all_ready(now), {1});
-  ASSERT_EQ(step.kind, Kind::kWrite) << step.why;
+  ASSERT_EQ(step.kind, StepKind::kWrite) << step.why;
   EXPECT_THAT(ids(step.next), ElementsAre(1)) << "the holder of the id leaves first";
 }
 

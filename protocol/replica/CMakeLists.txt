@@ -8,8 +8,10 @@ holdfast_layer(replica
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(acceptor_test SOURCES acceptor_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(learner_test SOURCES learner_test.cc DEPS replica)
-holdfast_test(log_image_test SOURCES log_image_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
-holdfast_test(commit_queue_test SOURCES commit_queue_test.cc test_store.h DEPS replica)
-holdfast_test(member_lists_test SOURCES member_lists_test.cc DEPS replica)
+holdfast_test(acceptor_test PROGRAM core_tests UNIT replica
+  SOURCES acceptor_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(learner_test PROGRAM core_tests UNIT replica SOURCES learner_test.cc DEPS replica)
+holdfast_test(log_image_test PROGRAM core_tests UNIT replica
+  SOURCES log_image_test.cc DEPS replica LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(commit_queue_test PROGRAM core_tests UNIT replica SOURCES commit_queue_test.cc test_store.h DEPS replica)
+holdfast_test(member_lists_test PROGRAM core_tests UNIT replica SOURCES member_lists_test.cc DEPS replica)

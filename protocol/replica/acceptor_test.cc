@@ -18,7 +18,7 @@ constexpr Ballot b(std::uint64_t n) {
   return {n};
 }
 
-constexpr Position p(std::uint64_t n) {
+constexpr Position slot(std::uint64_t n) {
   return {n};
 }
 
@@ -30,24 +30,24 @@ Value entry(std::uint64_t n) {
 AcceptorView voting(std::optional<Action> action = std::nullopt) {
   return {.status = Status::kVoting,
           .promised = b(5),
-          .begin = {p(3), p(4)},
-          .end = p(9),
+          .begin = {slot(3), slot(4)},
+          .end = slot(9),
           .action = std::move(action)};
 }
 
 Action promised_only(std::uint64_t ballot) {
-  return {.position = p(7), .promised = b(ballot)};
+  return {.position = slot(7), .promised = b(ballot)};
 }
 
 Action voted(std::uint64_t performed, std::uint64_t promised) {
-  return {.position = p(7),
+  return {.position = slot(7),
           .promised = b(promised),
           .performed = b(performed),
           .learned = false,
           .value = entry(1)};
 }
 
-Action learned(std::uint64_t performed) {
+Action learned_in(std::uint64_t performed) {
   Action action = voted(performed, performed);
   action.learned = true;
   return action;
@@ -61,27 +61,27 @@ TEST(Acceptor, NonVotersIgnoreEveryRequest) {
   for (const Status status : kNonVoters) {
     AcceptorView view = voting();
     view.status = status;
-    for (const auto& position : {std::optional<Position>(), std::optional(p(7))}) {
+    for (const auto& position : {std::optional<Position>(), std::optional(slot(7))}) {
       const PromiseStep step = on_promise(view, {b(6), position});
       EXPECT_EQ(step.reply.answer, Answer::kIgnored);
       EXPECT_EQ(step.reply.ballot, b(6));
       EXPECT_EQ(step.reply.position, position);
       EXPECT_FALSE(step.promised || step.record);
     }
-    const WriteStep step = on_write(view, {b(6), p(7), entry(1)});
+    const WriteStep step = on_write(view, {b(6), slot(7), entry(1)});
     EXPECT_EQ(step.reply.answer, Answer::kIgnored);
     EXPECT_EQ(step.reply.ballot, b(6));
-    EXPECT_EQ(step.reply.position, p(7));
+    EXPECT_EQ(step.reply.position, slot(7));
     EXPECT_FALSE(step.record);
   }
 }
 
 TEST(Acceptor, NonVotersIgnoreEvenWhatIsTruncatedOrLearned) {
-  AcceptorView view = voting(learned(4));
+  AcceptorView view = voting(learned_in(4));
   view.status = Status::kRecovering;
-  EXPECT_EQ(on_promise(view, {b(6), p(7)}).reply.answer, Answer::kIgnored);
-  EXPECT_EQ(on_promise(view, {b(6), p(1)}).reply.answer, Answer::kIgnored);
-  EXPECT_EQ(on_write(view, {b(6), p(1), entry(1)}).reply.answer, Answer::kIgnored);
+  EXPECT_EQ(on_promise(view, {b(6), slot(7)}).reply.answer, Answer::kIgnored);
+  EXPECT_EQ(on_promise(view, {b(6), slot(1)}).reply.answer, Answer::kIgnored);
+  EXPECT_EQ(on_write(view, {b(6), slot(1), entry(1)}).reply.answer, Answer::kIgnored);
 }
 
 // --- implicit promises (3.3, D4)
@@ -97,31 +97,31 @@ TEST(Acceptor, ImplicitPromiseAboveTheOneGivenIsPersistedAndSaysEndAndBegin) {
   const PromiseStep step = on_promise(voting(), {b(6), {}});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.reply.ballot, b(6));
-  EXPECT_EQ(step.reply.end, p(9));
-  EXPECT_EQ(step.reply.begin, (Begin{p(3), p(4)}));
+  EXPECT_EQ(step.reply.end, slot(9));
+  EXPECT_EQ(step.reply.begin, (Begin{slot(3), slot(4)}));
   EXPECT_EQ(step.promised, b(6));
   EXPECT_FALSE(step.record);
 }
 
 TEST(Acceptor, EqualImplicitBallotIsAResendAnsweredFromTheStateAsItIsNow) {
   AcceptorView view = voting();
-  view.end = p(12);
+  view.end = slot(12);
   const PromiseStep step = on_promise(view, {b(5), {}});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
-  EXPECT_EQ(step.reply.end, p(12));
+  EXPECT_EQ(step.reply.end, slot(12));
   EXPECT_FALSE(step.promised || step.record);
 }
 
 // --- an election that settles
 
 PromiseRequest settling(std::uint64_t ballot) {
-  return {.ballot = b(ballot), .position = {}, .settles = p(9)};
+  return {.ballot = b(ballot), .position = {}, .settles = slot(9)};
 }
 
 TEST(Acceptor, SettlingAtThePromisedBallotIsRemembered) {
   const PromiseStep step = on_promise(voting(), settling(5));
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
-  EXPECT_EQ(step.settled, (ChosenUpto{b(5), p(9)}));
+  EXPECT_EQ(step.settled, (ChosenUpto{b(5), slot(9)}));
   EXPECT_FALSE(step.promised || step.record);
 }
 
@@ -129,7 +129,7 @@ TEST(Acceptor, SettlingAlsoPromisesWhereThePromiseWasNeverAskedFor) {
   const PromiseStep step = on_promise(voting(), settling(6));
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.promised, b(6));
-  EXPECT_EQ(step.settled, (ChosenUpto{b(6), p(9)}));
+  EXPECT_EQ(step.settled, (ChosenUpto{b(6), slot(9)}));
 }
 
 TEST(Acceptor, SettlingBelowAHigherPromiseIsRefused) {
@@ -158,28 +158,28 @@ TEST(Acceptor, AnImplicitPromiseSettlesNothing) {
 
 TEST(Acceptor, ExplicitPromiseBelowBeginIsToldTruncatedWhateverItsBallot) {
   for (const std::uint64_t ballot : {1, 5, 100}) {
-    const PromiseStep step = on_promise(voting(), {b(ballot), p(2)});
+    const PromiseStep step = on_promise(voting(), {b(ballot), slot(2)});
     EXPECT_EQ(step.reply.answer, Answer::kTruncated);
-    EXPECT_EQ(step.reply.begin, (Begin{p(3), p(4)}));
+    EXPECT_EQ(step.reply.begin, (Begin{slot(3), slot(4)}));
     EXPECT_EQ(step.reply.ballot, b(ballot));
     EXPECT_FALSE(step.reply.action || step.promised || step.record);
   }
 }
 
 TEST(Acceptor, BeginItselfIsNotTruncated) {
-  EXPECT_EQ(on_promise(voting(), {b(6), p(3)}).reply.answer, Answer::kAccept);
+  EXPECT_EQ(on_promise(voting(), {b(6), slot(3)}).reply.answer, Answer::kAccept);
 }
 
 TEST(Acceptor, ExplicitPromiseOnAPositionNeverSeenMustExceedTheImplicitOne) {
   for (const std::uint64_t ballot : {4, 5}) {
-    const PromiseStep step = on_promise(voting(), {b(ballot), p(7)});
+    const PromiseStep step = on_promise(voting(), {b(ballot), slot(7)});
     EXPECT_EQ(step.reply.answer, Answer::kReject);
     EXPECT_EQ(step.reply.ballot, b(5));
     EXPECT_FALSE(step.promised || step.record);
   }
-  const PromiseStep step = on_promise(voting(), {b(6), p(7)});
+  const PromiseStep step = on_promise(voting(), {b(6), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
-  EXPECT_EQ(step.reply.position, p(7));
+  EXPECT_EQ(step.reply.position, slot(7));
   EXPECT_FALSE(step.reply.action);
   EXPECT_FALSE(step.promised) << "an explicit promise never raises the implicit one";
   EXPECT_EQ(step.record, promised_only(6));
@@ -187,16 +187,16 @@ TEST(Acceptor, ExplicitPromiseOnAPositionNeverSeenMustExceedTheImplicitOne) {
 
 TEST(Acceptor, ExplicitPromiseOnAPromisedPosition) {
   const AcceptorView view = voting(promised_only(8));
-  const PromiseStep low = on_promise(view, {b(7), p(7)});
+  const PromiseStep low = on_promise(view, {b(7), slot(7)});
   EXPECT_EQ(low.reply.answer, Answer::kReject);
   EXPECT_EQ(low.reply.ballot, b(8));
   EXPECT_FALSE(low.record);
 
-  const PromiseStep again = on_promise(view, {b(8), p(7)});
+  const PromiseStep again = on_promise(view, {b(8), slot(7)});
   EXPECT_EQ(again.reply.answer, Answer::kAccept);
   EXPECT_FALSE(again.reply.action || again.record);
 
-  const PromiseStep high = on_promise(view, {b(9), p(7)});
+  const PromiseStep high = on_promise(view, {b(9), slot(7)});
   EXPECT_EQ(high.reply.answer, Answer::kAccept);
   EXPECT_FALSE(high.reply.action) << "a promise without a value says nothing";
   EXPECT_EQ(high.record, promised_only(9));
@@ -204,7 +204,7 @@ TEST(Acceptor, ExplicitPromiseOnAPromisedPosition) {
 
 TEST(Acceptor, ARecordBelowTheImplicitPromiseIsJudgedByItsOwnPromise) {
   // The coordinator that holds the implicit promise was told of the record by `end`.
-  const PromiseStep step = on_promise(voting(promised_only(2)), {b(3), p(7)});
+  const PromiseStep step = on_promise(voting(promised_only(2)), {b(3), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.record, promised_only(3));
 }
@@ -212,23 +212,23 @@ TEST(Acceptor, ARecordBelowTheImplicitPromiseIsJudgedByItsOwnPromise) {
 TEST(Acceptor, who_has_settled_serves_no_lower_ballot_where_it_has_a_record) {
   AcceptorView view = voting(voted(2, 2));
   view.settled = b(5);
-  const PromiseStep promise = on_promise(view, {b(3), p(7)});
+  const PromiseStep promise = on_promise(view, {b(3), slot(7)});
   EXPECT_EQ(promise.reply.answer, Answer::kReject);
   EXPECT_EQ(promise.reply.ballot, b(5));
-  const WriteStep write = on_write(view, {b(3), p(7), entry(2)});
+  const WriteStep write = on_write(view, {b(3), slot(7), entry(2)});
   EXPECT_EQ(write.reply.answer, Answer::kReject);
   EXPECT_FALSE(promise.record || write.record);
 }
 
 TEST(Acceptor, ExplicitPromiseReportsTheVoteAsItWasBefore) {
-  const PromiseStep step = on_promise(voting(voted(6, 8)), {b(9), p(7)});
+  const PromiseStep step = on_promise(voting(voted(6, 8)), {b(9), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.reply.action, voted(6, 8));
   EXPECT_EQ(step.record, voted(6, 9));
 }
 
 TEST(Acceptor, EqualExplicitBallotReportsTheVoteThatIsThereNow) {
-  const PromiseStep step = on_promise(voting(voted(8, 8)), {b(8), p(7)});
+  const PromiseStep step = on_promise(voting(voted(8, 8)), {b(8), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.reply.action, voted(8, 8));
   EXPECT_FALSE(step.record);
@@ -236,9 +236,9 @@ TEST(Acceptor, EqualExplicitBallotReportsTheVoteThatIsThereNow) {
 
 TEST(Acceptor, ExplicitPromiseOnALearnedPositionIsToldTheOutcomeWhateverItsBallot) {
   for (const std::uint64_t ballot : {1, 5, 100}) {
-    const PromiseStep step = on_promise(voting(learned(6)), {b(ballot), p(7)});
+    const PromiseStep step = on_promise(voting(learned_in(6)), {b(ballot), slot(7)});
     EXPECT_EQ(step.reply.answer, Answer::kAccept);
-    EXPECT_EQ(step.reply.action, learned(6));
+    EXPECT_EQ(step.reply.action, learned_in(6));
     EXPECT_FALSE(step.record || step.promised) << "the promise of a final value needs no sync";
   }
 }
@@ -246,34 +246,34 @@ TEST(Acceptor, ExplicitPromiseOnALearnedPositionIsToldTheOutcomeWhateverItsBallo
 // --- writes (3.5, D1, D4, D6, D11)
 
 TEST(Acceptor, WriteBelowBeginIsToldTruncated) {
-  const WriteStep step = on_write(voting(), {b(9), p(2), entry(1)});
+  const WriteStep step = on_write(voting(), {b(9), slot(2), entry(1)});
   EXPECT_EQ(step.reply.answer, Answer::kTruncated);
-  EXPECT_EQ(step.reply.begin, (Begin{p(3), p(4)}));
+  EXPECT_EQ(step.reply.begin, (Begin{slot(3), slot(4)}));
   EXPECT_FALSE(step.record || step.reply.learned);
 }
 
 TEST(Acceptor, WriteOnAPositionNeverSeenIsJudgedByTheImplicitPromise) {
-  const WriteStep low = on_write(voting(), {b(4), p(7), entry(1)});
+  const WriteStep low = on_write(voting(), {b(4), slot(7), entry(1)});
   EXPECT_EQ(low.reply.answer, Answer::kReject);
   EXPECT_EQ(low.reply.ballot, b(5));
-  EXPECT_EQ(low.reply.position, p(7));
+  EXPECT_EQ(low.reply.position, slot(7));
   EXPECT_FALSE(low.record);
 
-  EXPECT_EQ(on_write(voting(), {b(5), p(7), entry(1)}).record, voted(5, 5));
+  EXPECT_EQ(on_write(voting(), {b(5), slot(7), entry(1)}).record, voted(5, 5));
   // D1: Mesos would leave 5 here.
-  EXPECT_EQ(on_write(voting(), {b(6), p(7), entry(1)}).record, voted(6, 6));
+  EXPECT_EQ(on_write(voting(), {b(6), slot(7), entry(1)}).record, voted(6, 6));
 }
 
 TEST(Acceptor, WriteOnAPromisedPosition) {
   const AcceptorView view = voting(promised_only(8));
-  EXPECT_EQ(on_write(view, {b(7), p(7), entry(1)}).reply.answer, Answer::kReject);
-  EXPECT_EQ(on_write(view, {b(7), p(7), entry(1)}).reply.ballot, b(8));
-  EXPECT_EQ(on_write(view, {b(8), p(7), entry(1)}).record, voted(8, 8));
-  EXPECT_EQ(on_write(view, {b(9), p(7), entry(1)}).record, voted(9, 9));
+  EXPECT_EQ(on_write(view, {b(7), slot(7), entry(1)}).reply.answer, Answer::kReject);
+  EXPECT_EQ(on_write(view, {b(7), slot(7), entry(1)}).reply.ballot, b(8));
+  EXPECT_EQ(on_write(view, {b(8), slot(7), entry(1)}).record, voted(8, 8));
+  EXPECT_EQ(on_write(view, {b(9), slot(7), entry(1)}).record, voted(9, 9));
 }
 
 TEST(Acceptor, WriteReplacesAnOlderVoteAndRaisesThePromise) {
-  const WriteStep step = on_write(voting(voted(3, 5)), {b(6), p(7), entry(2)});
+  const WriteStep step = on_write(voting(voted(3, 5)), {b(6), slot(7), entry(2)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   Action expected = voted(6, 6);
   expected.value = entry(2);
@@ -284,8 +284,8 @@ TEST(Acceptor, AVoteForFiveKeepsOutAWriteOfThree) {
   // Mesos' gap G1: promised 3, accepts 5, then the delayed write of 3 arrives.
   AcceptorView view = voting();
   view.promised = b(3);
-  view.action = on_write(view, {b(5), p(7), entry(1)}).record;
-  const WriteStep late = on_write(view, {b(3), p(7), entry(2)});
+  view.action = on_write(view, {b(5), slot(7), entry(1)}).record;
+  const WriteStep late = on_write(view, {b(3), slot(7), entry(2)});
   EXPECT_EQ(late.reply.answer, Answer::kReject);
   EXPECT_EQ(late.reply.ballot, b(5));
   EXPECT_FALSE(late.record);
@@ -296,14 +296,14 @@ TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
   AcceptorView view = voting();
   view.mesos.d1 = true;
   view.promised = b(3);
-  view.action = on_write(view, {b(5), p(7), entry(1)}).record;
+  view.action = on_write(view, {b(5), slot(7), entry(1)}).record;
   EXPECT_EQ(view.action->promised, b(3)) << "the implicit promise";
   EXPECT_EQ(view.action->performed, b(5));
-  const PromiseStep asked = on_promise(view, {b(4), p(7)});
+  const PromiseStep asked = on_promise(view, {b(4), slot(7)});
   EXPECT_EQ(asked.reply.action->performed, b(5));
   EXPECT_EQ(asked.reply.action->promised, b(5)) << "no message carries a vote above its promise";
   EXPECT_EQ(asked.record->promised, b(4));
-  const WriteStep late = on_write(view, {b(3), p(7), entry(2)});
+  const WriteStep late = on_write(view, {b(3), slot(7), entry(2)});
   EXPECT_EQ(late.reply.answer, Answer::kAccept);
   EXPECT_EQ(late.record->performed, b(3));
   EXPECT_EQ(late.record->value, entry(2));
@@ -313,38 +313,38 @@ TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
 TEST(Acceptor, WithD3SwitchedBackASecondValueUnderOneBallotReplacesTheFirst) {
   AcceptorView view = voting(voted(6, 6));
   view.mesos.d3 = true;
-  const WriteStep stolen = on_write(view, {b(6), p(7), entry(2)});
+  const WriteStep stolen = on_write(view, {b(6), slot(7), entry(2)});
   EXPECT_EQ(stolen.reply.answer, Answer::kAccept);
   ASSERT_TRUE(stolen.record);
   EXPECT_EQ(stolen.record->value, entry(2));
-  EXPECT_FALSE(on_write(view, {b(6), p(7), entry(1)}).record) << "a resend is one still";
-  view.action = learned(6);
-  EXPECT_EQ(on_write(view, {b(6), p(7), entry(2)}).reply.learned, learned(6));
-  EXPECT_FALSE(on_write(view, {b(6), p(7), entry(1)}).reply.learned);
+  EXPECT_FALSE(on_write(view, {b(6), slot(7), entry(1)}).record) << "a resend is one still";
+  view.action = learned_in(6);
+  EXPECT_EQ(on_write(view, {b(6), slot(7), entry(2)}).reply.learned, learned_in(6));
+  EXPECT_FALSE(on_write(view, {b(6), slot(7), entry(1)}).reply.learned);
 }
 
 TEST(Acceptor, ResentWriteIsAnsweredFromTheVote) {
-  const WriteStep step = on_write(voting(voted(6, 6)), {b(6), p(7), entry(1)});
+  const WriteStep step = on_write(voting(voted(6, 6)), {b(6), slot(7), entry(1)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_FALSE(step.record || step.reply.learned);
 }
 
 TEST(Acceptor, ResentWriteIsRefusedOnceAHigherBallotIsPromised) {
-  EXPECT_EQ(on_write(voting(voted(6, 8)), {b(6), p(7), entry(1)}).reply.answer, Answer::kReject);
+  EXPECT_EQ(on_write(voting(voted(6, 8)), {b(6), slot(7), entry(1)}).reply.answer, Answer::kReject);
 }
 
 TEST(AcceptorDeathTest, TwoValuesUnderOneBallotStopTheProcess) {
-  EXPECT_DEATH((void)on_write(voting(voted(6, 6)), {b(6), p(7), entry(2)}), "acceptor.cc");
+  EXPECT_DEATH((void)on_write(voting(voted(6, 6)), {b(6), slot(7), entry(2)}), "acceptor.cc");
 }
 
 TEST(Acceptor, WriteOnALearnedPositionIsAVoteOnlyAtTheBallotItWasPerformedUnder) {
-  const WriteStep same = on_write(voting(learned(6)), {b(6), p(7), entry(1)});
+  const WriteStep same = on_write(voting(learned_in(6)), {b(6), slot(7), entry(1)});
   EXPECT_EQ(same.reply.answer, Answer::kAccept);
   EXPECT_FALSE(same.reply.learned || same.record);
   for (const std::uint64_t ballot : {1, 5, 7}) {
-    const WriteStep other = on_write(voting(learned(6)), {b(ballot), p(7), entry(2)});
+    const WriteStep other = on_write(voting(learned_in(6)), {b(ballot), slot(7), entry(2)});
     EXPECT_EQ(other.reply.answer, Answer::kAccept);
-    EXPECT_EQ(other.reply.learned, learned(6));
+    EXPECT_EQ(other.reply.learned, learned_in(6));
     EXPECT_FALSE(other.record);
   }
 }

@@ -17,7 +17,7 @@ constexpr Position p(std::uint64_t n) {
   return {n};
 }
 
-Action vote(std::uint64_t position, std::uint64_t ballot) {
+Action vote_at(std::uint64_t position, std::uint64_t ballot) {
   return {.position = {position},
           .promised = {ballot},
           .performed = {ballot},
@@ -25,8 +25,8 @@ Action vote(std::uint64_t position, std::uint64_t ballot) {
           .value = Value::nop()};
 }
 
-Action learned(std::uint64_t position, std::uint64_t ballot = 1) {
-  Action action = vote(position, ballot);
+Action learned_at(std::uint64_t position, std::uint64_t ballot = 1) {
+  Action action = vote_at(position, ballot);
   action.learned = true;
   return action;
 }
@@ -42,7 +42,7 @@ TEST(LogImage, AnEmptyLogAnswersEndZeroSoThatPositionZeroIsFilled) {
 TEST(LogImage, KeepsOnlySoManyBytesOfWhatTheDiskHas) {
   LogImage image(100, 8, 25);
   const auto store = [&](std::uint64_t position) {
-    Action action = learned(position);
+    Action action = learned_at(position);
     action.value = Value::append(std::make_shared<const std::string>(10, 'x'), {});
     image.learn(action);
     image.became_durable(action);
@@ -63,7 +63,7 @@ TEST(LogImage, RestoresWhatTheStoreFound) {
   restored.begin = {p(3), p(6)};
   restored.end = p(8);
   restored.learned.add(p(3), p(6));
-  restored.unlearned = {vote(8, 7)};
+  restored.unlearned = {vote_at(8, 7)};
   image.restore(restored);
   EXPECT_EQ(image.begin(), (Begin{p(3), p(6)}));
   EXPECT_EQ(image.end(), p(8));
@@ -71,7 +71,7 @@ TEST(LogImage, RestoresWhatTheStoreFound) {
   EXPECT_FALSE(image.missing(p(2)));
   EXPECT_EQ(image.first_missing(p(0)), p(7));
   ASSERT_NE(image.find(p(8)), nullptr);
-  EXPECT_EQ(*image.find(p(8)), vote(8, 7));
+  EXPECT_EQ(*image.find(p(8)), vote_at(8, 7));
   EXPECT_EQ(image.missing(p(0), p(9), 9), (std::vector<Interval>{{p(7), p(9)}}));
   EXPECT_EQ(image.view(p(7)).promised, Ballot{9});
   EXPECT_FALSE(image.view(p(7)).action);
@@ -89,7 +89,7 @@ TEST(LogImage, ABeginPastEveryRecordRaisesEnd) {
 
 TEST(LogImage, ViewBelowBeginCarriesNoRecord) {
   LogImage image(4, 8);
-  image.learn(learned(0));
+  image.learn(learned_at(0));
   image.move_begin({p(5), p(7)});
   EXPECT_FALSE(image.view(p(0)).action);
   EXPECT_EQ(image.view(p(0)).begin.position, p(5));
@@ -98,9 +98,9 @@ TEST(LogImage, ViewBelowBeginCarriesNoRecord) {
 TEST(LogImage, DurableLearnedRecordsLeaveMemoryOldestFirst) {
   LogImage image(2, 8);
   for (std::uint64_t i = 0; i < 4; ++i) {
-    image.learn(learned(i));
+    image.learn(learned_at(i));
     EXPECT_FALSE(image.on_disk_only(p(i)));
-    image.became_durable(learned(i));
+    image.became_durable(learned_at(i));
   }
   EXPECT_TRUE(image.on_disk_only(p(0)));
   EXPECT_TRUE(image.on_disk_only(p(1)));
@@ -111,56 +111,56 @@ TEST(LogImage, DurableLearnedRecordsLeaveMemoryOldestFirst) {
 
 TEST(LogImage, ARecordThatChangedSinceItsBatchStaysInMemory) {
   LogImage image(0, 8);
-  image.put(vote(0, 1));
-  image.learn(learned(0, 1));
-  image.became_durable(vote(0, 1));
+  image.put(vote_at(0, 1));
+  image.learn(learned_at(0, 1));
+  image.became_durable(vote_at(0, 1));
   EXPECT_FALSE(image.on_disk_only(p(0))) << "the mark is not on the disk yet";
-  image.became_durable(learned(0, 1));
+  image.became_durable(learned_at(0, 1));
   EXPECT_TRUE(image.on_disk_only(p(0)));
 }
 
 TEST(LogImage, UnlearnedRecordsNeverLeaveMemory) {
   LogImage image(0, 8);
-  image.put(vote(0, 1));
-  image.became_durable(vote(0, 1));
+  image.put(vote_at(0, 1));
+  image.became_durable(vote_at(0, 1));
   EXPECT_NE(image.find(p(0)), nullptr);
 }
 
 TEST(LogImage, AcceptedAtNamesTheUnlearnedVotesOfOneBallot) {
   LogImage image(4, 8);
-  image.learn(learned(0, 5));
-  image.put(vote(1, 5));
-  image.put(vote(2, 4));
+  image.learn(learned_at(0, 5));
+  image.put(vote_at(1, 5));
+  image.put(vote_at(2, 4));
   image.put({.position = p(3), .promised = {5}});
-  image.put(vote(4, 5));
-  image.put(vote(5, 5));
+  image.put(vote_at(4, 5));
+  image.put(vote_at(5, 5));
   EXPECT_EQ(image.accepted_at({5}, p(4)), (std::vector<Position>{p(1), p(4)}));
   EXPECT_TRUE(image.accepted_at({6}, p(9)).empty());
 }
 
 TEST(LogImage, a_coordinator_is_overtaken_by_what_stands_above_its_end) {
   LogImage image(4, 8);
-  image.put(vote(1, 5));
+  image.put(vote_at(1, 5));
   image.put({.position = p(2), .promised = {5}});
   EXPECT_FALSE(image.overtaken(p(0), {5}));
   EXPECT_TRUE(image.overtaken(p(0), {4})) << "promised to a higher ballot";
   EXPECT_FALSE(image.overtaken(p(2), {4})) << "not above";
-  image.learn(learned(3));
+  image.learn(learned_at(3));
   EXPECT_TRUE(image.overtaken(p(2), {9})) << "learned";
 }
 
 TEST(LogImageDeathTest, RefusesAVoteOnALearnedPosition) {
   LogImage image(4, 8);
-  image.learn(learned(3));
-  EXPECT_DEATH(image.put(vote(3, 9)), "log_image.cc");
-  EXPECT_DEATH(image.learn(learned(3)), "log_image.cc");
+  image.learn(learned_at(3));
+  EXPECT_DEATH(image.put(vote_at(3, 9)), "log_image.cc");
+  EXPECT_DEATH(image.learn(learned_at(3)), "log_image.cc");
 }
 
 TEST(LogImageDeathTest, BeginNeverMovesBack) {
   LogImage image(4, 8);
   image.move_begin({p(5), p(7)});
   EXPECT_DEATH(image.move_begin({p(5), p(7)}), "log_image.cc");
-  EXPECT_DEATH(image.put(vote(4, 9)), "log_image.cc");
+  EXPECT_DEATH(image.put(vote_at(4, 9)), "log_image.cc");
 }
 
 // --- against a model that keeps everything in the plainest way
@@ -230,7 +230,7 @@ RC_GTEST_PROP(LogImageProperty, IsWhatANaiveModelIs, ()) {
       case 1:
       case 2:
         if (!naive.missing(at)) break;
-        action = vote(at, ++ballot);
+        action = vote_at(at, ++ballot);
         image.put(action);
         naive.store(action);
         in_flight.push_back(action);
@@ -238,7 +238,7 @@ RC_GTEST_PROP(LogImageProperty, IsWhatANaiveModelIs, ()) {
       case 3:
       case 4:
         if (!naive.missing(at)) break;
-        action = learned(at, ++ballot);
+        action = learned_at(at, ++ballot);
         image.learn(action);
         naive.store(action);
         in_flight.push_back(action);

@@ -14,15 +14,12 @@ namespace {
 
 using test::Cluster;
 using test::Fate;
+using test::idle;
 using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 using Kind = ReadError::Kind;
-
-void idle(Cluster& cluster) {
-  cluster.run_for(Duration::seconds(3));
-}
 
 // A cluster whose member 3 slept while 1 wrote `n` entries at 1..n.
 class CatchUpTest : public ::testing::Test {

@@ -23,10 +23,6 @@ using test::writes;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-void idle(Cluster& cluster) {
-  cluster.run_for(Duration::seconds(3));
-}
-
 class CoordinatorTest : public ::testing::Test {
  protected:
   static void agree(const Cluster& cluster) { EXPECT_THAT(cluster.trace.disagreements, IsEmpty()); }

@@ -7,6 +7,7 @@
 namespace holdfast {
 namespace {
 
+using test::after;
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
@@ -60,11 +61,6 @@ std::uint8_t settle(Cluster& cluster, std::uint8_t members = 3) {
   });
   EXPECT_TRUE(done) << "nobody coordinates";
   return found;
-}
-
-// A member other than `id`, of three.
-std::uint8_t after(std::uint8_t id) {
-  return static_cast<std::uint8_t>(id % 3 + 1);
 }
 
 test::Later<WriteResult> append_here(Cluster& cluster, std::uint8_t id, const std::string& bytes) {

@@ -34,10 +34,6 @@ constexpr IdempotencyKey key(std::uint64_t n) {
   return {.client = 9, .sequence = n};
 }
 
-void idle(Cluster& cluster) {
-  cluster.run_for(Duration::seconds(3));
-}
-
 Later<WriteResult> start_append(Cluster& cluster,
                                 std::uint8_t id,
                                 std::string bytes,

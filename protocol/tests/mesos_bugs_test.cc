@@ -15,21 +15,18 @@ namespace {
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
+using test::idle;
 using test::Rule;
 using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-void idle(Cluster& cluster) {
-  cluster.run_for(Duration::seconds(3));
-}
-
 Status status(Cluster& cluster, std::uint8_t id) {
   return cluster.image(id).metadata().status;
 }
 
-bool comes_to_vote(Cluster& cluster, std::uint8_t id) {
+bool becomes_voter(Cluster& cluster, std::uint8_t id) {
   return cluster.run_until([&] { return status(cluster, id) == Status::kVoting; });
 }
 
@@ -148,7 +145,7 @@ TEST(MesosBugs, B6AMemberThatLostItsDiskDoesNotVoteBeforeItHasRecovered) {
   cluster.boot(2);
   cluster.rule = {};
   cluster.release();
-  ASSERT_TRUE(comes_to_vote(cluster, 3));
+  ASSERT_TRUE(becomes_voter(cluster, 3));
   cluster.crash(2);
   ASSERT_TRUE(cluster.elect(1).ok());
   EXPECT_EQ(cluster.append(1, "c").outcome, Outcome::kOk) << "now it counts";
@@ -181,7 +178,7 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
       return ++passed == lost ? Fate::kDrop : Fate::kDeliver;
     };
     cluster.wipe(3);
-    ASSERT_TRUE(comes_to_vote(cluster, 3)) << "without message " << lost;
+    ASSERT_TRUE(becomes_voter(cluster, 3)) << "without message " << lost;
     EXPECT_TRUE(cluster.reached(Point::kRecoveryBallots));
     EXPECT_THAT(cluster.texts(3, 2, 2), ElementsAre("b")) << "without message " << lost;
     EXPECT_THAT(cluster.trace.disagreements, IsEmpty()) << "without message " << lost;
@@ -214,13 +211,13 @@ TEST(MesosBugs, B8BlankMembersThatBootOneAfterTheOtherStart) {
   }
   cluster.rule = only_one_starts(cluster, 1);
   cluster.boot(3);
-  ASSERT_TRUE(comes_to_vote(cluster, 1));
+  ASSERT_TRUE(becomes_voter(cluster, 1));
   cluster.run_for(Duration::seconds(30));
   EXPECT_EQ(status(cluster, 2), Status::kStarting);
   EXPECT_EQ(status(cluster, 3), Status::kStarting);
   cluster.rule = {};
-  ASSERT_TRUE(comes_to_vote(cluster, 2));
-  ASSERT_TRUE(comes_to_vote(cluster, 3));
+  ASSERT_TRUE(becomes_voter(cluster, 2));
+  ASSERT_TRUE(becomes_voter(cluster, 3));
   ASSERT_TRUE(cluster.elect(3).ok());
   EXPECT_EQ(cluster.append(3, "a").outcome, Outcome::kOk);
 }
@@ -230,12 +227,12 @@ TEST(MesosBugs, B8BlankMembersThatBootOneAfterTheOtherStart) {
 TEST(MesosBugs, B17AnElectionWhileOthersDoNotVoteYetIsToldSoAtOnce) {
   Cluster cluster(blank());
   cluster.rule = only_one_starts(cluster, 1);
-  ASSERT_TRUE(comes_to_vote(cluster, 1));
+  ASSERT_TRUE(becomes_voter(cluster, 1));
   const Instant asked = cluster.now();
   EXPECT_EQ(cluster.elect(1).failure, Failure::kTooFewVoters);
   EXPECT_LT(cluster.now() - asked, Duration::milliseconds(100)) << "no deadline has to end";
   cluster.rule = {};
-  ASSERT_TRUE(comes_to_vote(cluster, 2));
+  ASSERT_TRUE(becomes_voter(cluster, 2));
   EXPECT_TRUE(cluster.elect(1).ok());
   EXPECT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
 }
@@ -255,7 +252,7 @@ TEST(MesosBugs, B21ARecoveryEndsWithItsMemberAtEveryStep) {
     cluster.crash(3);
     EXPECT_FALSE(cluster.up(3));
     cluster.boot(3);
-    ASSERT_TRUE(comes_to_vote(cluster, 3)) << "stopped after " << steps << " steps";
+    ASSERT_TRUE(becomes_voter(cluster, 3)) << "stopped after " << steps << " steps";
     EXPECT_THAT(cluster.texts(3, 2, 2), ElementsAre("b"));
   }
 }

@@ -16,6 +16,7 @@ namespace {
 using test::Cluster;
 using test::ClusterOptions;
 using test::Fate;
+using test::idle;
 using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -23,10 +24,6 @@ using ::testing::Not;
 
 ClusterOptions with(MesosCompat compat, std::size_t window = 1) {
   return {.window = window, .change = [compat](NodeOptions& o) { o.mesos_compat = compat; }};
-}
-
-void idle(Cluster& cluster) {
-  cluster.run_for(Duration::seconds(3));
 }
 
 TEST(MesosCompat, NothingIsSwitchedBackByDefault) {

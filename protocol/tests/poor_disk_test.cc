@@ -7,22 +7,23 @@
 namespace holdfast {
 namespace {
 
+using test::after;
 using test::Cluster;
 using test::ClusterOptions;
 
-constexpr Duration kTimeout = Duration::milliseconds(500);
+constexpr Duration kElectionTimeout = Duration::milliseconds(500);
 
-ClusterOptions automatic(std::size_t unwritten_bytes_max = 64 << 20, std::size_t window = 8) {
+ClusterOptions with_elector(std::size_t unwritten_bytes_max = 64 << 20, std::size_t window = 8) {
   return {.window = window, .empty = {}, .change = [=](NodeOptions& options) {
             options.elections = Elections::kByElector;
-            options.heartbeat_interval = kTimeout / 10;
-            options.election_timeout = kTimeout;
+            options.heartbeat_interval = kElectionTimeout / 10;
+            options.election_timeout = kElectionTimeout;
             options.unwritten_bytes_max = unwritten_bytes_max;
           }};
 }
 
 // Of three, if only one does; 0: nobody, or several.
-std::uint8_t coordinator_of(Cluster& cluster) {
+std::uint8_t sole_coordinator(Cluster& cluster) {
   std::uint8_t found = 0;
   for (std::uint8_t id = 1; id <= 3; ++id) {
     if (!cluster.up(id) || !cluster.node(id).coordinating()) continue;
@@ -32,58 +33,54 @@ std::uint8_t coordinator_of(Cluster& cluster) {
   return found;
 }
 
-std::uint8_t settle(Cluster& cluster) {
-  EXPECT_TRUE(cluster.run_until([&] { return coordinator_of(cluster) != 0; }));
-  cluster.run_for(kTimeout);
-  return coordinator_of(cluster);
+std::uint8_t await_coordinator(Cluster& cluster) {
+  EXPECT_TRUE(cluster.run_until([&] { return sole_coordinator(cluster) != 0; }));
+  cluster.run_for(kElectionTimeout);
+  return sole_coordinator(cluster);
 }
 
 WriteResult append(Cluster& cluster, std::size_t bytes = 1) {
-  return cluster.wait(cluster.spawn(coordinator_of(cluster), [bytes](Node& node) {
+  return cluster.wait(cluster.spawn(sole_coordinator(cluster), [bytes](Node& node) {
     return node.log().current_writer().append(test::text(std::string(bytes, 'x')), {});
   }));
 }
 
-std::uint8_t after(std::uint8_t id) {
-  return static_cast<std::uint8_t>(id % 3 + 1);
-}
-
 TEST(PoorDisk, ACoordinatorShortOfSpaceHandsOverToAMemberThatHasSome) {
-  Cluster cluster(automatic());
-  const std::uint8_t first = settle(cluster);
+  Cluster cluster(with_elector());
+  const std::uint8_t first = await_coordinator(cluster);
   const std::uint8_t second = after(first);
   cluster.node(second).set_short_of_space(true);
-  cluster.run_for(kTimeout);
-  EXPECT_EQ(coordinator_of(cluster), first) << "only the coordinator's own disk counts";
+  cluster.run_for(kElectionTimeout);
+  EXPECT_EQ(sole_coordinator(cluster), first) << "only the coordinator's own disk counts";
   cluster.node(first).set_short_of_space(true);
   EXPECT_TRUE(cluster.node(first).has_successor());
-  cluster.run_for(kTimeout);
-  EXPECT_EQ(coordinator_of(cluster), after(second));
+  cluster.run_for(kElectionTimeout);
+  EXPECT_EQ(sole_coordinator(cluster), after(second));
   EXPECT_TRUE(append(cluster).ok());
 }
 
 TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
-  Cluster cluster(automatic());
-  const std::uint8_t first = settle(cluster);
+  Cluster cluster(with_elector());
+  const std::uint8_t first = await_coordinator(cluster);
   // The coordinator last, so that it has heard of the others.
   for (const std::uint8_t id : {after(first), after(after(first)), first}) {
     cluster.node(id).set_short_of_space(true);
-    cluster.run_for(kTimeout);
+    cluster.run_for(kElectionTimeout);
   }
-  cluster.run_for(kTimeout * 20);
-  EXPECT_EQ(coordinator_of(cluster), first);
+  cluster.run_for(kElectionTimeout * 20);
+  EXPECT_EQ(sole_coordinator(cluster), first);
   EXPECT_FALSE(cluster.node(first).has_successor());
   // What makes room is still taken.
   EXPECT_TRUE(append(cluster).ok());
   cluster.node(after(first)).set_short_of_space(false);
-  cluster.run_for(kTimeout);
-  EXPECT_EQ(coordinator_of(cluster), after(first));
+  cluster.run_for(kElectionTimeout);
+  EXPECT_EQ(sole_coordinator(cluster), after(first));
 }
 
 TEST(PoorDisk, OthersWhoseDisksLagForAMomentAreStillSuccessors) {
-  Cluster cluster(automatic());
-  const std::uint8_t first = settle(cluster);
-  cluster.run_for(kTimeout * 2);
+  Cluster cluster(with_elector());
+  const std::uint8_t first = await_coordinator(cluster);
+  cluster.run_for(kElectionTimeout * 2);
   cluster.hold_disk(after(first));
   cluster.hold_disk(after(after(first)));
   cluster.spawn(first, [](Node& node) {
@@ -93,53 +90,53 @@ TEST(PoorDisk, OthersWhoseDisksLagForAMomentAreStillSuccessors) {
   cluster.node(first).set_short_of_space(true);
   EXPECT_TRUE(cluster.node(first).has_successor());
   cluster.free_disk(after(first));
-  cluster.run_for(kTimeout);
-  EXPECT_EQ(coordinator_of(cluster), after(first));
+  cluster.run_for(kElectionTimeout);
+  EXPECT_EQ(sole_coordinator(cluster), after(first));
 }
 
 TEST(PoorDisk, AMemberShortOfSpaceRunsBehindTheOthers) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    ClusterOptions options = automatic();
+    ClusterOptions options = with_elector();
     options.seed = seed;
     Cluster cluster(std::move(options));
-    const std::uint8_t first = settle(cluster);
+    const std::uint8_t first = await_coordinator(cluster);
     cluster.node(after(first)).set_short_of_space(true);
-    cluster.run_for(kTimeout);
+    cluster.run_for(kElectionTimeout);
     cluster.crash(first);
-    EXPECT_TRUE(cluster.run_until([&] { return coordinator_of(cluster) != 0; }));
-    EXPECT_EQ(coordinator_of(cluster), after(after(first))) << seed;
+    EXPECT_TRUE(cluster.run_until([&] { return sole_coordinator(cluster) != 0; }));
+    EXPECT_EQ(sole_coordinator(cluster), after(after(first))) << seed;
   }
 }
 
 TEST(PoorDisk, AMemberShortOfSpaceThatIsToldToTakeOverPassesItOn) {
-  Cluster cluster(automatic());
-  const std::uint8_t first = settle(cluster);
+  Cluster cluster(with_elector());
+  const std::uint8_t first = await_coordinator(cluster);
   const std::uint8_t low = after(first);
   cluster.node(low).set_short_of_space(true);
-  cluster.run_for(kTimeout);
+  cluster.run_for(kElectionTimeout);
   EXPECT_TRUE(cluster.wait(
       cluster.spawn(first, [low](Node& node) { return node.hand_over(NodeId{low}); })));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(low).coordinating(); }));
   EXPECT_TRUE(cluster.node(low).has_successor()) << "nobody had the time to say that it is there";
-  cluster.run_for(kTimeout);
-  const std::uint8_t now = coordinator_of(cluster);
+  cluster.run_for(kElectionTimeout);
+  const std::uint8_t now = sole_coordinator(cluster);
   EXPECT_NE(now, 0);
   EXPECT_NE(now, low);
 }
 
 TEST(PoorDisk, ACoordinatorWhoseDiskDoesNotAnswerHandsOver) {
-  Cluster cluster(automatic());
-  const std::uint8_t first = settle(cluster);
+  Cluster cluster(with_elector());
+  const std::uint8_t first = await_coordinator(cluster);
   ASSERT_TRUE(append(cluster).ok());
   cluster.hold_disk(first);
   // The others are a quorum.
   EXPECT_TRUE(append(cluster).ok());
   EXPECT_TRUE(cluster.run_until(
-      [&] { return coordinator_of(cluster) != first && coordinator_of(cluster) != 0; },
-      kTimeout * 4));
+      [&] { return sole_coordinator(cluster) != first && sole_coordinator(cluster) != 0; },
+      kElectionTimeout * 4));
   EXPECT_TRUE(append(cluster).ok());
-  cluster.run_for(kTimeout * 20);
-  EXPECT_NE(coordinator_of(cluster), first);
+  cluster.run_for(kElectionTimeout * 20);
+  EXPECT_NE(sole_coordinator(cluster), first);
 }
 
 // Bytes of entries that a member keeps in memory.
@@ -153,8 +150,8 @@ std::size_t held_by(Cluster& cluster, std::uint8_t id) {
 TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
   constexpr std::size_t kEntry = 1000;
   constexpr std::size_t kMax = 20 * kEntry;
-  Cluster cluster(automatic(kMax));
-  const std::uint8_t first = settle(cluster);
+  Cluster cluster(with_elector(kMax));
+  const std::uint8_t first = await_coordinator(cluster);
   const std::uint8_t stalled = after(first);
   cluster.hold_disk(stalled);
   std::size_t most = 0;
@@ -162,7 +159,7 @@ TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
     ASSERT_TRUE(append(cluster, kEntry).ok());
     most = std::max(most, held_by(cluster, stalled));
   }
-  cluster.run_for(kTimeout * 40);
+  cluster.run_for(kElectionTimeout * 40);
   most = std::max(most, held_by(cluster, stalled));
   EXPECT_TRUE(cluster.reached(Point::kDiskBehind));
   // What was in flight when the disk fell silent, and the frame that crossed the limit.
@@ -178,7 +175,7 @@ TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
 TEST(PoorDisk, ACoordinatorTakesNoMoreThanItCanKeep) {
   constexpr std::size_t kEntry = 1000;
   constexpr std::size_t kMax = 20 * kEntry;
-  ClusterOptions options = automatic(kMax);
+  ClusterOptions options = with_elector(kMax);
   const auto change = options.change;
   options.change = [change](NodeOptions& node) {
     change(node);

@@ -42,7 +42,7 @@ class History {
       case 3:
       case 4:
       case 5:
-        append(id);
+        append_through(id);
         break;
       case 6:
         truncate(id, amount);
@@ -134,7 +134,7 @@ class History {
     return cluster_.up(id) && cluster_.node(id).is_ready() && cluster_.member(id).writer;
   }
 
-  void append(std::uint8_t id) {
+  void append_through(std::uint8_t id) {
     if (!usable(id)) return;
     const std::string text = "w" + std::to_string(writes_.size());
     writes_.push_back({text, cluster_.start_append(id, text)});

@@ -572,4 +572,13 @@ class Cluster {
   std::vector<std::unique_ptr<Member>> members_;
 };
 
+inline void idle(Cluster& cluster) {
+  cluster.run_for(Duration::seconds(3));
+}
+
+// A member other than `id`, of three.
+inline std::uint8_t after(std::uint8_t id) {
+  return static_cast<std::uint8_t>(id % 3 + 1);
+}
+
 }  // namespace holdfast::test

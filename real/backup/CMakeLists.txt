@@ -20,5 +20,6 @@ target_include_directories(holdfast_real_backup SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_backup_test SOURCES backup_test.cc import_mesos_test.cc survivor_file_test.cc DEPS real_backup)
+holdfast_test(real_backup_test PROGRAM member_tests
+  SOURCES backup_test.cc import_mesos_test.cc survivor_file_test.cc DEPS real_backup)
 set_tests_properties(real_backup_test PROPERTIES LABELS real TIMEOUT 120)

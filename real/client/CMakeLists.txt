@@ -27,7 +27,7 @@ set_target_properties(holdfast_real_client PROPERTIES LINKER_LANGUAGE CXX)
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_client_test
+holdfast_test(real_client_test PROGRAM network_tests
   SOURCES append_stream_test.cc client_socket_test.cc client_test.cc cluster_config_test.cc
   DEPS real_client)
 set_tests_properties(real_client_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)

@@ -7,7 +7,7 @@ holdfast_layer(real_disk APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_disk_test
+holdfast_test(real_disk_test PROGRAM member_tests
   SOURCES ballast_test.cc disk_watch_test.cc machine_files_test.cc sync_gaps_test.cc
   DEPS real_disk storage)
 set_tests_properties(real_disk_test PROPERTIES LABELS real TIMEOUT 120)

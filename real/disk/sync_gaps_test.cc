@@ -28,9 +28,9 @@ void sync_often(SyncGaps& gaps, Duration took, Duration gap) {
 }
 
 // Goes on with quick ones, for as long as it lives.
-class Log {
+class BusyLog {
  public:
-  explicit Log(SyncGaps& gaps)
+  explicit BusyLog(SyncGaps& gaps)
       : thread_([&] {
           for (; !ended_; std::this_thread::yield()) {
             const Instant now = monotonic_now();
@@ -38,7 +38,7 @@ class Log {
           }
         }) {}
 
-  ~Log() {
+  ~BusyLog() {
     ended_ = true;
     thread_.join();
   }
@@ -65,7 +65,7 @@ TEST(SyncGapsTest, OneBeginsWhenALogWasSynced) {
   SyncGaps gaps(kMinute);
   sync_often(gaps, Duration::microseconds(100), Duration::microseconds(300));
   const std::uint64_t before = gaps.synced_bytes();
-  const Log log(gaps);
+  const BusyLog log(gaps);
   EXPECT_TRUE(gaps.wait(0));
   EXPECT_GT(gaps.synced_bytes(), before);
 }
@@ -74,7 +74,7 @@ TEST(SyncGapsTest, ATableWaitsForTheLogs) {
   SyncGaps gaps(kMinute);
   sync_often(gaps, Duration::microseconds(100), Duration::microseconds(300));
   const std::uint64_t wanted = gaps.synced_bytes() + 1000;
-  const Log log(gaps);
+  const BusyLog log(gaps);
   EXPECT_TRUE(gaps.wait(wanted));
   EXPECT_GE(gaps.synced_bytes(), wanted);
 }
@@ -82,7 +82,7 @@ TEST(SyncGapsTest, ATableWaitsForTheLogs) {
 TEST(SyncGapsTest, ButNotForEver) {
   SyncGaps gaps(Duration::seconds(1));
   sync_often(gaps, Duration::microseconds(100), Duration::microseconds(300));
-  const Log log(gaps);
+  const BusyLog log(gaps);
   EXPECT_TRUE(gaps.wait(std::uint64_t{1} << 60));
 }
 

@@ -8,6 +8,7 @@ holdfast_layer(real_member APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_member_test SOURCES data_directory_test.cc event_text_test.cc frame_kind_test.cc hosted_member_test.cc
+holdfast_test(real_member_test PROGRAM member_tests
+  SOURCES data_directory_test.cc event_text_test.cc frame_kind_test.cc hosted_member_test.cc
   DEPS real_member)
 set_tests_properties(real_member_test PROPERTIES LABELS real TIMEOUT 120)

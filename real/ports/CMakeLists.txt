@@ -16,8 +16,9 @@ holdfast_layer(real_ports APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_ports_test
+holdfast_test(real_ports_test PROGRAM network_tests
   SOURCES event_loop_test.cc lingering_connections_test.cc http_port_test.cc member_network_test.cc port_conformance_test.cc real_clock_test.cc
           refusal_log_test.cc screened_port_test.cc storage_threads_test.cc tls_test.cc test_certificates.h test_machine.h test_peer.h
+          ${PROJECT_SOURCE_DIR}/protocol/env/conformance/port_conformance.h
   DEPS real_ports env_conformance)
 set_tests_properties(real_ports_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)

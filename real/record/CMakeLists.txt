@@ -20,5 +20,5 @@ target_include_directories(holdfast_real_record SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_record_test SOURCES flight_record_test.cc DEPS real_record)
+holdfast_test(real_record_test PROGRAM member_tests SOURCES flight_record_test.cc DEPS real_record)
 set_tests_properties(real_record_test PROPERTIES LABELS real TIMEOUT 120)

@@ -27,9 +27,9 @@ target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_server_test
+holdfast_test(real_server_test PROGRAM member_tests
   SOURCES http_pages_test.cc status_poller_test.cc metrics_test.cc preflight_test.cc recording_test.cc successor_test.cc watchdog_test.cc
   DEPS real_server)
 # Of what protoc makes of recordings.
-target_include_directories(real_server_test SYSTEM PRIVATE ${generated})
+target_include_directories(member_tests SYSTEM PRIVATE ${generated})
 set_tests_properties(real_server_test PROPERTIES LABELS real TIMEOUT 120)

@@ -6,5 +6,5 @@ holdfast_layer(real_service APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_service_test SOURCES client_port_test.cc DEPS real_service)
+holdfast_test(real_service_test PROGRAM member_tests SOURCES client_port_test.cc DEPS real_service)
 set_tests_properties(real_service_test PROPERTIES LABELS real TIMEOUT 120)

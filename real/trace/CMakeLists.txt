@@ -6,5 +6,5 @@ holdfast_layer(real_trace APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_trace_test SOURCES trace_file_test.cc trace_ring_test.cc DEPS real_trace)
+holdfast_test(real_trace_test PROGRAM network_tests SOURCES trace_file_test.cc trace_ring_test.cc DEPS real_trace)
 set_tests_properties(real_trace_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)

@@ -7,7 +7,7 @@ holdfast_layer(real_wire APART
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(real_wire_test
+holdfast_test(real_wire_test PROGRAM network_tests
   SOURCES framing_test.cc name_lookup_test.cc test_folder.h
   DEPS real_wire
   LIBS rapidcheck rapidcheck_gtest)

@@ -7,4 +7,4 @@ holdfast_layer(calibration
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(calibration_test SOURCES calibration_test.cc traces_test.cc DEPS calibration)
+holdfast_test(calibration_test PROGRAM checker_tests SOURCES calibration_test.cc traces_test.cc DEPS calibration)

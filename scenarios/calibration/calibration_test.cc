@@ -22,7 +22,7 @@ TEST_P(Published, FiguresAreFound) {
       << found.depth.value_or(0) << " deep, " << found.traces.value_or(0) << " traces";
 }
 
-std::string name_of(const testing::TestParamInfo<Calibration>& info) {
+std::string calibration_name(const testing::TestParamInfo<Calibration>& info) {
   std::string name = info.param.name;
   for (char& c : name)
     if (c == '-') c = '_';
@@ -37,7 +37,7 @@ std::vector<Calibration> quick_ones() {
   return quick;
 }
 
-INSTANTIATE_TEST_SUITE_P(Calibration, Published, testing::ValuesIn(quick_ones()), name_of);
+INSTANTIATE_TEST_SUITE_P(Calibration, Published, testing::ValuesIn(quick_ones()), calibration_name);
 
 TEST(Orders, AgreeOnAllStates) {
   const RegisterSystem system = decided_register(3, 2);

@@ -29,7 +29,7 @@ WriteBatch batch(Status status, std::uint64_t from, std::uint64_t to) {
 }
 
 // False: the whole write was done before.
-bool fail_at(std::uint64_t change, const sim::PowerLoss& loss) {
+bool fail_batch_at(std::uint64_t change, const sim::PowerLoss& loss) {
   StoreMachine machine;
   EXPECT_EQ(machine.files().make_directory(StoreMachine::kDirectory), 0);
   EXPECT_EQ(machine.files().sync_directory("/"), 0);
@@ -53,7 +53,7 @@ TEST(StoreBatch, IsThereWholeOrNotAtAll) {
                                        sim::UnsyncedData::kSectors,
                                        sim::UnsyncedData::kStretched}) {
     std::uint64_t change = 0;
-    while (fail_at(change, {.data = data, .entries = sim::UnsyncedEntries::kLost}))
+    while (fail_batch_at(change, {.data = data, .entries = sim::UnsyncedEntries::kLost}))
       ++change;
     EXPECT_GT(change, 1u);
   }

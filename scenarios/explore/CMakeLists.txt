@@ -9,5 +9,6 @@ holdfast_layer(log_explore
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(log_explore_test SOURCES engines_test.cc oracle_test.cc audits_test.cc shorten_test.cc
+holdfast_test(log_explore_test PROGRAM checker_tests
+  SOURCES engines_test.cc oracle_test.cc audits_test.cc shorten_test.cc
           moved_copy_test.cc storage_check_test.cc trial_test.cc DEPS log_explore)

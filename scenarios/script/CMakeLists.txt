@@ -8,6 +8,6 @@ holdfast_layer(script
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(script_test SOURCES script_test.cc DEPS script)
-target_compile_definitions(script_test
+holdfast_test(script_test PROGRAM scenario_tests SOURCES script_test.cc DEPS script)
+target_compile_definitions(scenario_tests
   PRIVATE HOLDFAST_GOLDEN_DIRECTORY="${PROJECT_SOURCE_DIR}/scenarios/golden")

@@ -14,12 +14,11 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr std::uint64_t kPositions = 100'000;
-constexpr std::size_t kEntryBytes = 32;
-constexpr NodeId kWriter{1};
+constexpr std::size_t kSmallEntryBytes = 32;
 constexpr NodeId kSleeper{3};
 
 // Three members whose settings are those a member has by itself (protocol/replica/options.h).
-ClusterOptions members(std::int64_t compat_d8) {
+ClusterOptions catchup_members(std::int64_t compat_d8) {
   const NodeOptions usual;
   ClusterOptions options = usual_members();
   options.window = 512;
@@ -35,7 +34,7 @@ class CatchUpCost : public testing::Test {
   // How long a member that missed kPositions needs to learn them all, from its reader's catchup().
   static Duration measure(std::int64_t compat_d8) {
     StackPool stacks;
-    Cluster cluster(world_of_three(), members(compat_d8), stacks);
+    Cluster cluster(world_of_three(), catchup_members(compat_d8), stacks);
     sim::World& world = cluster.world();
     world.run_until(world.now() + Duration::seconds(1));
     cluster.perform({.at = {}, .node = kWriter, .kind = OperationKind::kElect});
@@ -67,7 +66,7 @@ class CatchUpCost : public testing::Test {
       const std::uint64_t burst = std::min<std::uint64_t>(512, kPositions - sent);
       cluster.with_application(kWriter, [&](Application& application) {
         for (std::uint64_t i = 0; i < burst; ++i)
-          application.append_sized(kEntryBytes);
+          application.append_sized(kSmallEntryBytes);
       });
       sent += burst;
       run(cluster, [&] { return writer.image().first_missing(Position{}) > Position{sent}; });

@@ -11,14 +11,14 @@
 namespace holdfast::scenarios {
 namespace {
 
-constexpr std::uint64_t kSeeds = 100;
+constexpr std::uint64_t kCloseCallSeeds = 100;
 
 // All must pass.  Returns in how many it `happened`.
 std::uint64_t seeds_in_which(RunPlan (*draw)(std::uint64_t, sim::Profile),
                              const std::function<bool(const RunResult&)>& happened) {
   StackPool stacks;
   std::uint64_t count = 0;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kCloseCallSeeds; ++seed) {
     const RunResult result = run(draw(seed, sim::Profile::kDefault), stacks);
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << "seed " << seed << ": " << result.note;
     for (const properties::Violation& violation : result.violations)
@@ -28,7 +28,7 @@ std::uint64_t seeds_in_which(RunPlan (*draw)(std::uint64_t, sim::Profile),
   return count;
 }
 
-bool reached(const RunResult& result, Point point) {
+bool has_reached(const RunResult& result, Point point) {
   return result.points[static_cast<std::size_t>(point)] > 0;
 }
 
@@ -38,24 +38,24 @@ bool lost_a_disk(const RunResult& result) {
 
 TEST(CloseCalls, MembersRecoverAmongAnswersThatMustNotCount) {
   const auto misled = [](const RunResult& result) {
-    return lost_a_disk(result) && reached(result, Point::kRecoveryResumed) &&
-           reached(result, Point::kStaleAnswer) && reached(result, Point::kDuplicateAnswer);
+    return lost_a_disk(result) && has_reached(result, Point::kRecoveryResumed) &&
+           has_reached(result, Point::kStaleAnswer) && has_reached(result, Point::kDuplicateAnswer);
   };
-  EXPECT_GE(seeds_in_which(draw_last_witness, misled), kSeeds / 10);
+  EXPECT_GE(seeds_in_which(draw_last_witness, misled), kCloseCallSeeds / 10);
 }
 
 TEST(CloseCalls, DisksAreLostBeforeAnybodyVotes) {
   const auto started = [](const RunResult& result) {
-    return lost_a_disk(result) && reached(result, Point::kVotingFirst);
+    return lost_a_disk(result) && has_reached(result, Point::kVotingFirst);
   };
-  EXPECT_GE(seeds_in_which(draw_first_start_lost_disk, started), kSeeds / 2);
+  EXPECT_GE(seeds_in_which(draw_first_start_lost_disk, started), kCloseCallSeeds / 2);
 }
 
 TEST(CloseCalls, TheNoticeOfAFillFindsATombstone) {
   const auto late = [](const RunResult& result) {
-    return reached(result, Point::kTombstoneStored) && reached(result, Point::kLearnedLate);
+    return has_reached(result, Point::kTombstoneStored) && has_reached(result, Point::kLearnedLate);
   };
-  EXPECT_GE(seeds_in_which(draw_late_fill, late), kSeeds / 10);
+  EXPECT_GE(seeds_in_which(draw_late_fill, late), kCloseCallSeeds / 10);
 }
 
 }  // namespace

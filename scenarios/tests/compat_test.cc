@@ -30,7 +30,7 @@ RunPlan repaired(RunPlan plan) {
   return plan;
 }
 
-RunResult play(const RunPlan& plan) {
+RunResult run_plan(const RunPlan& plan) {
   StackPool stacks;
   return run(plan, stacks);
 }
@@ -44,7 +44,7 @@ std::set<std::string> broken(const RunResult& result) {
 
 // Not merely a rule of the acceptor: an entry that a client was told is in the log is not there.
 void expect_entries_lost(const RunPlan& plan, std::string_view which) {
-  const RunResult result = play(plan);
+  const RunResult result = run_plan(plan);
   EXPECT_EQ(result.exit_code, kSafety) << which;
   const std::set<std::string> names = broken(result);
   EXPECT_TRUE(names.contains("agreement")) << which;
@@ -52,7 +52,7 @@ void expect_entries_lost(const RunPlan& plan, std::string_view which) {
 }
 
 void expect_clean(const RunPlan& plan, std::string_view which) {
-  const RunResult result = play(plan);
+  const RunResult result = run_plan(plan);
   for (const properties::Violation& violation : result.violations)
     ADD_FAILURE() << which << ": " << violation.describe();
   EXPECT_EQ(result.outcome, RunOutcome::kPassed) << which << ": " << result.note;
@@ -93,7 +93,7 @@ TEST_P(ShrunkPlan, PassesByOurs) {
 
 TEST_P(ShrunkPlan, NothingInItCanBeLeftOut) {
   const auto lost = [](const RunPlan& less) {
-    const std::set<std::string> names = broken(play(less));
+    const std::set<std::string> names = broken(run_plan(less));
     return names.contains("agreement") && names.contains("durability");
   };
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
@@ -134,7 +134,7 @@ INSTANTIATE_TEST_SUITE_P(Gaps,
 
 // ---- Random runs, which follow no script
 
-constexpr Duration ms(std::int64_t n) {
+constexpr Duration millis(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
@@ -146,15 +146,15 @@ RunPlan lossy_plan(std::uint64_t seed, int members, Duration appends_every) {
   plan.world.seed = seed;
   plan.world.nodes = members;
   plan.world.quorum = members / 2 + 1;
-  plan.world.length = ms(1000);
-  plan.world.restart_max = ms(11);
+  plan.world.length = millis(1000);
+  plan.world.restart_max = millis(11);
   plan.world.network.loss_ppm = 250'000;
   plan.cluster.store = StoreKind::kMemory;
-  plan.cluster.fetch_delay = ms(1000);
+  plan.cluster.fetch_delay = millis(1000);
   plan.cluster.mesos_compat.d14 = true;
   plan.operations = draw_operations(plan.world,
                                     {.appends_every = appends_every,
-                                     .elections_every = ms(150),
+                                     .elections_every = millis(150),
                                      .truncations_every = {},
                                      .reads_every = {},
                                      .catchups_every = {},
@@ -164,22 +164,22 @@ RunPlan lossy_plan(std::uint64_t seed, int members, Duration appends_every) {
 }
 
 RunPlan draw_g1(std::uint64_t seed) {
-  RunPlan plan = lossy_plan(seed, 5, ms(15));
-  plan.world.network.delay_spread = ms(4);
+  RunPlan plan = lossy_plan(seed, 5, millis(15));
+  plan.world.network.delay_spread = millis(4);
   plan.cluster.mesos_compat.d1 = true;
   return plan;
 }
 
 RunPlan draw_g2(std::uint64_t seed) {
-  RunPlan plan = lossy_plan(seed, 3, ms(30));
+  RunPlan plan = lossy_plan(seed, 3, millis(30));
   plan.world.network.tail_ppm = 150'000;
   plan.world.network.tail_doublings_max = 8;
-  plan.world.schedule.wipes_every = ms(200);
-  plan.world.schedule.fault_length_max = ms(100);
+  plan.world.schedule.wipes_every = millis(200);
+  plan.world.schedule.fault_length_max = millis(100);
   plan.faults = sim::draw_faults(plan.world);
-  plan.cluster.resend_min = ms(10);
-  plan.cluster.resend_max = ms(40);
-  plan.cluster.chosen_interval = ms(2000);
+  plan.cluster.resend_min = millis(10);
+  plan.cluster.resend_max = millis(40);
+  plan.cluster.chosen_interval = millis(2000);
   plan.cluster.mesos_compat.d2 = true;
   return plan;
 }
@@ -212,7 +212,7 @@ TEST_P(RandomRuns, FindThatEntriesAreLostAndNoneWithTheRepair) {
   std::uint64_t objected = 0;
   for (std::uint64_t seed = 1; seed <= GetParam().seeds_max; ++seed) {
     const RunPlan plan = GetParam().draw(seed);
-    const std::set<std::string> names = broken(play(plan));
+    const std::set<std::string> names = broken(run_plan(plan));
     objected += !names.empty();
     if (!names.contains("agreement") || !names.contains("durability")) continue;
     std::cout << GetParam().gap << ": entries lost first at seed " << seed << "; " << objected
@@ -237,7 +237,7 @@ TEST(Swarm, WithD8SwitchedBackNothingIsLost) {
   for (std::uint64_t seed = 1; seed <= 25; ++seed) {
     RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);
     plan.cluster.mesos_compat.d8 = true;
-    const RunResult result = play(plan);
+    const RunResult result = run_plan(plan);
     EXPECT_NE(result.exit_code, kSafety) << "seed " << seed;
     for (const properties::Violation& violation : result.violations) {
       EXPECT_NE(violation.failure, properties::FailureClass::kSafety) << violation.describe();

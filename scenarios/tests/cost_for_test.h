@@ -13,6 +13,8 @@
 
 namespace holdfast::scenarios {
 
+inline constexpr NodeId kWriter{1};
+
 // Returns options for members that use the production defaults for fetching missed entries, and
 // that keep their records in memory.
 inline ClusterOptions usual_members() {

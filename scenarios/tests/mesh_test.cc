@@ -137,9 +137,9 @@ class Machine final : public Process {
   std::optional<Node> node_;
 };
 
-class Story final : private sim::NodeFactory, private sim::Observer {
+class MeshStory final : private sim::NodeFactory, private sim::Observer {
  public:
-  explicit Story(std::uint64_t seed) : lists_name_founders_(seed % 2 == 0) {
+  explicit MeshStory(std::uint64_t seed) : lists_name_founders_(seed % 2 == 0) {
     RunPlan plan = draw_clients(seed, sim::Profile::kDefault);
     plan.cluster.newcomers = 1;
     plan.cluster.preferred = 0;
@@ -249,7 +249,7 @@ class Story final : private sim::NodeFactory, private sim::Observer {
 TEST(Mesh, FollowsTheMembersThroughFaultsAndKeepsACloneOut) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    Story story(seed);
+    MeshStory story(seed);
     story.suffer();
     story.run_for(Duration::seconds(10));
     ASSERT_EQ(story.site(kNewcomer).options.self, kRemoved) << "it has the id that the goal named";

@@ -92,7 +92,7 @@ std::string append(const std::string& bytes) {
   return number(5, 2) + part(7, part(1, bytes));
 }
 
-std::string truncate(std::uint64_t to) {
+std::string truncation_to(std::uint64_t to) {
   return number(5, 3) + part(8, number(1, to));
 }
 
@@ -183,7 +183,7 @@ Fixture of_1_5() {
            {metadata(kVoting, 2),
             learned(4, 2, append("four")),
             learned(5, 2, append("five")),
-            learned(6, 2, truncate(4))},
+            learned(6, 2, truncation_to(4))},
            {metadata(kVoting, 2),
             learned(0, 1, nop()),
             learned(1, 1, append("forgotten")),
@@ -199,7 +199,7 @@ Fixture of_1_5() {
 // and after a restart the truncation is forgotten.  Member 1 was killed before the deletion.
 Fixture truncate_past_itself() {
   return {"truncate_past_itself",
-          {{metadata(kVoting, 2), learned(5, 2, append("five")), learned(6, 2, truncate(9))},
+          {{metadata(kVoting, 2), learned(5, 2, append("five")), learned(6, 2, truncation_to(9))},
            {metadata(kVoting, 2)},
            {metadata(kVoting, 2)}},
           9,
@@ -211,7 +211,7 @@ Fixture truncate_past_itself() {
 Fixture of_1_11_at_its_last_key() {
   constexpr std::uint64_t kLast = 2'147'483'646;
   const std::vector<Entry> all{metadata(kVoting, 5),
-                               learned(kLast - 2, 5, truncate(kLast - 3)),
+                               learned(kLast - 2, 5, truncation_to(kLast - 3)),
                                learned(kLast - 1, 5, append("last but one")),
                                learned(kLast, 5, append("last"))};
   return {"of_1_11_at_its_last_key", {all, all, all}, kLast - 3, kLast, {"last but one", "last"}};
@@ -221,7 +221,7 @@ Fixture of_1_11_at_its_last_key() {
 Fixture of_master_at_the_wide_keys() {
   constexpr std::uint64_t kWide = 9'999'999'999;  // the first position whose key has 21 letters
   const std::vector<Entry> all{metadata(kVoting, 5),
-                               learned(kWide - 2, 5, truncate(kWide - 2)),
+                               learned(kWide - 2, 5, truncation_to(kWide - 2)),
                                learned(kWide - 1, 5, append("narrow")),
                                learned(kWide, 5, append("wide")),
                                written(kWide + 1, 5, 5, append("wider"))};

@@ -48,7 +48,7 @@ std::string replaced(std::string text, const std::string& from, const std::strin
   return text.replace(at, from.size(), to);
 }
 
-std::string error_of(const std::string& text) {
+std::string plan_error_of(const std::string& text) {
   const auto parsed = parse_plan_file(text);
   return parsed ? "no error" : parsed.error();
 }
@@ -79,11 +79,11 @@ RC_GTEST_PROP(PlanFile, ReadsBackWhatWasWritten, ()) {
 TEST(PlanFile, RefusesATrailWithAGap) {
   const std::string text =
       save_plan_file(small_plan(), Recording{.core = 1, .trail = std::string(200, 'x')});
-  EXPECT_THAT(error_of(replaced(text, "scenario recorded.trail.1 ", "# ")),
+  EXPECT_THAT(plan_error_of(replaced(text, "scenario recorded.trail.1 ", "# ")),
               HasSubstr("'recorded.trail.1' is missing"));
-  EXPECT_THAT(error_of(replaced(text, "recorded.trail.2 78", "recorded.trail.2 7g")),
+  EXPECT_THAT(plan_error_of(replaced(text, "recorded.trail.2 78", "recorded.trail.2 7g")),
               HasSubstr("not an even number of digits"));
-  EXPECT_THAT(error_of("holdfast-plan 1\nscenario recorded.property agreement\n"),
+  EXPECT_THAT(plan_error_of("holdfast-plan 1\nscenario recorded.property agreement\n"),
               HasSubstr("recorded.core"));
 }
 
@@ -91,7 +91,7 @@ TEST(PlanFile, OfAnotherBuildIsReadWithoutWhatThisOneDoesNotKnow) {
   std::string text = save_plan_file(small_plan(), Recording{.core = 0x5eed, .fingerprint = 2});
   text = replaced(text, "fault wipe", "fault haunt");
   text += "operation dance at=3ms node=1 arg=1\nscenario log.colour red\n";
-  EXPECT_THAT(error_of(text), HasSubstr("haunt"));
+  EXPECT_THAT(plan_error_of(text), HasSubstr("haunt"));
   EXPECT_EQ(recorded_core(text), 0x5eedu);
   const auto file = parse_foreign_plan_file(text);
   ASSERT_TRUE(file.has_value()) << file.error();
@@ -124,13 +124,13 @@ TEST(PlanFile, NamesTheLineOfWhatItCannotRead) {
            ":";
   };
   const std::string operation = "operation append";
-  EXPECT_THAT(error_of(replaced(text, operation, "operation upend")),
+  EXPECT_THAT(plan_error_of(replaced(text, operation, "operation upend")),
               AllOf(HasSubstr(line_of(operation)), HasSubstr("'upend' is not an operation")));
   const std::string window = "scenario log.window";
-  EXPECT_THAT(error_of(replaced(text, window, "scenario log.widow")),
+  EXPECT_THAT(plan_error_of(replaced(text, window, "scenario log.widow")),
               AllOf(HasSubstr(line_of(window)), HasSubstr("log.widow")));
   const std::string limit = "scenario events_max";
-  EXPECT_THAT(error_of(replaced(text, limit, "scenario events_max x")),
+  EXPECT_THAT(plan_error_of(replaced(text, limit, "scenario events_max x")),
               AllOf(HasSubstr(line_of(limit)), HasSubstr("is not a number")));
 }
 
@@ -138,18 +138,19 @@ TEST(PlanFile, HalfAFileIsNone) {
   const std::string text = save_plan_file(small_plan(), std::nullopt);
   EXPECT_TRUE(parse_plan_file("\xef\xbb\xbf" + text).has_value());
   const std::string half = text.substr(0, text.rfind("\noperation") + 1);
-  EXPECT_THAT(error_of(half), HasSubstr("is truncated"));
+  EXPECT_THAT(plan_error_of(half), HasSubstr("is truncated"));
   // Earlier releases wrote no end.
   EXPECT_TRUE(parse_plan_file(replaced(half, "# A whole file", "# ")).has_value());
 }
 
 TEST(PlanFile, RefusesWhatIsNoPlan) {
-  EXPECT_THAT(error_of(""), HasSubstr("empty"));
-  EXPECT_THAT(error_of("something else\n"), HasSubstr("line 1"));
+  EXPECT_THAT(plan_error_of(""), HasSubstr("empty"));
+  EXPECT_THAT(plan_error_of("something else\n"), HasSubstr("line 1"));
   const std::string text = save_plan_file(small_plan(), Recording{.core = 1, .fingerprint = 2});
-  EXPECT_THAT(error_of(replaced(text, "scenario recorded.core", "# ")), HasSubstr("recorded.core"));
+  EXPECT_THAT(plan_error_of(replaced(text, "scenario recorded.core", "# ")),
+              HasSubstr("recorded.core"));
   // A node that the world does not have.
-  EXPECT_THAT(error_of(replaced(text, "target=2", "target=6")), HasSubstr("wipe"));
+  EXPECT_THAT(plan_error_of(replaced(text, "target=2", "target=6")), HasSubstr("wipe"));
 }
 
 }  // namespace

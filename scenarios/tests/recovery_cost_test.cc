@@ -22,7 +22,6 @@ constexpr std::size_t kWindow = 64;
 constexpr std::uint64_t kPrefix = 1'000'000;
 // Of the prefix, appended and truncated in the run; the rest is where the log starts.
 constexpr std::uint64_t kTruncated = 512;
-constexpr NodeId kWriter{1};
 constexpr NodeId kVictim{3};
 
 // Three members whose settings are those a member has by itself (protocol/replica/options.h).

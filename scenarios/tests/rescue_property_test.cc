@@ -15,9 +15,9 @@ namespace holdfast::scenarios {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-constexpr std::uint64_t kSeeds = 100;
+constexpr std::uint64_t kRescueSeeds = 100;
 #else
-constexpr std::uint64_t kSeeds = 800;
+constexpr std::uint64_t kRescueSeeds = 800;
 #endif
 // Sets of disks that are tried after each run.
 constexpr std::uint64_t kSets = 12;
@@ -68,13 +68,13 @@ void merge_after(std::uint64_t seed, StackPool& stacks, Seen& seen) {
 TEST(RescueProperty, WhatItSaysIsSoWhateverWasLost) {
   StackPool stacks;
   Seen seen;
-  for (std::uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed)
+  for (std::uint64_t seed = 1; seed <= kRescueSeeds && !HasFailure(); ++seed)
     merge_after(seed, stacks, seen);
-  EXPECT_GT(seen.merged, kSeeds * 4);
-  EXPECT_GT(seen.quorums, kSeeds);
-  EXPECT_GT(seen.complete, kSeeds / 10);
-  EXPECT_GT(seen.of_changed_members, kSeeds / 20);
-  EXPECT_GT(seen.missed, kSeeds / 10) << "nothing is ever missing: the test sees nothing";
+  EXPECT_GT(seen.merged, kRescueSeeds * 4);
+  EXPECT_GT(seen.quorums, kRescueSeeds);
+  EXPECT_GT(seen.complete, kRescueSeeds / 10);
+  EXPECT_GT(seen.of_changed_members, kRescueSeeds / 20);
+  EXPECT_GT(seen.missed, kRescueSeeds / 10) << "nothing is ever missing: the test sees nothing";
 }
 
 }  // namespace

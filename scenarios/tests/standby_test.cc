@@ -11,9 +11,9 @@ namespace holdfast::scenarios {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kStandbySeeds = 20;
 #else
-constexpr std::uint64_t kSeeds = 100;
+constexpr std::uint64_t kStandbySeeds = 100;
 #endif
 
 TEST(Standby, ReadsNoHoleAndIsRefusedForAReason) {
@@ -21,7 +21,7 @@ TEST(Standby, ReadsNoHoleAndIsRefusedForAReason) {
   ASSERT_NE(scenario, nullptr);
   StackPool stacks;
   PointCounts reached{};
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kStandbySeeds; ++seed) {
     const RunResult result = run(scenario->draw(seed, sim::Profile::kDefault), stacks);
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << "seed " << seed << ": " << result.note;
     for (const properties::Violation& violation : result.violations)

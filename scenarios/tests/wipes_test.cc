@@ -14,9 +14,9 @@ namespace {
 
 #ifdef __SANITIZE_ADDRESS__
 // Ten times as slow; what it looks for is the same everywhere.
-constexpr std::uint64_t kSeeds = 400;
+constexpr std::uint64_t kWipeSeeds = 400;
 #else
-constexpr std::uint64_t kSeeds = 5000;
+constexpr std::uint64_t kWipeSeeds = 5000;
 #endif
 
 // Points must be reached within so many seeds.
@@ -27,7 +27,7 @@ TEST(Wipes, PassAndReachEveryPathOfARecovery) {
   PointCounts reached{};
   std::uint64_t wipes = 0;
   std::uint64_t events = 0;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kWipeSeeds; ++seed) {
     const RunResult result = run(draw_wipes(seed, sim::Profile::kDefault), stacks);
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << "seed " << seed << ": " << result.note;
     for (const properties::Violation& violation : result.violations)
@@ -37,8 +37,8 @@ TEST(Wipes, PassAndReachEveryPathOfARecovery) {
     for (std::size_t i = 0; seed <= kSeedsToReach && i < reached.size(); ++i)
       reached[i] += result.points[i];
   }
-  EXPECT_GE(wipes, kSeeds * 2);
-  EXPECT_LE(events, kSeeds * 1000) << "too long for a million";
+  EXPECT_GE(wipes, kWipeSeeds * 2);
+  EXPECT_LE(events, kWipeSeeds * 1000) << "too long for a million";
   constexpr std::array kPoints{Point::kFormerIncarnation,
                                Point::kRangeClosed,
                                Point::kStartingAll,

@@ -11,4 +11,5 @@ target_link_options(holdfast_sim_disk INTERFACE
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_disk_test SOURCES disk_host_fixture.h file_system_test.cc sim_disk_test.cc sim_files_test.cc DEPS sim_disk)
+holdfast_test(sim_disk_test PROGRAM world_tests
+  SOURCES disk_host_fixture.h file_system_test.cc sim_disk_test.cc sim_files_test.cc DEPS sim_disk)

@@ -15,7 +15,9 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-std::shared_ptr<File> make(FileSystem& files, const std::string& path, const std::string& bytes) {
+std::shared_ptr<File> make_file(FileSystem& files,
+                                const std::string& path,
+                                const std::string& bytes) {
   std::shared_ptr<File> file;
   EXPECT_EQ(files.open(path, FileSystem::Existing::kTruncate, &file), FileError::kNone) << path;
   files.write(*file, 0, bytes);
@@ -25,7 +27,7 @@ std::shared_ptr<File> make(FileSystem& files, const std::string& path, const std
 std::shared_ptr<File> make_durable(FileSystem& files,
                                    const std::string& path,
                                    const std::string& bytes) {
-  const std::shared_ptr<File> file = make(files, path, bytes);
+  const std::shared_ptr<File> file = make_file(files, path, bytes);
   files.sync(*file);
   EXPECT_EQ(files.sync_directory(path.substr(0, path.rfind('/'))), FileError::kNone);
   return file;
@@ -50,7 +52,7 @@ TEST(FileSystem, NamesAreCheckedAsByPosix) {
   EXPECT_EQ(files.make_directory("/a/"), FileError::kExists);
   EXPECT_EQ(files.make_directory("/"), FileError::kExists);
   EXPECT_EQ(files.make_directory("/x/y"), FileError::kNotFound);
-  make(files, "/a/./f", "1");
+  make_file(files, "/a/./f", "1");
   EXPECT_TRUE(files.exists("//a///f"));
   EXPECT_EQ(files.make_directory("/a/f/b"), FileError::kNotDirectory);
   EXPECT_EQ(files.make_directory("/a/../b"), FileError::kInvalid);
@@ -65,15 +67,15 @@ TEST(FileSystem, NamesAreCheckedAsByPosix) {
   EXPECT_EQ(files.sync_directory("/b"), FileError::kNotFound);
   std::shared_ptr<File> file;
   EXPECT_EQ(files.open("/a", FileSystem::Existing::kKeep, &file), FileError::kIsDirectory);
-  make(files, "/a/e", "2");
+  make_file(files, "/a/e", "2");
   EXPECT_THAT(names(files, "/a"), ElementsAre("e", "f"));
 }
 
 TEST(FileSystem, SyncedBytesNeedASyncedName) {
   FileSystem files(DirectoryModel::kStrictPosix);
-  files.sync(*make(files, "/named", "1"));
+  files.sync(*make_file(files, "/named", "1"));
   EXPECT_EQ(files.sync_directory("/"), FileError::kNone);
-  files.sync(*make(files, "/unnamed", "2"));
+  files.sync(*make_file(files, "/unnamed", "2"));
   const std::shared_ptr<File> named = files.find("/named");
   files.write(*named, 1, " and more");
   EXPECT_EQ(content_of(files, "/named"), "1 and more");
@@ -88,9 +90,9 @@ TEST(FileSystem, SyncedBytesNeedASyncedName) {
 
 TEST(FileSystem, AJournalCommitsEarlierNamesWithAnySync) {
   FileSystem files(DirectoryModel::kJournaled);
-  make(files, "/a", "1");
-  files.sync(*make(files, "/b", "2"));
-  make(files, "/c", "3");
+  make_file(files, "/a", "1");
+  files.sync(*make_file(files, "/b", "2"));
+  make_file(files, "/c", "3");
   files.lose_power(kLoseAll, 1);
   EXPECT_THAT(names(files, "/"), ElementsAre("a", "b"));
   EXPECT_EQ(content_of(files, "/a"), "") << "its name was committed, its bytes were not";
@@ -161,7 +163,7 @@ TEST(FileSystem, AnUnsyncedTruncationMayComeUndone) {
   for (std::uint64_t key = 0; key < 20; ++key) {
     FileSystem files(DirectoryModel::kStrictPosix);
     make_durable(files, "/f", "old content");
-    make(files, "/f", "new");
+    make_file(files, "/f", "new");
     files.lose_power({.data = UnsyncedData::kPrefix}, mix(key, 7));
     const std::string found = content_of(files, "/f");
     undone = undone || found == "old content";
@@ -277,10 +279,10 @@ TEST(FileSystem, AnImageRestoresOldFilesDurably) {
   FileSystem files(DirectoryModel::kStrictPosix);
   EXPECT_EQ(files.make_directory("/d"), FileError::kNone);
   EXPECT_EQ(files.make_directory("/d/e"), FileError::kNone);
-  make(files, "/d/e/f", "old");
+  make_file(files, "/d/e/f", "old");
   const FileSystemImage image = files.snapshot();
-  make(files, "/d/e/f", "newer");
-  make(files, "/g", "new");
+  make_file(files, "/d/e/f", "newer");
+  make_file(files, "/g", "new");
   files.restore(image);
   files.lose_power(kLoseAll, 1);
   EXPECT_EQ(content_of(files, "/d/e/f"), "old");
@@ -292,9 +294,9 @@ TEST(FileSystem, AnImageRestoresOldFilesDurably) {
 
 TEST(FileSystem, FlipsTheChosenBitOfMatchingFiles) {
   FileSystem files(DirectoryModel::kStrictPosix);
-  make(files, "/1.log", "a");
-  make(files, "/2.ldb", "b");
-  make(files, "/3.log", "cd");
+  make_file(files, "/1.log", "a");
+  make_file(files, "/2.ldb", "b");
+  make_file(files, "/3.log", "cd");
   EXPECT_EQ(files.flip_bit(".tmp", 3), std::nullopt);
   EXPECT_EQ(files.flip_bit(".log", 24 + 9), "/3.log");
   EXPECT_EQ(content_of(files, "/1.log") + content_of(files, "/2.ldb") + content_of(files, "/3.log"),

@@ -9,4 +9,4 @@ holdfast_layer(explore
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(explore_test SOURCES bounds_test.cc search_test.cc walk_test.cc DEPS explore)
+holdfast_test(explore_test PROGRAM checker_tests SOURCES bounds_test.cc search_test.cc walk_test.cc DEPS explore)

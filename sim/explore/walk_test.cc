@@ -44,7 +44,10 @@ struct Found : Walked {
   Violation violation;
 };
 
-Found walked(Threads& space, std::uint64_t walks, Choice choice, std::uint32_t bug_depth = 1) {
+Found walk_threads(Threads& space,
+                   std::uint64_t walks,
+                   Choice choice,
+                   std::uint32_t bug_depth = 1) {
   Found found;
   const WalkOptions options{.walks = walks, .seed = 3, .choice = choice, .bug_depth = bug_depth};
   static_cast<Walked&>(found) = walk(space, options, {}, found.violation);
@@ -54,7 +57,7 @@ Found walked(Threads& space, std::uint64_t walks, Choice choice, std::uint32_t b
 TEST(Walk, EndsWhenNothingCanHappen) {
   Threads space(2, 10);
   for (const Choice choice : {Choice::kUniform, Choice::kPriorities}) {
-    const Found all = walked(space, 50, choice, 4);
+    const Found all = walk_threads(space, 50, choice, 4);
     EXPECT_EQ(all.walks, 50u);
     EXPECT_EQ(all.steps, 50u * 21);
     EXPECT_EQ(all.longest, 21u);
@@ -66,8 +69,8 @@ TEST(Walk, EndsWhenNothingCanHappen) {
 TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
   Threads space(2, 30);
   space.wrong = {30, 0, 1};
-  EXPECT_EQ(walked(space, 1000, Choice::kUniform).violation.text, "");
-  const Found found = walked(space, 1000, Choice::kPriorities);
+  EXPECT_EQ(walk_threads(space, 1000, Choice::kUniform).violation.text, "");
+  const Found found = walk_threads(space, 1000, Choice::kPriorities);
   ASSERT_EQ(found.violation.text, "wrong");
   EXPECT_LT(found.walks, 20u);
   EXPECT_EQ(found.violation.events.size(), 31u);
@@ -78,16 +81,16 @@ TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
 TEST(Walk, ByPrioritiesMeetsWhatNeedsAChange) {
   Threads space(2, 30);
   space.wrong = {17, 13, 0};
-  EXPECT_EQ(walked(space, 20'000, Choice::kPriorities, 1).violation.text, "");
-  EXPECT_EQ(walked(space, 20'000, Choice::kPriorities, 2).violation.text, "wrong");
+  EXPECT_EQ(walk_threads(space, 20'000, Choice::kPriorities, 1).violation.text, "");
+  EXPECT_EQ(walk_threads(space, 20'000, Choice::kPriorities, 2).violation.text, "wrong");
 }
 
 TEST(Walk, IsTheSameAgain) {
   Threads space(3, 8);
   space.wrong = {5, 5, 5, 1};
   for (const Choice choice : {Choice::kUniform, Choice::kPriorities}) {
-    const Found first = walked(space, 100'000, choice, 5);
-    const Found again = walked(space, 100'000, choice, 5);
+    const Found first = walk_threads(space, 100'000, choice, 5);
+    const Found again = walk_threads(space, 100'000, choice, 5);
     EXPECT_EQ(first.walks, again.walks);
     EXPECT_EQ(first.violation.events, again.violation.events);
   }

@@ -24,7 +24,7 @@ namespace {
 
 using testing::HasSubstr;
 
-std::optional<std::string> nobody(const std::string&) {
+std::optional<std::string> no_holder(const std::string&) {
   return std::nullopt;
 }
 
@@ -58,7 +58,7 @@ Inspection inspect_files(const std::map<std::string, std::string>& files) {
   OverlayEnv env;
   for (const auto& [name, bytes] : files)
     env.put(name, bytes);
-  Inspection inspection = inspect(env, "d", nobody);
+  Inspection inspection = inspect(env, "d", no_holder);
   EXPECT_EQ(env.files(), files);
   return inspection;
 }
@@ -87,10 +87,10 @@ TEST(Inspect, AReplicaInGoodHealth) {
 }
 
 TEST(Inspect, WhatIsNoLogIsForeign) {
-  EXPECT_EQ(exit_code(inspect(*leveldb::Env::Default(), "/nonexistent", nobody)), 4);
+  EXPECT_EQ(exit_code(inspect(*leveldb::Env::Default(), "/nonexistent", no_holder)), 4);
   OverlayEnv env;
   env.put("d/passwd", "root");
-  EXPECT_EQ(exit_code(inspect(env, "d", nobody)), 4);
+  EXPECT_EQ(exit_code(inspect(env, "d", no_holder)), 4);
 }
 
 TEST(Inspect, ALockedDirectoryIsNotRead) {
@@ -121,7 +121,7 @@ TEST(Inspect, WhatCannotBeReadIsNeitherMissingNorDamaged) {
     batch.actions = {learned({position}, Value::nop())};
     ASSERT_TRUE(store.write(batch).has_value());
   }
-  const Inspection inspection = inspect(env, "d", nobody);
+  const Inspection inspection = inspect(env, "d", no_holder);
   EXPECT_EQ(exit_code(inspection), 10);
   EXPECT_THAT(to_text(inspection, Detail::kSummary), HasSubstr(".ldb: Permission denied"));
   EXPECT_THAT(to_text(inspection, Detail::kSummary), HasSubstr("verdict    unreadable"));
@@ -143,7 +143,7 @@ TEST(Inspect, ADamagedRecordDoesNotHideTheOthers) {
     Codec().encode_record(learned({2}, Value::nop()), record);
     ASSERT_TRUE(db->Put({}, "0000000003", record).ok());
   }
-  const Inspection inspection = inspect(env, "d", nobody);
+  const Inspection inspection = inspect(env, "d", no_holder);
   EXPECT_EQ(exit_code(inspection), 3);
   EXPECT_EQ(inspection.records.size(), 2u);
   ASSERT_EQ(inspection.findings.size(), 1u);

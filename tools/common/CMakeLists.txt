@@ -29,4 +29,4 @@ set_source_files_properties(build.cc PROPERTIES COMPILE_DEFINITIONS HOLDFAST_VER
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(tool_common_test SOURCES files_test.cc latency_histogram_test.cc DEPS tool_common)
+holdfast_test(tool_common_test PROGRAM tool_tests SOURCES files_test.cc latency_histogram_test.cc DEPS tool_common)

@@ -38,4 +38,4 @@ holdfast_rest_is_for_developers()
 
 add_subdirectory(upgrades)
 
-holdfast_test(sim_cli_test SOURCES commit_test.cc DEPS sim_cli)
+holdfast_test(sim_cli_test PROGRAM simulator_tests SOURCES commit_test.cc DEPS sim_cli)

@@ -6,6 +6,6 @@ holdfast_include_parsed(holdfast_source_hash common)
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(source_tokens_test SOURCES tokens.cc tokens_test.cc DEPS env)
+holdfast_test(source_tokens_test PROGRAM tool_tests SOURCES tokens.cc tokens_test.cc DEPS env)
 add_test(NAME source_hash
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/source_hash_test.py $<TARGET_FILE:holdfast_source_hash>)

@@ -21,4 +21,5 @@ endif()
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(simulation_test SOURCES simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(simulation_test PROGRAM testing_tests
+  SOURCES simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)

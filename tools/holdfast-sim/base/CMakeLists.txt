@@ -11,6 +11,6 @@ holdfast_layer(sim_base PARSED tool
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_base_test
+holdfast_test(sim_base_test PROGRAM simulator_tests
   SOURCES event_text_test.cc play_test.cc pool_test.cc print_test.cc record_test.cc service_text_test.cc
   DEPS sim_base)

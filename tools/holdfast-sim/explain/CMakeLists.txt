@@ -23,4 +23,4 @@ target_include_directories(holdfast_sim_explain PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_explain_test SOURCES story_test.cc DEPS sim_explain)
+holdfast_test(sim_explain_test PROGRAM simulator_tests SOURCES story_test.cc DEPS sim_explain)

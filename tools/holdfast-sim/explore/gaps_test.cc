@@ -17,12 +17,12 @@ namespace {
 
 using scenarios::Explored;
 
-struct Played {
+struct Replayed {
   Explored explored;
   scenarios::ReplayVerdict tried;
 };
 
-Played played(const LoadedSchedule& schedule, bool repaired) {
+Replayed played(const LoadedSchedule& schedule, bool repaired) {
   const ExploreModel& model = *schedule.model;
   scenarios::Configuration configuration =
       *std::ranges::find(scenarios::configurations(), model.name, &scenarios::Configuration::name);

@@ -7,4 +7,5 @@ holdfast_layer(sim_farm PARSED tool
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_farm_test SOURCES merge_test.cc shard_test.cc DEPS sim_farm LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(sim_farm_test PROGRAM simulator_tests
+  SOURCES merge_test.cc shard_test.cc DEPS sim_farm LIBS rapidcheck rapidcheck_gtest)

@@ -24,4 +24,4 @@ target_include_directories(holdfast_sim_picture PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_picture_test SOURCES picture_test.cc DEPS sim_picture)
+holdfast_test(sim_picture_test PROGRAM simulator_tests SOURCES picture_test.cc DEPS sim_picture)

@@ -26,4 +26,5 @@ target_include_directories(holdfast_sim_run PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_run_test SOURCES guide_test.cc ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)
+holdfast_test(sim_run_test PROGRAM simulator_tests
+  SOURCES guide_test.cc ledger_test.cc points_test.cc quarantine_test.cc DEPS sim_run)

@@ -6,4 +6,4 @@ holdfast_layer(testing_definition
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(checks_test SOURCES checks_test.cc DEPS testing_definition)
+holdfast_test(checks_test PROGRAM testing_tests SOURCES checks_test.cc DEPS testing_definition)

@@ -40,7 +40,7 @@ struct Workload {
 };
 
 // Of a correct machine.  An unanswered call happens in time, late or never.
-History play(const Workload& load, Call& dice) {
+History play_workload(const Workload& load, Call& dice) {
   History history(load.calls);
   std::multimap<std::uint64_t, Call*> happenings;
   for (std::uint64_t i = 0; i < load.calls; ++i) {
@@ -98,7 +98,7 @@ bool by_brute_force(History history, const Model& model, Instant until = Instant
   return std::ranges::all_of(keys, [&](auto& key) { return has_order(key.second, "", model); });
 }
 
-void spoil(History& history, Call& dice) {
+void spoil_a_call(History& history, Call& dice) {
   Call& call = history[dice.draw(history.size())];
   const Call& other = history[dice.draw(history.size())];
   if (call.outcome != Outcome::kOk) return;
@@ -127,9 +127,9 @@ TEST(Linearizable, AgreesWithBruteForceOn100000SmallHistories) {
                         .failed = 5,
                         .unknown = dice.draw(3) * 15,
                         .inputs = dice.draw(2) * 2};
-    History history = play(load, dice);
+    History history = play_workload(load, dice);
     for (std::uint64_t i = dice.draw(3); i > 0; --i)
-      spoil(history, dice);
+      spoil_a_call(history, dice);
     const auto objection = linearizable(load.model).find(history);
     ASSERT_EQ(!objection, by_brute_force(history, load.model)) << seed << '\n' << to_text(history);
     if (!objection) continue;
@@ -159,7 +159,7 @@ TEST(Checks, Judge10000CallsOn10Keys) {
       {"register", register_model}, {"list", list_model}, {"own model", mixed_model}};
   for (const auto& [name, model] : models) {
     Call dice;
-    History history = play(
+    History history = play_workload(
         {.model = model, .calls = 10'000, .keys = 10, .overlap = 30, .failed = 2, .unknown = 5},
         dice);
     EXPECT_FALSE(timed(name.c_str(), linearizable(model), history));
@@ -258,7 +258,8 @@ TEST(Sightings, AreCountedAsOccurrencesDoes) {
   int objections = 0;
   for (std::uint64_t seed = 0; seed < 2000; ++seed) {
     Call dice{.seed = seed};
-    History history = play({.model = list_model, .calls = 6, .overlap = 1, .failed = 10}, dice);
+    History history =
+        play_workload({.model = list_model, .calls = 6, .overlap = 1, .failed = 10}, dice);
     // Texts that overlap, and that are parts of each other.
     for (Call& call : history) {
       std::string& text = call.role == Role::kWrite ? call.input : call.output;
@@ -276,7 +277,8 @@ TEST(Sightings, AreCountedAsOccurrencesDoes) {
 
 TEST(HistoryText, ComesBackAsItWasWritten) {
   Call dice;
-  History history = play({.model = list_model, .calls = 40, .failed = 20, .unknown = 20}, dice);
+  History history =
+      play_workload({.model = list_model, .calls = 40, .failed = 20, .unknown = 20}, dice);
   history[0].key = "";
   history[0].name = "two words";
   history[0].member = NodeId{255};

@@ -19,7 +19,7 @@ target_include_directories(holdfast_sim_own PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(sim_own_explore_test SOURCES explore_test.cc DEPS sim_own)
+holdfast_test(sim_own_explore_test PROGRAM testing_tests SOURCES explore_test.cc DEPS sim_own)
 
 foreach(case bugs exhausts)
   add_test(NAME explore_store_${case}

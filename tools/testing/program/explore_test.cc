@@ -87,7 +87,7 @@ struct List final : StateMachine {
 
 using Simulation = testing::Simulation<List>;
 
-Simulation list(List::Hook at_start = nullptr, List::Hook after_batch = nullptr) {
+Simulation list_simulation(List::Hook at_start = nullptr, List::Hook after_batch = nullptr) {
   Simulation simulation("list", std::move(at_start), std::move(after_batch));
   simulation.write("append", [](List& l, Call& c) { c.outcome = l.append(c.input, c.id()); })
       .read("get", [](List& l, Call& c) { c.returns(l.get()); })
@@ -106,7 +106,7 @@ Simulation list(List::Hook at_start = nullptr, List::Hook after_batch = nullptr)
 
 // With one more call, "act".
 Simulation acting(std::function<void(List&)> act, List::Hook at_start = nullptr) {
-  return list(std::move(at_start))
+  return list_simulation(std::move(at_start))
       .call("act", To::kAnyMember, [act = std::move(act)](List& l, Call& c) {
         act(l);
         c.outcome = Outcome::kOk;
@@ -225,7 +225,7 @@ TEST(Folder, RenamesWholeOrNotAtAll) {
 
 TEST_F(ExploreOwn, EndsWithACertificate) {
   const std::string json = folder_ + "/certificate.json";
-  EXPECT_EQ(explore(list(), "--members 2 --audit --json " + json), 0) << said_;
+  EXPECT_EQ(explore(list_simulation(), "--members 2 --audit --json " + json), 0) << said_;
   EXPECT_THAT(said_, HasSubstr("exhausted: list, append=2 get=1 crash=1\n"));
   EXPECT_THAT(said_, HasSubstr("judged by: linearizable, standbys_agree"));
   EXPECT_THAT(read_file(json).value(), HasSubstr("\"ending\": \"exhausted\""));
@@ -234,7 +234,8 @@ TEST_F(ExploreOwn, EndsWithACertificate) {
 
 // A write that comes again tells a member that has restarted who coordinates, and nothing else.
 TEST_F(ExploreOwn, NamesWhomAMemberTakesForTheCoordinator) {
-  const Simulation reads = list([](List& l) { maybe(l.host.files().read("f").has_value()); });
+  const Simulation reads =
+      list_simulation([](List& l) { maybe(l.host.files().read("f").has_value()); });
   const std::string budget = "--budget append=1,crash=1,alarm=1 --where crash=2,alarm=1";
   EXPECT_EQ(explore(reads, budget + " --members 2 --audit"), 0) << said_;
 }
@@ -255,7 +256,7 @@ TEST_F(ExploreOwn, BothEnginesFindTheSameStates) {
 }
 
 TEST_F(ExploreOwn, EveryKindOfSearchFindsABugAndSavesASchedule) {
-  const Simulation simulation = list(nullptr, [](List& l) {
+  const Simulation simulation = list_simulation(nullptr, [](List& l) {
     if (l.text == "<1>" && l.has_led) l.text += "!";
   });
   const std::string files = " --junit " + folder_ + "/junit.xml --html " + folder_ + "/page.html";
@@ -276,10 +277,10 @@ TEST_F(ExploreOwn, EveryKindOfSearchFindsABugAndSavesASchedule) {
 TEST_F(ExploreOwn, GoesOnWhereItWasStopped) {
   const std::string search = "--members 2 --budget append=2,get=2,crash=1 --order depth";
   const std::string resume = " --resume " + folder_ + "/kept";
-  const nlohmann::json whole = certificate(list(), search);
-  EXPECT_EQ(explore(list(), search + resume + " --time 1ns"), 14) << said_;
-  EXPECT_EQ(explore(list(), search + resume + " --files eager"), 2) << said_;
-  const nlohmann::json rest = certificate(list(), search + resume);
+  const nlohmann::json whole = certificate(list_simulation(), search);
+  EXPECT_EQ(explore(list_simulation(), search + resume + " --time 1ns"), 14) << said_;
+  EXPECT_EQ(explore(list_simulation(), search + resume + " --files eager"), 2) << said_;
+  const nlohmann::json rest = certificate(list_simulation(), search + resume);
   EXPECT_EQ(rest.at("sessions").get<int>(), 2);
   EXPECT_EQ(rest.at("states_sum"), whole.at("states_sum"));
 }
@@ -349,7 +350,7 @@ TEST_F(ExploreOwn, AKilledProcessLeavesFilesUnsynced) {
 }
 
 TEST_F(ExploreOwn, CrashesAtAMomentBeforeTheAnswer) {
-  Simulation simulation = list();
+  Simulation simulation = list_simulation();
   simulation.write("marked", [](List& l, Call& c) {
     c.outcome = l.append(c.input, c.id());
     l.host.moment("before_answer");
@@ -367,7 +368,7 @@ TEST_F(ExploreOwn, CrashesAtAMomentBeforeTheAnswer) {
 }
 
 TEST_F(ExploreOwn, RepeatsAWriteUnderItsId) {
-  Simulation simulation = list();
+  Simulation simulation = list_simulation();
   simulation.write("keyless", [](List& l, Call& c) { c.outcome = l.append(c.input, {}); });
   EXPECT_EQ(explore(simulation, "--members 2 --budget append=1,retry=1,get=1"), 0) << said_;
   EXPECT_EQ(explore(simulation, "--members 2 --budget keyless=1,retry=1,get=1"), 12) << said_;
@@ -376,7 +377,7 @@ TEST_F(ExploreOwn, RepeatsAWriteUnderItsId) {
 }
 
 TEST_F(ExploreOwn, AsksInvariantsOfAllLiveInstances) {
-  Simulation simulation = list();
+  Simulation simulation = list_simulation();
   simulation.always("one_leader", [](const std::vector<const List*>& all) {
     return std::ranges::count(all, true, &List::has_led) > 1 ? "two have led" : "";
   });
@@ -389,7 +390,7 @@ TEST_F(ExploreOwn, AsksInvariantsOfAllLiveInstances) {
 }
 
 TEST_F(ExploreOwn, FindsAStandbyThatDiffers) {
-  const Simulation simulation = list(nullptr, [](List& l) {
+  const Simulation simulation = list_simulation(nullptr, [](List& l) {
     if (l.text == "<1>" && l.has_led) l.text += "!";
   });
   EXPECT_EQ(explore(simulation, "--members 2 --budget append=2"), 12) << said_;
@@ -402,7 +403,7 @@ TEST_F(ExploreOwn, FindsAStandbyThatDiffers) {
 TEST_F(ExploreOwn, TellsLocalVariablesApart) {
   int missed_on_trust = 0;
   for (const std::string wrong : {"a", "b"}) {
-    const Simulation simulation = with_flags(list([wrong](List& l) {
+    const Simulation simulation = with_flags(list_simulation([wrong](List& l) {
       l.follow();
       l.changed.await([&] { return !l.flags.empty(); });
       const std::string first = *l.flags.begin();
@@ -419,7 +420,7 @@ TEST_F(ExploreOwn, TellsLocalVariablesApart) {
 }
 
 TEST_F(ExploreOwn, AnAuditFindsWhatTheDigestLeavesOut) {
-  Simulation simulation = with_flags(list());
+  Simulation simulation = with_flags(list_simulation());
   simulation.call("tell", To::kAnyMember, [](List& l, Call& c) { c.returns(l.hidden); });
   EXPECT_EQ(explore(simulation, "--members 1 --budget a=1,b=1,tell=1 --audit"), 13) << said_;
   EXPECT_THAT(said_, HasSubstr("a field that its digest leaves out"));
@@ -464,7 +465,8 @@ TEST_F(ExploreOwn, WhatIsNotModelledDoesNotPass) {
   EXPECT_EQ(explore(endless, arguments + " --files eager"), 14) << said_;
   EXPECT_THAT(said_, HasSubstr("without end"));
 
-  const Simulation draws = list().call("act", To::kAnyMember, [](List&, Call& c) { c.draw(2); });
+  const Simulation draws =
+      list_simulation().call("act", To::kAnyMember, [](List&, Call& c) { c.draw(2); });
   EXPECT_EQ(explore(draws, arguments), 14) << said_;
   EXPECT_EQ(explore(draws, arguments + " --seed 7"), 0) << said_;
 
@@ -476,13 +478,13 @@ TEST_F(ExploreOwn, WhatIsNotModelledDoesNotPass) {
 }
 
 TEST_F(ExploreOwn, ALimitLeavesNoCertificate) {
-  EXPECT_EQ(explore(list(), "--budget append=3,get=2,crash=1 --time 1ns"), 14) << said_;
+  EXPECT_EQ(explore(list_simulation(), "--budget append=3,get=2,crash=1 --time 1ns"), 14) << said_;
   EXPECT_THAT(said_, HasSubstr("the time is up"));
   EXPECT_THAT(said_, Not(HasSubstr("covered")));
 }
 
 TEST_F(ExploreOwn, RefusesWhatItCannotDo) {
-  Simulation simulation = list();
+  Simulation simulation = list_simulation();
   simulation.keys({"a", "b", "c", "d"}).without(testing::Faults::kWipes);
   const std::pair<const char*, const char*> cases[] = {
       {"--budget put=1", "'put' is not a call of 'list'; use append, get"},
@@ -524,11 +526,11 @@ TEST_F(ExploreOwn, RefusesADamagedSchedule) {
   };
   for (const auto& [text, message] : cases) {
     ASSERT_EQ(write_file(file_, text), "");
-    EXPECT_EQ(replay(list()), 2) << text;
+    EXPECT_EQ(replay(list_simulation()), 2) << text;
     EXPECT_THAT(said_, ContainsRegex(message));
   }
   ASSERT_EQ(write_file(file_, head + "boot 1\r\n  crash 1 0  # why\n"), "");
-  EXPECT_EQ(replay(list()), 0) << said_;
+  EXPECT_EQ(replay(list_simulation()), 0) << said_;
 }
 
 }  // namespace

@@ -9,4 +9,4 @@ holdfast_layer(protocols
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(protocols_test SOURCES protocols_test.cc calls_test.cc DEPS protocols)
+holdfast_test(protocols_test PROGRAM testing_tests SOURCES protocols_test.cc calls_test.cc DEPS protocols)

@@ -35,11 +35,15 @@ class Forger : public StateMachine {
 
   void lead() override { service_.lead(); }
 
-  Position append(Payload entry) { return host_.log().current_writer().append(entry).position; }
+  Position append_entry(Payload entry) {
+    return host_.log().current_writer().append(entry).position;
+  }
 
-  Position append(const ServiceRecord& record) { return append(encode_service_record(record)); }
+  Position append_entry(const ServiceRecord& record) {
+    return append_entry(encode_service_record(record));
+  }
 
-  void command(std::string_view bytes) { append({ServiceRecord::Kind::kCommand, bytes}); }
+  void command(std::string_view bytes) { append_entry({ServiceRecord::Kind::kCommand, bytes}); }
 
   void truncate(Position to) { maybe(host_.log().current_writer().truncate(to).ok()); }
 
@@ -51,14 +55,14 @@ class Forger : public StateMachine {
     maybe(state.reset() && state.apply({ServiceRecord::Kind::kCommand, text}, Position{1}, 0) &&
           state.save(sink));
     sink.finish();
-    const Position mark = append({ServiceRecord::Kind::kMark});
+    const Position mark = append_entry({ServiceRecord::Kind::kMark});
     for (std::size_t i = lost_pieces; i < spool.pieces(); ++i)
-      append({ServiceRecord::Kind::kPiece, spool.get(i)});
-    append({.kind = ServiceRecord::Kind::kEnd,
-            .mark = mark,
-            .size = spool.sum().size,
-            .checksum = spool.sum().checksum,
-            .history = 77});
+      append_entry({ServiceRecord::Kind::kPiece, spool.get(i)});
+    append_entry({.kind = ServiceRecord::Kind::kEnd,
+                  .mark = mark,
+                  .size = spool.sum().size,
+                  .checksum = spool.sum().checksum,
+                  .history = 77});
     return mark;
   }
 
@@ -128,7 +132,7 @@ TEST(UnusualLogs, TheMembersStopIfTheOnlySnapshotLacksAPiece) {
 TEST(UnusualLogs, TheCoordinatorReplacesASnapshotThatWasTruncated) {
   const auto forge = [](Forger& log) {
     log.command("a");
-    const Position next = log.append(std::make_shared<const std::string>("plain"));
+    const Position next = log.append_entry(std::make_shared<const std::string>("plain"));
     maybe(log.text().has_value());
     log.truncate(next);
   };
@@ -137,14 +141,14 @@ TEST(UnusualLogs, TheCoordinatorReplacesASnapshotThatWasTruncated) {
 
 TEST(UnusualLogs, APlainAppendIsPassedOver) {
   const auto forge = [](Forger& log) {
-    log.append(std::make_shared<const std::string>("plain"));
+    log.append_entry(std::make_shared<const std::string>("plain"));
     log.command("a");
   };
   EXPECT_TRUE(holds(play_forged(forge, "a")));
 }
 
 TEST(UnusualLogs, AnEntryOfANewerFormatStopsTheMember) {
-  const auto forge = [](Forger& log) { log.append({static_cast<ServiceRecord::Kind>(6)}); };
+  const auto forge = [](Forger& log) { log.append_entry({static_cast<ServiceRecord::Kind>(6)}); };
   EXPECT_THAT(play_forged(forge, "").text, ::testing::HasSubstr("this release does not know"));
 }
 

@@ -7,4 +7,4 @@ foreach(case numbers since retention last_member untimed lines limits terminal)
     LABELS real TIMEOUT 600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
 endforeach()
 
-holdfast_test(input_times_test SOURCES times_test.cc DEPS commands LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(input_times_test PROGRAM tool_tests SOURCES times_test.cc DEPS commands LIBS rapidcheck rapidcheck_gtest)
