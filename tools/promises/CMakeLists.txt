@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # All that earlier releases offered is still there (docs/reference/compatibility.md).  Debian's python3, because that is
 # whose protobuf is there.
 foreach(topic changed commands configuration exit_codes format3 running simulator sources)
@@ -25,4 +27,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME promises_programs
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
   set_tests_properties(promises_programs PROPERTIES LABELS real TIMEOUT 600)
+  holdfast_leave_to_night(installed promises_programs)
 endif()

@@ -5,6 +5,7 @@ set_target_properties(holdfast_source_hash PROPERTIES OUTPUT_NAME source_hash)
 holdfast_include_parsed(holdfast_source_hash common)
 
 holdfast_rest_is_for_developers()
+holdfast_schedule_tests()
 
 holdfast_test(source_tokens_test PROGRAM tool_tests SOURCES tokens.cc tokens_test.cc DEPS env)
 add_test(NAME source_hash

@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # The simulator and the model checker with earlier releases (scenarios/releases); not installed.
 add_executable(holdfast-upgrades explore.cc explore.h main.cc)
 target_link_libraries(holdfast-upgrades
@@ -11,4 +13,5 @@ foreach(version IN LISTS built)
   add_test(NAME upgrades_${version}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrades_test.py $<TARGET_FILE:holdfast-upgrades> ${version})
   set_tests_properties(upgrades_${version} PROPERTIES LABELS sim TIMEOUT 900)
+  holdfast_leave_to_night(upgrades upgrades_${version})
 endforeach()

@@ -18,6 +18,7 @@ file(CONFIGURE OUTPUT names/system_call_names.inc CONTENT "${calls}\n")
 target_include_directories(holdfast_sim_own PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/names)
 
 holdfast_rest_is_for_developers()
+holdfast_schedule_tests()
 
 holdfast_test(sim_own_explore_test PROGRAM testing_tests SOURCES explore_test.cc DEPS sim_own)
 

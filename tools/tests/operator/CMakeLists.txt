@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 foreach(case first_cluster refusals chosen_ports local_steps pipes completions)
   add_test(NAME operator_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/daily_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
