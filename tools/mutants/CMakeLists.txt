@@ -8,6 +8,5 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   set_tests_properties(certificates_all PROPERTIES LABELS long TIMEOUT 3600)
 endif()
 
-add_test(NAME proofs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/proofs_test.py)
 add_test(NAME drawn_mutants COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/draw_test.py)
 add_test(NAME line_coverage COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/line_coverage_test.py)

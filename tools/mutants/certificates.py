@@ -3,17 +3,20 @@
 makes them again; their counts may then change, but not their endings.
 
 certificates.py [--write] [--quick] [--slow] [--resume] PROGRAM: repeated, each must come out as it was written.  --quick
-leaves out those with more than 100,000 states.  All of --slow take four hours: with --resume, what came out is noted in
+leaves out those with more than 100,000 states.  All of --slow take hours: with --resume, what came out is noted in
 build/certificates/repeated.json, and what that says of these very sources is left out.
 certificates.py --engines [--most N] [--only TEXT] [--resume] PROGRAM: those with at most N states (100,000) are gone through
 by the reference as well, which must meet the same states.  build/certificates/engines.json then says so, and --resume leaves
 out what it says of these very sources and of such a PROGRAM, with sanitizers or without.
 certificates.py --storage [--most N] [--only TEXT] [--resume] PROGRAM: the writes that members make in explorations with at
 most N states (2,000,000) are cut off by losses of power, on LevelDB.  build/certificates/storage.json then says so.
+certificates.py --fingerprint [--most N] [--slow] PROGRAM: prints one hash of the states that the explorations with at most N
+states (1,000,000) meet; ./dev proofs uses it as a short check.
 """
 
 import argparse
 import datetime
+import hashlib
 import json
 import os
 import pathlib
@@ -122,14 +125,14 @@ EXPLORATIONS = [
       for elected, lost in ((2, 1), (3, 1), (2, 2), (3, 3), (2, 3), (3, 2))),
 ]
 
-# Two elections, one of them in the script: by who is elected and whose disk is lost.  Together every schedule of the
-# budget.
+# Two elections, one of them in the script: by who is elected and whose disk is lost.  Members 2 and 3 are alike, so the
+# parts in which 3 is elected are left out: they mirror those in which 2 is.
 WIPES = [("elected", "elect=1,append=2,wipe=1", "--where", f"elect={elected},wipe={lost}", *CONNECTIONS, *DEPTH)
-         for elected in (1, 2, 3) for lost in (1, 2, 3)]
+         for elected in (1, 2) for lost in (1, 2, 3)]
 
 # The same, by who is elected.
 CATCH_UPS = [("elected", "elect=1,append=2,truncate=1,catchup=1", "--where", f"elect={elected}", *CONNECTIONS, *DEPTH)
-             for elected in (1, 2, 3)]
+             for elected in (1, 2)]
 
 # Two faults, or a fault and a truncation with a catch-up.
 PAIRS = [
@@ -304,6 +307,18 @@ def repeat(program, explorations, most, resume):
     print(f"all {repeated + before} hold" + (f", of {before} it was known" if before else ""))
 
 
+def print_fingerprint(program, explorations, most):
+    met = []
+    for exploration in explorations:
+        path = path_of(*exploration)
+        if path.exists() and json.loads(path.read_text())["states"] <= most:
+            found = explore(program, *exploration)
+            met.append([path.name, *(found[key] for key in MET)])
+    if not met:
+        sys.exit(f"no certificate has at most {most:,} states; raise --most")
+    print("fingerprint", hashlib.sha256(json.dumps(met).encode()).hexdigest()[:16])
+
+
 def check_storage(program, most, only, resume):
     NOTES.mkdir(parents=True, exist_ok=True)
     path = NOTES / "storage.json"
@@ -350,6 +365,7 @@ def main():
     parser.add_argument("--only", metavar="TEXT", default="", help="those whose file's name has it")
     parser.add_argument("--engines", action="store_true")
     parser.add_argument("--storage", action="store_true")
+    parser.add_argument("--fingerprint", action="store_true")
     parser.add_argument("--resume", action="store_true", help="leave out what was shown of these sources")
     parser.add_argument("--most", type=int, metavar="N")
     arguments = parser.parse_args()
@@ -366,7 +382,9 @@ def main():
     if not explorations:
         parser.error(f"no certificate has '{arguments.only}' in its name; some need --slow")
     most = 100_000 if arguments.quick else None
-    if arguments.write:
+    if arguments.fingerprint:
+        print_fingerprint(arguments.program, explorations, arguments.most or 1_000_000)
+    elif arguments.write:
         write(arguments.program, explorations, most)
     else:
         repeat(arguments.program, explorations, most, arguments.resume)
