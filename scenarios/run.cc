@@ -10,6 +10,7 @@
 #include "sim/plan/text.h"
 
 #include "properties/facts/progress_report.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/state_machines.h"

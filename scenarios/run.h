@@ -16,14 +16,24 @@
 // Phases 2 and 3 are left out if the plan allows more faults than the log promises to survive.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "protocol/fiber/stack_pool.h"
+
+#include "sim/event_record.h"
+#include "sim/observer.h"
+#include "sim/world_counters.h"
+
 #include "properties/facts/verdict.h"
-#include "scenarios/cluster/cluster.h"
+#include "scenarios/plan/point_counts.h"
 #include "scenarios/plan/run_plan.h"
 
 namespace holdfast::scenarios {
+
+// Only declared: its header includes the whole core, which most users of this file do not need.
+class Cluster;
 
 enum class RunOutcome : std::uint8_t {
   kPassed,

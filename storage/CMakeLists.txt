@@ -2,9 +2,12 @@
 holdfast_layer(storage
   HEADERS database.h durable_store.h inspect.h key_format.h learned_mark.h leveldb_store.h memory_store.h
     learned_state.h note_keeper.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
-  SOURCES database.cc durable_store.cc inspect.cc inspect_report.cc key_format.cc learned_mark.cc leveldb_store.cc
-    memory_store.cc learned_state.cc note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
-    rescue.cc restorer.cc survivor.cc
+  SOURCES
+    # The stores.
+    database.cc durable_store.cc key_format.cc learned_mark.cc leveldb_store.cc memory_store.cc learned_state.cc
+    note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
+    # Work on the directory of a stopped member.
+    NEXT_UNIT inspect.cc inspect_report.cc rescue.cc restorer.cc survivor.cc
   WITH_OBJECTS_OF store_files
   DEPS protocol codec store_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)

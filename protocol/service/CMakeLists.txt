@@ -6,12 +6,17 @@ holdfast_layer(service
     wanted_members.h wanted_retention.h
     replicated/records.h replicated/replicator.h replicated/service_class.h replicated/service_state.h
     replicated/service_worker.h replicated/sessions.h replicated/snapshot_streams.h replicated/spool.h
-  SOURCES address_guard.cc admission.cc append_batcher.cc ballast_keeper.cc client_connection.cc client_connections.cc
-    clock_readings.cc disk_gauge.cc dispatcher.cc follow_members.cc forwarder.cc leadership.cc
-    quorum_clock.cc request_handler.cc restore/restore.cc retention_keeper.cc server.cc shutdown.cc stamp_search.cc waiting_reads.cc
-    service_requests.cc wanted_members.cc wanted_retention.cc
-    replicated/records.cc replicated/replicator.cc replicated/replicator_lead.cc replicated/service_state.cc
-    replicated/sessions.cc replicated/spool.cc
+  SOURCES
+    # Requests.
+    admission.cc append_batcher.cc clock_readings.cc dispatcher.cc leadership.cc request_handler.cc
+    service_requests.cc stamp_search.cc waiting_reads.cc
+    # The server and its connections.
+    NEXT_UNIT address_guard.cc client_connection.cc client_connections.cc forwarder.cc quorum_clock.cc
+    retention_keeper.cc server.cc shutdown.cc
+    # Users' services, the disk, and operators' changes.
+    NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
+    wanted_retention.cc replicated/records.cc replicated/replicator.cc replicated/replicator_lead.cc
+    replicated/service_state.cc replicated/sessions.cc replicated/spool.cc
   DEPS protocol calls link)
 
 holdfast_rest_is_for_developers()

@@ -12,7 +12,7 @@
 namespace holdfast::real {
 namespace {
 
-constexpr std::string_view kMagic = "holdfast survivor 1\n";
+constexpr std::string_view kSurvivorMagic = "holdfast survivor 1\n";
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
 
 }  // namespace
@@ -51,7 +51,7 @@ BackupResult<std::unique_ptr<SurvivorWriter>> SurvivorWriter::create(
   if (survivor.begin.made_at) head.set_begin_at(survivor.begin.made_at->value);
   if (survivor.end) head.set_end(survivor.end->value);
   head.set_taken(taken);
-  auto out = RecordFileWriter::create(file, kMagic, record);
+  auto out = RecordFileWriter::create(file, kSurvivorMagic, record);
   if (!out) return tl::unexpected(out.error());
   return std::unique_ptr<SurvivorWriter>(new SurvivorWriter(std::move(*out)));
 }
@@ -82,7 +82,7 @@ BackupResult<std::unique_ptr<SurvivorFile>> SurvivorFile::open(const std::string
 
 BackupResult<void> SurvivorFile::begin(const std::string& file) {
   auto in = RecordFileReader::open(
-      file, kMagic, "the file of a survivor (`holdfast rescue read` makes them)");
+      file, kSurvivorMagic, "the file of a survivor (`holdfast rescue read` makes them)");
   if (!in) return tl::unexpected(in.error());
   in_ = std::move(*in);
   last_.reset();

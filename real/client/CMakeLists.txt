@@ -9,7 +9,7 @@ target_compile_options(holdfast_toml INTERFACE "-DTOML_ASSERT(expr)=static_cast<
 set_source_files_properties(config_reader.cc PROPERTIES COMPILE_DEFINITIONS TOML_IMPLEMENTATION)
 
 # What a program needs that calls a cluster.
-holdfast_layer(real_calls APART
+holdfast_layer(real_calls
   HEADERS append_stream.h client.h client_socket.h cluster_config.h retry.h session.h
   SOURCES append_stream.cc client.cc client_socket.cc cluster_config.cc config_reader.cc config_reader.h retry.cc session.cc toml.h
   DEPS model calls real_wire)
@@ -20,7 +20,7 @@ if(NOT HOLDFAST_HAS_MEMBER)
   add_library(holdfast::real_client ALIAS holdfast_real_calls)
   return()
 endif()
-holdfast_layer(real_client APART
+holdfast_layer(real_client
   SOURCES $<TARGET_OBJECTS:holdfast_calls> $<TARGET_OBJECTS:holdfast_real_calls>
   DEPS real_calls real_ports)
 set_target_properties(holdfast_real_client PROPERTIES LINKER_LANGUAGE CXX)

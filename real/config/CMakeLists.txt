@@ -1,8 +1,12 @@
 # What an operator sets, and in which words a program tells how it went: the configuration, the log, exit codes.
-holdfast_layer(real_config APART
+holdfast_layer(real_config
   HEADERS config.h descriptors.h exit_code.h folder.h text_journal.h tunables.h
-  SOURCES config.cc descriptors.cc exit_code.cc folder.cc host_name.cc host_name.h text_journal.cc
-          tunables.cc
+  SOURCES
+    config.cc folder.cc host_name.cc host_name.h tunables.cc
+    # Needs fmt.
+    NEXT_UNIT text_journal.cc
+    # Need no other library.
+    NEXT_UNIT descriptors.cc exit_code.cc
   DEPS protocol real_ports real_calls
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(holdfast_real_config PRIVATE $<BUILD_INTERFACE:holdfast_toml>)

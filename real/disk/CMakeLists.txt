@@ -1,5 +1,5 @@
 # The files of this machine, and protection against a full disk.
-holdfast_layer(real_disk APART
+holdfast_layer(real_disk
   HEADERS ballast.h disk_watch.h machine_files.h sync_gaps.h
   SOURCES ballast.cc disk_watch.cc machine_files.cc sync_gaps.cc
   DEPS env real_config service

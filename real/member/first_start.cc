@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include "protocol/node.h"
+
 namespace holdfast::real {
 namespace {
 

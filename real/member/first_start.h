@@ -13,9 +13,12 @@
 #include <string>
 
 #include "protocol/link/loop.h"
-#include "protocol/node.h"
 
 #include "real/config/config.h"
+
+namespace holdfast {
+class Node;
+}
 
 namespace holdfast::real {
 

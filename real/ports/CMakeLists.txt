@@ -1,18 +1,16 @@
-# The ports on Linux.  Asio and Beast, which are header-only and slow to compile, stay in five files.
-set_source_files_properties(event_loop.cc http_port.cc screened_port.cc tcp.cc tcp_acceptor.cc PROPERTIES
-  COMPILE_DEFINITIONS "BOOST_ASIO_NO_DEPRECATED;BOOST_ERROR_CODE_HEADER_ONLY")
-
-holdfast_layer(real_ports APART
+# The ports on Linux.  Asio and Beast, which are header-only and slow to compile, stay in the first unit.
+holdfast_layer(real_ports
   HEADERS
     connection.h event_loop.h http_port.h machine.h member_network.h real_clock.h screened_port.h silence.h
     storage_threads.h tcp_acceptor.h tls_session.h
   SOURCES
-    event_loop.cc http_port.cc machine.cc member_network.cc screened_port.cc silence.cc storage_threads.cc tcp.cc tcp_acceptor.cc
-    tls_session.cc
+    event_loop.cc http_port.cc screened_port.cc tcp.cc tcp_acceptor.cc
+    NEXT_UNIT machine.cc member_network.cc silence.cc storage_threads.cc tls_session.cc
     # Also here, for programs for release 0.1 that name archives by hand.
     $<TARGET_OBJECTS:holdfast_link> $<TARGET_OBJECTS:holdfast_real_wire> $<TARGET_OBJECTS:holdfast_real_trace>
   DEPS env real_wire real_trace
   LIBS $<BUILD_INTERFACE:Boost::headers>)
+target_compile_definitions(holdfast_real_ports PRIVATE BOOST_ASIO_NO_DEPRECATED BOOST_ERROR_CODE_HEADER_ONLY)
 
 holdfast_rest_is_for_developers()
 

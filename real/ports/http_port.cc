@@ -27,7 +27,7 @@ namespace http = beast::http;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-class Port;
+class AsioHttpPort;
 
 // Between two questions for an answer that is not there yet.
 constexpr std::chrono::milliseconds kAskAgain(10);
@@ -60,7 +60,7 @@ std::string http_date() {
 // One connection; it lives as long as something of it is under way.
 class Exchange : public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(tcp::socket socket, Port& port)
+  Exchange(tcp::socket socket, AsioHttpPort& port)
       : stream_(std::move(socket)),
         pause_(stream_.get_executor()),
         port_(&port) {}
@@ -87,18 +87,18 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
   beast::tcp_stream stream_;
   asio::steady_timer pause_;
-  Port* port_;
+  AsioHttpPort* port_;
   bool idle_ = true;
   beast::flat_buffer buffer_;
   std::optional<http::request_parser<http::empty_body>> parser_;
   http::response<http::string_body> response_;
 };
 
-class Port final : public HttpPort {
+class AsioHttpPort final : public HttpPort {
  public:
-  Port(const Limits& limits, Answer answer) : limits_(limits), answer_(std::move(answer)) {}
+  AsioHttpPort(const Limits& limits, Answer answer) : limits_(limits), answer_(std::move(answer)) {}
 
-  ~Port() override {
+  ~AsioHttpPort() override {
     acceptor_ = nullptr;
     for (const auto& exchange : exchanges_)
       exchange->close();
@@ -268,7 +268,7 @@ void Exchange::drain() {
 void Exchange::end() {
   error_code ignored;
   stream_.socket().shutdown(tcp::socket::shutdown_both, ignored);
-  Port* const port = std::exchange(port_, nullptr);
+  AsioHttpPort* const port = std::exchange(port_, nullptr);
   port->drop(*this);
 }
 
@@ -278,7 +278,7 @@ tl::expected<std::unique_ptr<HttpPort>, std::string> HttpPort::open(EventLoop& l
                                                                     const Address& at,
                                                                     const Limits& limits,
                                                                     Answer answer) {
-  auto port = std::make_unique<Port>(limits, std::move(answer));
+  auto port = std::make_unique<AsioHttpPort>(limits, std::move(answer));
   if (auto wrong = port->listen(loop, at); !wrong.empty()) return tl::unexpected(std::move(wrong));
   return port;
 }

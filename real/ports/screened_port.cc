@@ -21,7 +21,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-class Port;
+class AsioScreenedPort;
 
 // A socket that somebody else closes.  No other gets its inode soon, though one may get its
 // descriptor.
@@ -41,7 +41,7 @@ struct HandedOver {
 // Has not sent the greeting yet.  Lives as long as something of it is under way.
 class Caller : public std::enable_shared_from_this<Caller> {
  public:
-  Caller(tcp::socket socket, Address from, Port& port)
+  Caller(tcp::socket socket, Address from, AsioScreenedPort& port)
       : socket_(std::move(socket)),
         late_(socket_.get_executor()),
         from_(std::move(from)),
@@ -65,17 +65,19 @@ class Caller : public std::enable_shared_from_this<Caller> {
   tcp::socket socket_;
   asio::steady_timer late_;
   const Address from_;
-  Port* port_;
+  AsioScreenedPort* port_;
   // As long as the longer greeting, of which the first `read_` bytes have come.
   std::string text_;
   std::size_t read_ = 0;
 };
 
-class Port final : public ScreenedPort {
+class AsioScreenedPort final : public ScreenedPort {
  public:
-  Port(Limits limits, Events events) : limits_(std::move(limits)), events_(std::move(events)) {}
+  AsioScreenedPort(Limits limits, Events events)
+      : limits_(std::move(limits)),
+        events_(std::move(events)) {}
 
-  ~Port() override {
+  ~AsioScreenedPort() override {
     acceptor_ = nullptr;
     for (const auto& caller : callers_)
       caller->close();
@@ -187,7 +189,7 @@ tl::expected<std::unique_ptr<ScreenedPort>, std::string> ScreenedPort::open(Even
                                                                             const Address& at,
                                                                             Limits limits,
                                                                             Events events) {
-  auto port = std::make_unique<Port>(std::move(limits), std::move(events));
+  auto port = std::make_unique<AsioScreenedPort>(std::move(limits), std::move(events));
   if (auto wrong = port->listen(loop, at); !wrong.empty()) return tl::unexpected(std::move(wrong));
   return port;
 }

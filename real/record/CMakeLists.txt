@@ -11,7 +11,7 @@ add_custom_command(
 set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 
 # What a member was told and did, as files: to be run again, and to be read after its death.
-holdfast_layer(real_record APART
+holdfast_layer(real_record
   HEADERS flight_record.h recorded_calls.h recording.h recording_file.h replay.h
   SOURCES flight_record.cc recorded_calls.cc recording.cc recording_file.cc replay.cc ${base}.cc ${base}.h
   DEPS protocol codec service real_config

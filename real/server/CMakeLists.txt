@@ -16,11 +16,15 @@ add_custom_command(
 # Programs for release 0.1 find here all that was in real/server/ then, also those that name archives by hand.
 set(then real_config real_disk service real_record real_member real_service real_backup)
 list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
-holdfast_layer(real_server APART
+holdfast_layer(real_server
   HEADERS certificate_keeper.h contact_log.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
-  SOURCES certificate_keeper.cc contact_log.cc recent_events.cc daemon.cc http_pages.cc status_poller.cc metrics.cc preflight.cc
-          process_figures.cc progress_log.cc service_runner.cc status_json.cc surveyor.cc systemd.cc watchdog.cc ${page} ${objects}
+  SOURCES
+    certificate_keeper.cc contact_log.cc recent_events.cc http_pages.cc status_poller.cc preflight.cc
+    process_figures.cc progress_log.cc service_runner.cc status_json.cc surveyor.cc systemd.cc watchdog.cc ${page}
+    ${objects}
+    # Only these need prometheus-cpp.
+    NEXT_UNIT daemon.cc metrics.cc
   DEPS ${then} real_client
   LIBS fmt::fmt prometheus-cpp::core nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})

@@ -6,7 +6,7 @@
 namespace holdfast::real {
 namespace {
 
-std::string name_of(NodeId id) {
+std::string member_name(NodeId id) {
   return id == NodeId{} ? "this machine" : "member " + std::to_string(int{id.value});
 }
 
@@ -24,7 +24,7 @@ void RecentEvents::note(Moment now) {
   std::optional<Moment> before = std::exchange(now_, std::move(now));
   const MemberStatus& status = now_->status;
   if (!before) {
-    add(name_of(status.member) + " started, with version " + status.version);
+    add(member_name(status.member) + " started, with version " + status.version);
     // Then only what is amiss is news.
     before = now_;
     before->status = {.status = status.status};
@@ -53,8 +53,8 @@ void RecentEvents::note_links(const Moment& before) {
   for (const ListedClient& member : now_->list.members) {
     const bool is_up = now_->connected.contains(member.id);
     if (is_up == before.connected.contains(member.id)) continue;
-    add(is_up ? name_of(member.id) + " is connected"
-              : "the connection to " + name_of(member.id) + " was lost");
+    add(is_up ? member_name(member.id) + " is connected"
+              : "the connection to " + member_name(member.id) + " was lost");
   }
   for (const std::string& address : before.listeners)
     if (!now_->listeners.contains(address)) add("listener " + address + " no longer learns here");
@@ -64,7 +64,7 @@ void RecentEvents::note_links(const Moment& before) {
 
 void RecentEvents::note_self(const MemberStatus& before) {
   const MemberStatus& status = now_->status;
-  const std::string self = name_of(status.member);
+  const std::string self = member_name(status.member);
   if (status.status != before.status && status.status == Status::kVoting) add(self + " votes");
   if (status.status != before.status && status.status == Status::kRecovering && !now_->listens)
     add(self + " began to recover");
@@ -73,7 +73,7 @@ void RecentEvents::note_self(const MemberStatus& before) {
   if (hangs(status) != hangs(before))
     add("the disk of " + self + (hangs(status) ? " stopped answering" : " answers again"));
   if (status.coordinator != before.coordinator && !now_->listens) {
-    add(status.coordinator ? name_of(*status.coordinator) + " became the coordinator"
+    add(status.coordinator ? member_name(*status.coordinator) + " became the coordinator"
                            : "no coordinator is known");
   }
   if (status.refuses_appends != before.refuses_appends)
@@ -87,9 +87,9 @@ void RecentEvents::note_list(const ListOfMembers& before) {
     return std::ranges::count(in.members, member.id, &ListedClient::id) != 0;
   };
   for (const ListedClient& member : before.members)
-    if (!has(list, member)) add(name_of(member.id) + " left");
+    if (!has(list, member)) add(member_name(member.id) + " left");
   for (const ListedClient& member : list.members)
-    if (!has(before, member)) add(name_of(member.id) + " joined");
+    if (!has(before, member)) add(member_name(member.id) + " joined");
   if (!before.goal.empty() && list.goal.empty()) add("the change of the members ended");
 }
 

@@ -1,5 +1,5 @@
 # The doors by which clients come to protocol/service.
-holdfast_layer(real_service APART
+holdfast_layer(real_service
   HEADERS client_endpoint.h client_port.h service.h
   SOURCES client_port.cc service.cc
   DEPS service real_record real_disk)

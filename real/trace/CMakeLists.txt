@@ -1,5 +1,5 @@
 # What a member did last, for after its death: in memory, and in a file.
-holdfast_layer(real_trace APART
+holdfast_layer(real_trace
   HEADERS stack_overflow.h trace_file.h trace_ring.h
   SOURCES stack_overflow.cc trace_file.cc trace_ring.cc
   DEPS env real_wire)

@@ -1,7 +1,10 @@
 # What a client needs as well: names, frames, TLS.
-holdfast_layer(real_wire APART
+holdfast_layer(real_wire
   HEADERS certificates.h framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
-  SOURCES certificates.cc framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc tls.cc
+  SOURCES
+    framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc
+    # Need OpenSSL.
+    NEXT_UNIT certificates.cc tls.cc
   DEPS env link
   LIBS Threads::Threads OpenSSL::SSL tl::expected)
 

@@ -4,7 +4,14 @@ holdfast_layer(cluster
     cluster_clients.h conditions.h eager_disk.h fault_history.h foreign_frames.h copies/heard_votes.h last_commands.h member_dial.h membership_tracker.h
     copies/older_copies.h operator.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h
-  SOURCES addresses.cc application.cc bad_requests.cc client_calls.cc client_pool.cc cluster.cc cluster_clients.cc
-    conditions.cc fault_history.cc foreign_frames.cc cluster_copies.cc copies/heard_votes.cc last_commands.cc member_dial.cc membership_tracker.cc copies/older_copies.cc operator.cc
-    rollout.cc rpc_client.cc rpc_port.cc copies/running_copy.cc sim_server.cc stream_dialer.cc
+  SOURCES
+    # Members.
+    application.cc cluster.cc cluster_copies.cc fault_history.cc foreign_frames.cc membership_tracker.cc rollout.cc
+    copies/heard_votes.cc copies/older_copies.cc
+    # Their servers.
+    NEXT_UNIT addresses.cc cluster_clients.cc conditions.cc member_dial.cc rpc_port.cc sim_server.cc
+    copies/running_copy.cc
+    # Clients.
+    NEXT_UNIT bad_requests.cc client_calls.cc client_pool.cc last_commands.cc operator.cc rpc_client.cc
+    stream_dialer.cc
   DEPS catalog rpc sim_backups storage properties)

@@ -8,7 +8,6 @@
 // cluster also answers its questions: which member is the coordinator (the leader), which is
 // catching up, and whether a disk may be erased.
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -37,11 +36,9 @@
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
+#include "scenarios/plan/point_counts.h"
 
 namespace holdfast::scenarios {
-
-// How often each coverage point (a marker on a rare code path) was reached, indexed by Point.
-using PointCounts = std::array<std::uint64_t, static_cast<std::size_t>(Point::kCount)>;
 
 class StateMachines;
 class Rollout;

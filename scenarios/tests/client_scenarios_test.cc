@@ -10,6 +10,8 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/catalog/rare_scenarios.h"
+#include "scenarios/cluster/addresses.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

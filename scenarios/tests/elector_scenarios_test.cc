@@ -12,6 +12,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/model/events.h"
+
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

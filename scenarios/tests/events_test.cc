@@ -7,9 +7,11 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/model/read_error.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/paxos/coordinator.h"
 
+#include "properties/safety/conflict.h"
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/run.h"
 

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

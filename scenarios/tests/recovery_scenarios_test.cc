@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

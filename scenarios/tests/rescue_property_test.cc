@@ -9,6 +9,7 @@
 
 #include "scenarios/catalog/member_scenarios.h"
 #include "scenarios/catalog/wipes.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

@@ -33,18 +33,31 @@ endfunction()
 option(HOLDFAST_MUTANTS "Compile protocol/ and storage/ file by file, and without warnings" OFF)
 mark_as_advanced(HOLDFAST_MUTANTS)
 
-# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>] [APART])
+# holdfast_layer(<name> HEADERS <h>... [SOURCES <cc>...] [DEPS <layer>...] [LIBS <lib>...] [PARSED <headers>])
 #
-# One static library holdfast::<name> per folder, compiled as one file unless APART.  Its headers are checked to stand alone
+# One static library holdfast::<name> per folder.  Its headers are checked to stand alone
 # (all_verify_interface_header_sets), and the link test link_<name> proves that the folder needs
 # nothing but what it declares: the whole archive is linked into an empty main.
+#
+# The sources are compiled as one file, a unit.  The word NEXT_UNIT among them begins another unit.  A source with compile
+# options or definitions of its own, such as generated code, is compiled alone.  A program links a unit as a whole, so a
+# source that needs a further library belongs in another unit than the sources that programs use without that library.
 #
 # WITH_OBJECTS_OF <layer>...: the archive also holds the code of these layers, because it did so in a release, whose
 # programs may name archives by hand.
 function(holdfast_layer name)
-  cmake_parse_arguments(ARG "APART" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
   set(target holdfast_${name})
   list(TRANSFORM ARG_WITH_OBJECTS_OF REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>")
+  set(unit 0)
+  foreach(source IN LISTS ARG_SOURCES)
+    if(source STREQUAL "NEXT_UNIT")
+      math(EXPR unit "${unit} + 1")
+    elseif(source MATCHES "\\.cc$")
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    endif()
+  endforeach()
+  list(REMOVE_ITEM ARG_SOURCES NEXT_UNIT)
   add_library(${target} STATIC ${ARG_SOURCES} ${ARG_WITH_OBJECTS_OF})
   add_library(holdfast::${name} ALIAS ${target})
   foreach(dep IN LISTS ARG_DEPS)
@@ -60,8 +73,9 @@ function(holdfast_layer name)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
   if(HOLDFAST_MUTANTS AND folder MATCHES "^(protocol|storage)(/|$)")
     target_compile_options(${target} PRIVATE -w)
-  elseif(NOT ARG_APART)
+  else()
     holdfast_compile_together(${target})
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   endif()
   # Ours to compile with, not those who link what was installed.
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:holdfast_warnings>)

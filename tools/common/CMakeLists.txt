@@ -18,14 +18,15 @@ add_custom_command(
   VERBATIM
   COMMENT "Naming the commit")
 
-# What programs share.
-holdfast_layer(tool_common PARSED tool
-  HEADERS build.h decimal.h files.h interrupt.h latency_histogram.h manual.h progress_line.h
-  SOURCES build.cc decimal.cc files.cc interrupt.cc manual.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
+# What programs share.  The code that needs CLI11 is in headers, and so is compiled in a unit that has CLI11 anyway.
+holdfast_layer(tool_common
+  HEADERS build.h build_stamp.h decimal.h files.h interrupt.h latency_histogram.h manual.h progress_line.h
+  SOURCES build.cc build_stamp.cc files.cc interrupt.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)
 target_include_directories(holdfast_tool_common PRIVATE ${generated})
-set_source_files_properties(build.cc PROPERTIES COMPILE_DEFINITIONS HOLDFAST_VERSION="${PROJECT_VERSION}")
+set_source_files_properties(build_stamp.cc PROPERTIES
+  COMPILE_DEFINITIONS HOLDFAST_VERSION="${PROJECT_VERSION}" SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
 holdfast_rest_is_for_developers()
 

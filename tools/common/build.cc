@@ -8,8 +8,6 @@
 
 #include "protocol/env/hash.h"
 
-#include "commit_name.h"
-#include "source_hash_value.h"
 #include "tools/common/files.h"
 
 namespace holdfast::tools {
@@ -50,18 +48,6 @@ std::uint64_t program_digest() {
     return hash | 1;
   }();
   return digest;
-}
-
-const char* version() {
-  return HOLDFAST_VERSION;
-}
-
-const char* commit() {
-  return HOLDFAST_COMMIT;
-}
-
-std::uint64_t source_hash(std::uint64_t code_digest) {
-  return HOLDFAST_SOURCE_HASH ^ code_digest;
 }
 
 std::string hex16(std::uint64_t value) {

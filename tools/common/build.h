@@ -1,25 +1,14 @@
 #pragma once
 
-// Identifies the build of this program: its version, commit and source hash (see source_hash()).
+// Identifies the build of this program: its version, commit and source hash (see build_stamp.h).
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "tools/common/build_stamp.h"
+
 namespace holdfast::tools {
-
-// Returns the version, such as "0.2.0".
-const char* version();
-
-// Returns the commit that was built, such as "0123abcd".  Returns "0123abcd-modified" if the
-// sources differed from that commit, and "unknown" if they were not a git checkout.
-const char* commit();
-
-// Returns the source hash, a hash of the source code that determines how simulated runs go
-// (tools/source_hash/main.cc).  Two programs with the same source hash produce identical runs from
-// the same seed.  A program that links a user's own code with the simulator passes program_digest()
-// as `code_digest`, so that the hash also changes with the user's code.
-std::uint64_t source_hash(std::uint64_t code_digest = 0);
 
 // Returns a hash of the running executable and of the shared libraries that it has loaded, except
 // those in /lib and /usr/lib.  The hash is never 0.  A file that cannot be read counts as a fixed

@@ -1,5 +1,5 @@
 # The daemon, which is real/server with a command line.  holdfast::serve is the same library.
-holdfast_layer(daemon APART PARSED tool
+holdfast_layer(daemon PARSED tool
   HEADERS command_line.h
   SOURCES command_line.cc serve.cc
   DEPS tool_common real_server real_grpc
@@ -8,5 +8,4 @@ holdfast_layer(daemon APART PARSED tool
 if(HOLDFAST_DAEMON)
   add_executable(holdfastd main.cc)
   target_link_libraries(holdfastd PRIVATE holdfast::daemon holdfast_warnings)
-  holdfast_include_parsed(holdfastd tool)
 endif()

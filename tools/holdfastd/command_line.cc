@@ -18,6 +18,7 @@
 #include "real/config/tunables.h"
 #include "real/member/data_directory.h"
 #include "real/member/service_mark.h"
+#include "real/record/recording.h"
 #include "real/server/daemon.h"
 #include "real/server/preflight.h"
 #include "real/service/grpc/grpc_endpoint.h"

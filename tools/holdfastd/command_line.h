@@ -4,11 +4,10 @@
 
 #include <string>
 
-#include "real/record/recording.h"
-
 namespace holdfast::real {
+struct Build;
 class ServiceRunner;
-}
+}  // namespace holdfast::real
 
 namespace holdfast::tools {
 

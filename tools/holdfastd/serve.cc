@@ -7,6 +7,7 @@
 
 #include "real/api/member.h"
 #include "real/api/service.h"
+#include "real/record/recording.h"
 #include "real/server/daemon.h"
 #include "real/server/service_runner.h"
 #include "real/service/grpc/grpc_endpoint.h"

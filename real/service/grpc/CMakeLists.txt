@@ -14,7 +14,7 @@ add_custom_command(
 # Not ours to optimise or to sanitize: half of its time is compiling.
 set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-w")
 
-holdfast_layer(real_grpc APART
+holdfast_layer(real_grpc
   HEADERS calls.h convert.h credentials.h grpc_endpoint.h grpc_log.h payload.h
   SOURCES calls.cc convert.cc credentials.cc grpc_endpoint.cc grpc_log.cc payload.cc ${sources} ${headers}
   DEPS real_service rpc

@@ -4,6 +4,9 @@
 
 #include "protocol/model/text.h"
 
+#include "scenarios/cluster/cluster.h"
+#include "tools/holdfast-sim/base/text.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -77,6 +80,22 @@ std::string record_text(const Node& member, Position position) {
     text += fmt::format("{}promised {}", text.empty() ? "" : ", ", ballot_text(record->promised));
   }
   return text.empty() ? "nothing" : text;
+}
+
+std::string state_text(scenarios::Cluster& cluster) {
+  sim::World& world = cluster.world();
+  std::string text = fmt::format(
+      "at {}, after {} simulator events\n", seconds_text(world.now().ns()), world.events());
+  for (unsigned i = 0; i < static_cast<unsigned>(world.options().nodes); ++i) {
+    const NodeId id = sim::node_at(i);
+    const MemberState state = state_of(cluster, id);
+    text += fmt::format("  node {}: {}", id.value, to_text(state));
+    if (state.life != MemberState::Life::kDown) {
+      text += fmt::format(", its clock shows {}", seconds_text(world.local_time(id).ns()));
+    }
+    text += "\n";
+  }
+  return text;
 }
 
 }  // namespace holdfast::tools

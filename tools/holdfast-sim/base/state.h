@@ -11,7 +11,13 @@
 #include "protocol/model/interval_set.h"
 #include "protocol/model/types.h"
 
-#include "scenarios/cluster/cluster.h"
+namespace holdfast {
+class Node;
+}
+
+namespace holdfast::scenarios {
+class Cluster;
+}
 
 namespace holdfast::tools {
 
@@ -51,5 +57,9 @@ std::string to_text(const MemberState& state);
 // Describes what the member holds at one position, for example "accepted append 5d0e0c1a by 3.0.1".
 // Requires: the member is up.
 std::string record_text(const Node& member, Position position);
+
+// Returns one line per node.  The line says whether the node is up, and gives its status, its
+// highest promised ballot and the part of the log that it has.
+std::string state_text(scenarios::Cluster& cluster);
 
 }  // namespace holdfast::tools

@@ -8,7 +8,6 @@
 
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/print.h"
-#include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -101,22 +100,6 @@ std::string_view moment_text(sim::FaultMoment moment) {
       return "fault has no target";
   }
   return "fault";
-}
-
-std::string state_text(scenarios::Cluster& cluster) {
-  sim::World& world = cluster.world();
-  std::string text = fmt::format(
-      "at {}, after {} simulator events\n", seconds_text(world.now().ns()), world.events());
-  for (unsigned i = 0; i < static_cast<unsigned>(world.options().nodes); ++i) {
-    const NodeId id = sim::node_at(i);
-    const MemberState state = state_of(cluster, id);
-    text += fmt::format("  node {}: {}", id.value, to_text(state));
-    if (state.life != MemberState::Life::kDown) {
-      text += fmt::format(", its clock shows {}", seconds_text(world.local_time(id).ns()));
-    }
-    text += "\n";
-  }
-  return text;
 }
 
 }  // namespace holdfast::tools

@@ -13,7 +13,6 @@
 
 #include "sim/observer.h"
 
-#include "scenarios/cluster/cluster.h"
 #include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/event_text.h"
 
@@ -68,9 +67,5 @@ class Trace final : public sim::Observer {
 
 // Returns the trace's name for a stage of a fault, such as "fault begins".
 std::string_view moment_text(sim::FaultMoment moment);
-
-// Returns one line per node.  The line says whether the node is up, and gives its status, its
-// highest promised ballot and the part of the log that it has.
-std::string state_text(scenarios::Cluster& cluster);
 
 }  // namespace holdfast::tools

@@ -15,8 +15,9 @@ add_custom_command(
 holdfast_layer(sim_explain PARSED tool
   HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h request_lines.h short_report.h shrink.h story.h
   SOURCES
-    break.cc diff.cc explain.cc export.cc plan_runner.cc replay.cc request_lines.cc short_report.cc shrink.cc story.cc
-    ${generated}/gdb_script.h
+    diff.cc explain.cc export.cc plan_runner.cc replay.cc request_lines.cc short_report.cc shrink.cc
+    # Include the headers of the core.
+    NEXT_UNIT break.cc story.cc ${generated}/gdb_script.h
   DEPS sim_picture
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_explain PRIVATE ${generated})

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "gdb_script.h"
+#include "scenarios/cluster/cluster.h"
+#include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trace.h"
 

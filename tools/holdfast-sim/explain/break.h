@@ -12,8 +12,11 @@
 #include <cstdint>
 #include <string>
 
-#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/trail.h"
+
+namespace holdfast::scenarios {
+class Cluster;
+}
 
 namespace holdfast::tools {
 

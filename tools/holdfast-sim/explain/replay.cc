@@ -21,6 +21,7 @@
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
+#include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trace.h"
 #include "tools/holdfast-sim/base/trail.h"

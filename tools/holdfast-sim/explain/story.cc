@@ -19,6 +19,7 @@
 
 #include "sim/network/streams.h"
 
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"

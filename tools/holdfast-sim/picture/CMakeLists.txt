@@ -17,7 +17,10 @@ add_custom_command(
 # A run as something to look at: a page for browsers, and tracks for Perfetto.
 holdfast_layer(sim_picture PARSED tool
   HEADERS picture.h recorder.h
-  SOURCES page.cc perfetto.cc picture.cc recorder.cc ${generated}/picture_template.h
+  SOURCES
+    page.cc perfetto.cc picture.cc ${generated}/picture_template.h
+    # Includes the headers of the core.
+    NEXT_UNIT recorder.cc
   DEPS sim_base
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_picture PRIVATE ${generated})

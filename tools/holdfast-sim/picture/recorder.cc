@@ -11,6 +11,7 @@
 #include "protocol/model/text.h"
 
 #include "properties/facts/event.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/trace.h"
 

@@ -15,8 +15,11 @@
 #include "sim/event_record.h"
 #include "sim/observer.h"
 
-#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/picture/picture.h"
+
+namespace holdfast::scenarios {
+class Cluster;
+}
 
 namespace holdfast::tools {
 

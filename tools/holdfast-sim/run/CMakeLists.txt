@@ -18,8 +18,9 @@ holdfast_layer(sim_run PARSED tool
     soak.h fault_coverage.h feature_coverage.h targets.h
   SOURCES
     summary.cc campaign.cc date.cc plan_scorer.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
-    report_text.cc run.cc run_report.cc seeds.cc soak.cc fault_coverage.cc feature_coverage.cc targets.cc
-    ${generated}/point_places.h
+    report_text.cc run.cc run_report.cc seeds.cc soak.cc fault_coverage.cc targets.cc ${generated}/point_places.h
+    # Includes the headers of the core.
+    NEXT_UNIT feature_coverage.cc
   DEPS sim_explain
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_run PRIVATE ${generated})

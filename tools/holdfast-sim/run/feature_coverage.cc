@@ -12,6 +12,7 @@
 #include "sim/network/streams.h"
 
 #include "scenarios/cluster/addresses.h"
+#include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/service_text.h"
 #include "tools/holdfast-sim/base/text.h"
 

@@ -19,7 +19,6 @@ namespace holdfast::tools {
 namespace {
 
 namespace user = testing::user;
-using properties::FailureClass;
 using scenarios::RunPlan;
 
 constexpr std::string_view kReference = "docs/test/protocols.md";
@@ -82,9 +81,10 @@ std::vector<scenarios::ObservationCount> observations_of(
   return counts;
 }
 
-FailureClass failure_class_of(const user::Violation& violation) {
-  if (violation.is_crash || violation.judge == user::kNoException) return FailureClass::kCrash;
-  return violation.at_end ? FailureClass::kLiveness : FailureClass::kSafety;
+properties::FailureClass failure_class_of(const user::Violation& violation) {
+  if (violation.is_crash || violation.judge == user::kNoException)
+    return properties::FailureClass::kCrash;
+  return violation.at_end ? properties::FailureClass::kLiveness : properties::FailureClass::kSafety;
 }
 
 }  // namespace
@@ -105,13 +105,13 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
   if (!protocol.calls.empty()) {
     properties_.push_back(
         {.name = user::kCallsSucceed,
-         .failure = FailureClass::kLiveness,
+         .failure = properties::FailureClass::kLiveness,
          .statement = "after the faults have ended, each kind of call succeeds again",
          .reference = kReference,
          .impact = "clients wait although no fault is left"});
   }
   properties_.push_back({.name = user::kNoException,
-                         .failure = FailureClass::kCrash,
+                         .failure = properties::FailureClass::kCrash,
                          .statement = "no process and no judge throws an exception",
                          .reference = kReference});
   for (const testing::ProtocolRequest& request : user::operations_of(protocol))

@@ -1,5 +1,4 @@
-// The program `holdfast`: reads and writes a log through its members, makes the directory of a new
-// one, and looks at one replica's directory while nobody has it open.
+#include "tools/holdfast/program/command_line.h"
 
 #include <cstdio>
 #include <functional>
@@ -34,9 +33,10 @@
 #include "tools/holdfast/retention.h"
 #include "tools/holdfast/roles.h"
 
+namespace holdfast::tools {
 namespace {
 
-using holdfast::real::ExitCode;
+using real::ExitCode;
 
 constexpr const char* kFooter =
     "Exit codes: 0 done (or intact), 2 bad usage or configuration, 3 damaged, 4 the wrong\n"
@@ -45,7 +45,7 @@ constexpr const char* kFooter =
     "a problem, 141 broken pipe on standard output.\n"
     "docs/reference/exit-codes.md says what to do.";
 
-holdfast::tools::Manual manual() {
+Manual manual() {
   return {
       .section = 1,
       .description =
@@ -72,46 +72,48 @@ holdfast::tools::Manual manual() {
 
 }  // namespace
 
-int main(int argc, char** argv) {
-  holdfast::tools::open_standard_files();
+int holdfast_main(int argc, char** argv) {
+  open_standard_files();
   CLI::App app("holdfast: a replicated log", "holdfast");
-  app.set_version_flag("--version", holdfast::tools::version_line("holdfast"));
+  app.set_version_flag("--version", version_line("holdfast"));
   app.require_subcommand(1);
   app.footer(kFooter);
   // A connection that ends while it is written to is an error of that call only.
   ::signal(SIGPIPE, SIG_IGN);
   // A file that may not grow (ulimit -f) is as good as a full disk.
   ::signal(SIGXFSZ, SIG_IGN);
-  holdfast::tools::Output output;
+  Output output;
   int code = 0;
   const auto done = [&code](int of_command) { code = of_command; };
-  holdfast::tools::add_client_commands(app, output, done);
-  holdfast::tools::add_read_commands(app, output, done);
-  holdfast::tools::add_catchup_command(app, done);
-  holdfast::tools::add_retention_commands(app, done);
-  holdfast::tools::add_roles_commands(app, done);
-  holdfast::tools::add_member_commands(app, done);
-  holdfast::tools::add_listener_commands(app, done);
-  holdfast::tools::add_bench_command(app, done);
-  holdfast::tools::add_directory_commands(app, done);
-  holdfast::tools::add_backup_commands(app, done);
-  holdfast::tools::add_rescue_commands(app, done);
-  holdfast::tools::add_new_cluster_command(app, done);
-  holdfast::tools::add_folder_commands(app, done);
-  holdfast::tools::add_doctor_command(app, done);
-  holdfast::tools::add_manual(app, manual());
-  holdfast::tools::make_integers_decimal(app);
+  add_client_commands(app, output, done);
+  add_read_commands(app, output, done);
+  add_catchup_command(app, done);
+  add_retention_commands(app, done);
+  add_roles_commands(app, done);
+  add_member_commands(app, done);
+  add_listener_commands(app, done);
+  add_bench_command(app, done);
+  add_directory_commands(app, done);
+  add_backup_commands(app, done);
+  add_rescue_commands(app, done);
+  add_new_cluster_command(app, done);
+  add_folder_commands(app, done);
+  add_doctor_command(app, done);
+  add_manual(app, manual());
+  make_integers_decimal(app);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    const std::string mistyped = holdfast::tools::mistyped_text(app);
+    const std::string mistyped = mistyped_text(app);
     if (error.get_exit_code() != 0 && !mistyped.empty())
-      return output.end(holdfast::tools::complain(mistyped, ExitCode::kUsage));
+      return output.end(complain(mistyped, ExitCode::kUsage));
     std::ostringstream help;
     std::ostringstream problem;
     code = app.exit(error, help, problem) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
     std::fputs(help.str().c_str(), stdout);
-    std::fputs(holdfast::real::terminal_lines(problem.str()).c_str(), stderr);
+    std::fputs(real::terminal_lines(problem.str()).c_str(), stderr);
   }
   return output.end(code);
 }
+
+}  // namespace holdfast::tools
