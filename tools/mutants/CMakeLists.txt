@@ -1,3 +1,5 @@
+holdfast_schedule_tests()
+
 # What the model checker certifies holds for the sources as they are.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_test(NAME certificates
