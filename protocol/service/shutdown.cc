@@ -1,6 +1,8 @@
 #include "protocol/service/shutdown.h"
 
+#include <algorithm>
 #include <utility>
+#include <variant>
 
 namespace holdfast::protocol_service {
 namespace {
@@ -52,13 +54,35 @@ bool Shutdown::hands_over() {
   const std::size_t connected = dispatcher_.status().connected;
   if (connected == 0 || connected < node_.members().quorum().witnesses()) return false;
   if (is_asking_) return true;
-  // Early in a term nobody has answered yet.
-  if (const auto to = node_.successor()) {
-    is_asking_ = true;
-    endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
-                      [this](const Response&) { is_asking_ = false; });
+  const auto to = next_successor();
+  if (!to) {
+    return std::ranges::any_of(node_.members().now().members,
+                               [this](NodeId id) { return may_yet_answer(id); });
   }
+  is_asking_ = true;
+  endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
+                    [this, to](const Response& response) {
+                      is_asking_ = false;
+                      // A request that was refused has not reached the other member.
+                      if (std::holds_alternative<HandedOver>(response.body)) tried_.insert(*to);
+                    });
   return true;
+}
+
+// No member is tried twice, or two that stop together would pass the role back and forth.
+std::optional<NodeId> Shutdown::next_successor() const {
+  if (const auto best = node_.successor(); !best || !tried_.contains(*best)) return best;
+  for (const auto* const order : {&node_.options().preference, &node_.members().now().members}) {
+    for (const NodeId id : *order)
+      if (node_.members().contains(id) && node_.hears(id) && !tried_.contains(id)) return id;
+  }
+  return std::nullopt;
+}
+
+// Early in a term nobody has answered yet.
+bool Shutdown::may_yet_answer(NodeId other) const {
+  return other != node_.options().self && !tried_.contains(other) &&
+         node_.silence_of(other) <= node_.options().election_timeout;
 }
 
 }  // namespace holdfast::protocol_service

@@ -10,6 +10,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 
 #include "protocol/link/loop.h"
 #include "protocol/node.h"
@@ -44,6 +46,8 @@ class Shutdown {
 
   void check();
   bool hands_over();
+  std::optional<NodeId> next_successor() const;
+  bool may_yet_answer(NodeId other) const;
   void enter(Stage stage, Duration at_most);
 
   Loop& loop_;
@@ -55,6 +59,9 @@ class Shutdown {
   Instant deadline_;
   // True while a request to hand over the coordinator's role is in progress.
   bool is_asking_ = false;
+  // The members to which this one has passed the role during the shutdown.  If the role has come
+  // back, they are stopping too, or are unfit.
+  std::set<NodeId> tried_;
   Timer timer_;
 };
 
