@@ -1,6 +1,8 @@
 // An inspection as text and as JSON.
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -48,6 +50,108 @@ std::string record_text(const Action& action) {
                             value_text(*action.value, ValueText::kRecord));
 }
 
+Json known_json(const Incarnations& known) {
+  Json json = Json::array();
+  for (const auto& [member, registered, voted] : known.list())
+    json.push_back(
+        {{"member", member.value}, {"incarnation", registered.value}, {"voted", voted.value}});
+  return json;
+}
+
+Json listed_json(const std::vector<ListedMember>& members) {
+  Json json = Json::array();
+  for (const ListedMember& member : members) {
+    json.push_back({{"id", member.id.value},
+                    {"first_life", member.first_life.value},
+                    {"directory", member.directory.value},
+                    {"address", member.address},
+                    {"client_address", member.client_address},
+                    {"http_address", member.http_address},
+                    {"grpc_address", member.grpc_address}});
+  }
+  return json;
+}
+
+Json access_json(const Access& access) {
+  Json json;
+  for (const auto& [role, names] : access.roles)
+    json["roles"].push_back({{"role", role}, {"names", names}});
+  for (const auto& [hold, name] : access.owners)
+    json["owners"].push_back({{"hold", hold}, {"name", name}});
+  for (const auto& [setting, author] : access.authors) {
+    json["authors"].push_back(
+        {{"setting", setting}, {"name", author.name}, {"time_ms", author.time_ms}});
+  }
+  return json;
+}
+
+Json list_json(const MemberList& list) {
+  Json json;
+  json["version"] = list.version;
+  json["founders"] = list.founders;
+  json["format"] = list.format;
+  json["member"] = listed_json(list.members);
+  json["goal"] = listed_json(list.goal);
+  json["known"] = known_json(list.known);
+  if (list.retention_changes != 0) {
+    json["retention"] = {{"changes", list.retention_changes},
+                         {"age_ms", list.retention.age_ms},
+                         {"bytes", list.retention.bytes},
+                         {"hold", Json::array()}};
+    for (const Retention::Hold& hold : list.retention.holds)
+      json["retention"]["hold"].push_back({{"name", hold.name}, {"from", hold.from.value}});
+  }
+  if (list.access != Access{}) json["access"] = access_json(list.access);
+  return json;
+}
+
+// The fields of the metadata from 109 on, under their names in log.proto.  The text is made from
+// this object too, so a field that is added here appears in both forms.
+Json later_fields(const Metadata& metadata) {
+  Json json = Json::object();
+  if (metadata.list) json["list"] = list_json(*metadata.list);
+  if (metadata.directory != DirectoryId{}) json["directory"] = metadata.directory.value;
+  if (!metadata.upstreams.empty()) json["upstreams"] = metadata.upstreams;
+  for (const auto& [member, watermark] : metadata.watermarks) {
+    json["watermarks"].push_back({{"member", member.value},
+                                  {"incarnation", watermark.incarnation.value},
+                                  {"promised", watermark.promised.value},
+                                  {"end", watermark.end.value}});
+  }
+  if (metadata.confirmed_format != kFormat2) json["confirmed_format"] = metadata.confirmed_format;
+  if (metadata.count != 0) json["count"] = metadata.count;
+  for (const Lineage::Boot& boot : metadata.boots)
+    json["boots"].push_back({{"nonce", boot.nonce.value}, {"opened_at", boot.opened_at}});
+  for (const auto& [member, mark] : metadata.marks) {
+    json["marks"].push_back({{"member", member.value},
+                             {"life", mark.life.value},
+                             {"boot", mark.boot.value},
+                             {"count", mark.count}});
+  }
+  std::string founding;
+  for (const char byte : metadata.founding.bytes())
+    founding += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  if (!founding.empty()) json["founding"] = founding;
+  return json;
+}
+
+// One line with the plain values of `object`, and then lines for the objects within it, whose
+// labels begin with `prefix`.  Strings are escaped, because addresses and names may hold any bytes.
+std::string fields_text(const std::string& label, const Json& object, const std::string& prefix) {
+  std::string values;
+  std::string inner;
+  for (const auto& [name, value] : object.items()) {
+    for (const Json& each : value.is_array() ? value : Json::array({value})) {
+      if (each.is_object()) {
+        inner += fields_text(prefix + name, each, prefix + name + ".");
+      } else {
+        values += " " + name + "=" + each.dump(-1, ' ', true, Json::error_handler_t::replace);
+      }
+    }
+  }
+  return values.empty() ? inner : fmt::format("{:<10}{}\n{}", label, values, inner);
+}
+
 std::string metadata_text(const Metadata& metadata) {
   std::string text = fmt::format(
       "metadata   status={} promised={}\n", status_name(metadata.status), metadata.promised.value);
@@ -68,7 +172,7 @@ std::string metadata_text(const Metadata& metadata) {
                         member.value,
                         registered.value,
                         voted.value);
-  return text;
+  return text + fields_text("state", later_fields(metadata), "");
 }
 
 std::string range_text(const Inspection& inspection) {
@@ -91,6 +195,7 @@ Json value_json(const Value& value) {
     case ValueType::kNop:
       json["tombstone"] = value.tombstone;
       if (value.begin_at) json["begin_at"] = value.begin_at->value;
+      if (value.list) json["list"] = list_json(*value.list);
       return json;
     case ValueType::kTruncate:
       json["to"] = value.to.value;
@@ -101,6 +206,10 @@ Json value_json(const Value& value) {
       json["client"] = value.key.client;
       json["sequence"] = value.key.sequence;
       json["checksum"] = value.checksum.has_value();
+      if (!value.stamp) return json;
+      json["time_ms"] = value.stamp.time_ms;
+      json["total_bytes"] = value.stamp.total_bytes;
+      if (value.stamp.is_unsure()) json["unsure_from"] = value.stamp.unsure_from.value;
       return json;
   }
   HOLDFAST_UNREACHABLE("value type");
@@ -129,10 +238,8 @@ Json metadata_json(const Metadata& metadata) {
   json["rounds_reserved"] = metadata.rounds_reserved;
   json["settled_ballot"] = metadata.settled.ballot.value;
   json["settled_upto"] = metadata.settled.upto.value;
-  json["known"] = Json::array();
-  for (const auto& [member, registered, voted] : metadata.known.list())
-    json["known"].push_back(
-        {{"member", member.value}, {"incarnation", registered.value}, {"voted", voted.value}});
+  json["known"] = known_json(metadata.known);
+  json.update(later_fields(metadata));
   return json;
 }
 

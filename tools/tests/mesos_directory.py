@@ -68,6 +68,11 @@ def make(folder, entries):
     promised = 1
     records = [metadata(promised), learned(0, promised, NOP)]
     records += [learned(position, promised, append(entry)) for position, entry in enumerate(entries, 1)]
+    store(folder, records)
+
+
+def store(folder, records):
+    """Writes a LevelDB directory with these pairs of a key and a value."""
     puts = b"".join(b"\x01" + text(key) + text(value) for key, value in records)
     log_number, first_sequence = 3, 1
     # What the database consists of: whose order of keys, the log to read, the next free number, the last sequence.
