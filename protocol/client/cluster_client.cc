@@ -221,7 +221,7 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
   // The list may have this address for another member.
   const Duration grace = options().silence;
   const Instant deadline = dialer_->now() + patience + grace;
-  const auto open = dialer_->open(at, hello_of(options(), NodeId{}), deadline);
+  const auto open = dialer_->open(at, hello_of(options(), NodeId{}), dialer_->now() + patience);
   if (!open) return tl::unexpected(open.error());
   return answer_of<ListOfMembers>(
       exchange(**open, {.id = 1, .body = request}, dialer_->now() + grace, deadline));

@@ -18,12 +18,13 @@ class MemberChange {
       : client_(client),
         control_(control),
         request_(std::move(request)),
-        list_(std::move(seen)) {}
+        list_(std::move(seen)),
+        wait_(client.dialer(), control) {}
 
   ClientResult<ListOfMembers> run() {
     while (true) {
       request_.version = list_.version;
-      auto answer = client_.change_members(request_, control_.request_timeout);
+      auto answer = client_.change_members(request_, wait_.request_timeout());
       if (answer) {
         list_ = std::move(*answer);
         return follow();
@@ -38,7 +39,10 @@ class MemberChange {
         return follow();
       const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
-      if (!may_pass || !wait_for(failed.text)) return give_up(failed);
+      // A request that the end of the wait cuts short may fail in other words, without progress.
+      const bool is_cut_short =
+          waits_for_ && !has_changed && wait_.left() <= control_.poll_interval;
+      if (!may_pass || !wait_for(is_cut_short ? *waits_for_ : failed.text)) return give_up(failed);
     }
   }
 
@@ -51,14 +55,14 @@ class MemberChange {
 
   // Pauses once.  Returns false if the call must end.
   bool wait_for(const std::string& what) {
-    const Instant now = client_.dialer().now();
-    if (std::exchange(waits_for_, what) != what) {
-      waits_since_ = now;
+    if (waits_for_ != what) {
+      // The first request has already waited for the first thing.
+      if (waits_for_) wait_.restart();
+      waits_for_ = what;
       control_.report(what);
-    } else if (now >= waits_since_ + control_.timeout) {
-      return false;
     }
-    client_.dialer().sleep_until(now + control_.poll_interval);
+    if (wait_.is_over()) return false;
+    wait_.pause();
     return !control_.is_interrupted();
   }
 
@@ -67,15 +71,16 @@ class MemberChange {
     const auto take = [this](ClientResult<ListOfMembers> list) {
       if (list && list->version >= list_.version) list_ = std::move(*list);
     };
-    take(client_.members(control_.request_timeout));
+    take(client_.members(wait_.request_timeout()));
     for (const auto& member : std::vector(client_.options().members)) {
       if (!named.empty() && named != list_.members)
-        take(client_.members(member.id, control_.request_timeout));
+        take(client_.members(member.id, wait_.request_timeout()));
     }
   }
 
   // The change has begun, and goes on whether or not anybody looks.
   ClientResult<ListOfMembers> follow() {
+    wait_.restart();
     while (progress() == ChangeProgress::kUnderWay) {
       const std::string text = "members " + names_of(list_.members) + " become " +
                                names_of(list_.goal) + (list_.waits_for.empty() ? "" : ": ") +
@@ -118,7 +123,7 @@ class MemberChange {
   ListOfMembers list_;
   bool may_have_begun_ = false;
   std::optional<std::string> waits_for_;
-  Instant waits_since_;
+  ChangeWait wait_;
 };
 
 }  // namespace

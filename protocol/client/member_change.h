@@ -4,6 +4,7 @@
 // change is complete.  The commands `holdfast member` and `holdfast upgrade --finish` run this
 // code, and so does the simulator's operator.
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -23,6 +24,37 @@ struct ChangeControl {
   std::function<void(const std::string&)> report;
   // Returns true if the call should stop waiting.  A request that was sent is still awaited.
   std::function<bool()> is_interrupted;
+};
+
+// Measures how long a change has waited for the same thing, and gives each request the time that
+// remains of ChangeControl::timeout.
+class ChangeWait {
+ public:
+  // The wait begins now.  The references must outlive this object.
+  ChangeWait(Dialer& dialer, const ChangeControl& control) : dialer_(dialer), control_(control) {
+    restart();
+  }
+
+  void restart() { end_ = dialer_.now() + control_.timeout; }
+
+  // Zero or less once the wait is over.
+  Duration left() const { return end_ - dialer_.now(); }
+
+  bool is_over() const { return left() <= Duration(); }
+
+  // The timeout of the next request.  The last request also gets enough time for a reply, because
+  // without a reply the outcome of a change is unknown.
+  Duration request_timeout() const {
+    return std::min(control_.request_timeout, std::max(left(), control_.poll_interval * 2));
+  }
+
+  // Sleeps until the next look is due.
+  void pause() { dialer_.sleep_until(std::min(dialer_.now() + control_.poll_interval, end_)); }
+
+ private:
+  Dialer& dialer_;
+  const ChangeControl& control_;
+  Instant end_;
 };
 
 // Returns a member list that has the requested state.  `seen` is the list on which the caller has

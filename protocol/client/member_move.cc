@@ -50,7 +50,7 @@ class MoveAll {
     Dialer& dialer = client_.dialer();
     const auto at = Address::parse(member.client_address);
     if (!at) return std::nullopt;
-    const Instant deadline = dialer.now() + control_.request_timeout;
+    const Instant deadline = dialer.now() + ChangeWait(dialer, control_).request_timeout();
     const auto channel = dialer.open(*at, hello_of(client_.options(), member.id), deadline);
     while (channel && dialer.now() < deadline) {
       const auto response =
@@ -119,7 +119,6 @@ class MoveAll {
   }
 
   std::optional<Failed> tell_others(const ListedClient& moved, Purpose purpose) {
-    Dialer& dialer = client_.dialer();
     ChangeMembersRequest request = request_for(moved);
     request.version = list_.version;
     request.purpose = purpose;
@@ -127,19 +126,19 @@ class MoveAll {
     request.format = list_.format;
     has_begun_ |= purpose != Purpose::kCheckMove;
     for (const Found& other : found_) {
-      const Instant deadline = dialer.now() + control_.timeout;
+      ChangeWait wait(client_.dialer(), control_);
       while (other.now.id != moved.id) {
         auto told = client_.tell_of_move(
-            *Address::parse(other.now.client_address), request, control_.request_timeout);
+            *Address::parse(other.now.client_address), request, wait.request_timeout());
         if (told) break;
         Failed& failed = told.error();
         failed.text = "member " + names_of({other.now}) + ": " + failed.text;
         const bool may_pass = is_temporary_error(failed.kind) ||
                               failed.kind == ErrorKind::kBroken ||
                               failed.kind == ErrorKind::kNewcomerWaits;
-        if (!may_pass || dialer.now() >= deadline || control_.is_interrupted()) return failed;
+        if (!may_pass || wait.is_over() || control_.is_interrupted()) return failed;
         control_.report(failed.text);
-        dialer.sleep_until(dialer.now() + control_.poll_interval);
+        wait.pause();
       }
     }
     return std::nullopt;

@@ -15,13 +15,16 @@ constexpr Duration kPatience = Duration::milliseconds(500);
 
 std::optional<NodeId> choose_successor(ClusterClient& client,
                                        const std::vector<NodeId>& preference,
-                                       std::optional<NodeId> leaving) {
+                                       std::optional<NodeId> leaving,
+                                       Instant deadline) {
   std::optional<NodeId> best;
   // Smaller is better; those without a preference share the last rank.
   std::tuple<bool, std::ptrdiff_t, std::uint64_t> best_key;
   for (const ClientOptions::Member& member : client.options().members) {
     if (member.id == leaving) continue;
-    const auto status = client.status(member.id, kPatience);
+    const Instant now = client.dialer().now();
+    const Duration left = std::min(deadline, now + kPatience * 2) - now;
+    const auto status = client.status(member.id, left / 2);
     if (!status || status->status != Status::kVoting || status->role == MemberRole::kCoordinator) {
       continue;
     }

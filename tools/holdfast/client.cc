@@ -20,6 +20,7 @@
 
 #include "real/client/client.h"
 #include "real/config/exit_code.h"
+#include "real/wire/monotonic.h"
 #include "real/wire/os_random.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
@@ -321,15 +322,20 @@ int truncate(const TruncateArguments& arguments) {
 
 // --- hand-over
 
-std::string trouble_of(Client& client, NodeId member, Duration patience) {
-  const auto status = client.status(member, patience);
+// A member that does not answer leaves half of the remaining time to the hand-over itself.
+real::ClientResult<real::MemberStatus> status_before(Client& client, NodeId member, Instant end) {
+  return client.status(member, (end - client.dialer().now()) / 2);
+}
+
+std::string trouble_of(Client& client, NodeId member, Instant end) {
+  const auto status = status_before(client, member, end);
   return status && status->disk ? real::trouble_of(*status->disk) : "";
 }
 
 // A member whose disk is in trouble hands over to such a one at once.
-bool anybody_is_fit(Client& client, Duration patience) {
+bool anybody_is_fit(Client& client, Instant end) {
   return std::ranges::any_of(client.options().members, [&](const auto& member) {
-    const auto status = client.status(member.id, patience);
+    const auto status = status_before(client, member.id, end);
     return status && status->status == Status::kVoting &&
            (!status->disk || real::trouble_of(*status->disk).empty());
   });
@@ -338,6 +344,7 @@ bool anybody_is_fit(Client& client, Duration patience) {
 int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
   auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
+  const Instant end = real::monotonic_now() + call->patience;
   std::optional<NodeId> to;
   if (command.count("--to") == 0) {
     learn_members(*call);
@@ -346,15 +353,21 @@ int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
     if (!to) return static_cast<int>(ExitCode::kUsage);
   }
   Client client(call->client);
-  if (!to) to = real::choose_successor(client, call->config.node.preference);
+  if (!to) to = real::choose_successor(client, call->config.node.preference, std::nullopt, end);
   if (!to) return complain("no other voting member answers", ExitCode::kNoAnswer);
-  if (const std::string trouble = trouble_of(client, *to, call->patience);
-      !trouble.empty() && anybody_is_fit(client, call->patience)) {
+  if (const std::string trouble = trouble_of(client, *to, end);
+      !trouble.empty() && anybody_is_fit(client, end)) {
     return complain("member " + std::to_string(int{to->value}) + " cannot take over: " + trouble +
                         "; name another member, or omit --to",
                     ExitCode::kRefused);
   }
-  const auto coordinator = client.hand_over(*to, call->patience);
+  const Duration left = end - client.dialer().now();
+  if (left <= Duration()) {
+    return complain(
+        "nothing was changed: the members did not answer within --deadline; see `holdfast status`",
+        ExitCode::kNoAnswer);
+  }
+  const auto coordinator = client.hand_over(*to, left);
   if (!coordinator) return complain(coordinator.error());
   std::printf("%d\n", int{coordinator->value});
   return 0;
