@@ -23,3 +23,7 @@ holdfast_rest_is_for_developers()
 
 holdfast_test(simulation_test PROGRAM testing_tests
   SOURCES simulation_test.cc DEPS sim_own LIBS rapidcheck rapidcheck_gtest)
+# simulation_test expects its own lines in the reports of crashes, and the preset fast records no lines.  The
+# precompiled header cannot be used with another level of debug information.
+target_compile_options(testing_tests PRIVATE -g1)
+set_target_properties(testing_tests PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
