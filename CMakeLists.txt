@@ -49,6 +49,12 @@ if(PROJECT_IS_TOP_LEVEL)
   set(common <algorithm> <array> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <string> <string_view>
     <utility> <variant> <vector> <tl/expected.hpp>)
   holdfast_parsed_headers(common HEADERS ${common} LIBS tl::expected)
+  # The preset fast has no debug sections, but `replay --break-at` shows the lines of protocol/.
+  if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "-g0")
+    set(HOLDFAST_WITH_LINES -g1)
+    holdfast_parsed_headers(with_lines HEADERS ${common} LIBS tl::expected)
+    target_compile_options(holdfast_with_lines_parsed PRIVATE ${HOLDFAST_WITH_LINES})
+  endif()
   # CLI11 is left out: its header costs ten seconds of code generation in every file that includes it.
   holdfast_parsed_headers(tool HEADERS ${common} <fmt/format.h> <nlohmann/json.hpp>
     LIBS tl::expected fmt::fmt nlohmann_json::nlohmann_json)

@@ -68,6 +68,8 @@ add_subdirectory(bench)
 add_subdirectory(lint)
 add_subdirectory(mutants)
 add_subdirectory(promises)
+# Reports about the code of users name its lines.
+add_compile_options(${HOLDFAST_WITH_LINES})
 add_subdirectory(tests)
 # Each topic of tests with a list of its own.
 file(GLOB topics RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} tests/*/CMakeLists.txt)
