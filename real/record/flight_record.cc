@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
@@ -36,12 +37,25 @@ constexpr int kExitBySignal = 128;
 TraceFile* crashing = nullptr;
 std::array<struct sigaction, kCrashes.size()> handlers_before{};
 
+// An older copy that a Saver writes after the handler's would erase the mark of the crash.
+std::atomic<bool> has_crashed{false};
+std::atomic<int> saves_under_way{0};
+
+// The wait is bounded, because the thread that has crashed may be a Saver's.
+void stop_savers() {
+  has_crashed = true;
+  const timespec millisecond{.tv_nsec = 1'000'000};
+  for (int waited = 0; saves_under_way > 0 && waited < 2000; ++waited)
+    ::nanosleep(&millisecond, nullptr);
+}
+
 std::uint64_t seconds_now() {
   return static_cast<std::uint64_t>(::time(nullptr));
 }
 
 void on_crash(int number, siginfo_t* info, void*) {
   if (crashing != nullptr) {
+    stop_savers();
     crashing->mark({.kind = ProcessEnd::Kind::kAborted,
                     .number = static_cast<std::uint32_t>(number),
                     .at = seconds_now()});
@@ -100,7 +114,9 @@ class FlightRecord::Saver {
       changed_ = false;
       file_->update_copy(copy);
       lock.unlock();
-      file_->save(copy);
+      ++saves_under_way;
+      if (!has_crashed) file_->save(copy);
+      --saves_under_way;
       lock.lock();
       wake_.wait_for(lock, std::chrono::seconds(1), [this] { return stopping_; });
     }

@@ -99,6 +99,18 @@ TEST_F(FlightRecordTest, AFaultOfTheProgramIsACrash) {
   EXPECT_EQ(journal_.count("signal=SEGV"), 1u);
 }
 
+// The first event makes another thread save a copy of the record, which takes about a millisecond.
+TEST_F(FlightRecordTest, ACrashDuringASaveIsKept) {
+  for (useconds_t delay = 0; delay < 1500; delay += 5) {
+    const auto crash = [delay](FlightRecord&) {
+      ::usleep(delay);
+      ::abort();
+    };
+    ASSERT_EQ(live_and(crash), SIGABRT);
+    ASSERT_EQ(begin().crashes(), 1u) << "after " << delay << " microseconds";
+  }
+}
+
 TEST_F(FlightRecordTest, CrashesInARowAreCounted) {
   for (std::uint64_t before = 0; before < 3; ++before)
     EXPECT_EQ(live_and([&](FlightRecord& record) {
