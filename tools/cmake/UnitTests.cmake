@@ -23,9 +23,9 @@ target_compile_definitions(holdfast_test_main PRIVATE HOLDFAST_TEST_ENTRIES="${P
 file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/test/entries.tsv
   CONTENT "$<JOIN:$<TARGET_PROPERTY:holdfast_test_main,HOLDFAST_ENTRIES>,\n>\n")
 
-# What CI builds and runs under sanitizers (./dev test --sanitized): the tests of what parses bytes, switches stacks, or
+# What the night runs under sanitizers (./dev test --sanitized): the tests of what parses bytes, switches stacks, or
 # has files, sockets and threads.  All tests would take an hour so.
-function(holdfast_sanitize_in_ci name)
+function(holdfast_sanitize_at_night name)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
   if(NOT folder MATCHES "^(protocol/(fiber|codec|link|client)|storage|real/(wire|trace|ports|client))$")
     return()
@@ -76,7 +76,7 @@ function(holdfast_test name)
   add_custom_target(${name} ALL DEPENDS ${folder}/${name})
   add_test(NAME ${name} COMMAND ${folder}/${name})
   set_tests_properties(${name} PROPERTIES PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
-  holdfast_sanitize_in_ci(${name})
+  holdfast_sanitize_at_night(${name})
 endfunction()
 
 # holdfast_long_test(<name> <entry>)
@@ -106,6 +106,6 @@ function(holdfast_fuzz name)
     target_link_libraries(${name} PRIVATE holdfast_mutate_main)
     add_test(NAME ${name} COMMAND ${name} ${PROJECT_SOURCE_DIR}/tools/fuzz/corpus/${name} 100000)
     set_tests_properties(${name} PROPERTIES PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
-    holdfast_sanitize_in_ci(${name})
+    holdfast_sanitize_at_night(${name})
   endif()
 endfunction()
