@@ -104,7 +104,7 @@ class DevCheck(unittest.TestCase):
         for path in ("dev", ".clang-format", ".clang-tidy", "CMakePresets.json", "tools/packages.txt"):
             (cls.scratch / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / path, cls.scratch / path)
-        for path in ("tools/lint", "tools/cmake"):
+        for path in ("tools/lint", "tools/cmake", "tools/night"):
             shutil.copytree(ROOT / path, cls.scratch / path, ignore=shutil.ignore_patterns("__pycache__"))
         # Only the scripts above came along.
         unlinted = cls.scratch / scripts.UNLINTED
@@ -112,7 +112,7 @@ class DevCheck(unittest.TestCase):
         unlinted.write_text("\n".join(here) + "\n")
         # The copied files name these pages.
         pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
-                 "internals/adr/0004-results-of-storage")
+                 "internals/adr/0004-results-of-storage", "internals/testing", "start/first-service")
         write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
 
     @classmethod
@@ -142,6 +142,7 @@ class DevCheck(unittest.TestCase):
         status, output = self.dev_check()
         self.assertEqual(status, 0, output)
         self.assertIn("check: clean in 4 sources", output)
+        self.assertIn("night: sanitized is due", output)
 
     def test_wrong_include_direction(self):
         self.replace("protocol/env/tick.cc", '#include "protocol/env/tick.h"\n',
