@@ -112,7 +112,8 @@ class DevCheck(unittest.TestCase):
         unlinted.write_text("\n".join(here) + "\n")
         # The copied files name these pages.
         pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
-                 "internals/adr/0004-results-of-storage", "internals/testing", "start/first-service")
+                 "internals/adr/0004-results-of-storage", "internals/testing", "internals/mutants",
+                 "start/first-service")
         write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
 
     @classmethod
