@@ -33,7 +33,8 @@ def check_objection(world, notes, file, change, what):
 
 
 def forget_entry(lines):
-    del lines[next(i for i, line in enumerate(lines) if " read_entry " in line)]
+    # The newest one: an older one may be missing if a truncation was asked for, even in vain.
+    del lines[max(i for i, line in enumerate(lines) if " read_entry " in line)]
 
 
 def change_position(lines):
