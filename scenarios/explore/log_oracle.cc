@@ -291,7 +291,8 @@ class Trial {
                                "member",
                                version));
     }
-    if (!was_confirmed(version - 1)) {
+    const bool is_founding = version == 1 && list.members == before->second.members && is_unused();
+    if (!is_founding && !was_confirmed(version - 1)) {
       return about("lists",
                    fmt::format("has list {}, which was written before a quorum confirmed that it "
                                "has the whole log",
@@ -300,6 +301,14 @@ class Trial {
     for (Memory::Member& member : memory_.members)
       if (member.confirmed && member.confirmed->version < version) member.confirmed.reset();
     return {};
+  }
+
+  // A log that is founded in format 3 has its first list before any member promises or votes.
+  bool is_unused() const {
+    for (const Memory::Member& member : memory_.members)
+      for (const auto& [incarnation, acceptor] : member.acceptors)
+        if (acceptor != Memory::Acceptor{}) return false;
+    return memory_.chosen.empty();
   }
 
   // A quorum of the list confirmed one thing, whatever became of their disks since.

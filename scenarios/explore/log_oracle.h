@@ -15,7 +15,7 @@
 // was cast.  The oracle also checks the three conditions that make this sound.  No two different
 // lists have the same version number.  Each list differs from the previous list by at most one
 // member.  A list takes effect only after a quorum of members has confirmed that they store the
-// whole log.
+// whole log, unless the log was founded with that list.
 
 #include <cstdint>
 #include <map>

@@ -379,6 +379,14 @@ TEST_F(Changing, a_list_takes_effect_after_a_quorum_has_confirmed) {
   EXPECT_THAT(have_list(1, 2, 0b0111), HasSubstr("written before a quorum confirmed"));
 }
 
+TEST_F(Changing, only_the_list_of_the_founding_needs_no_confirmation) {
+  const std::string unused = memory_;
+  EXPECT_THAT(have_list(1, 1, 0b0111), IsEmpty());
+  memory_ = unused;
+  promise(2, 5);
+  EXPECT_THAT(have_list(1, 1, 0b0111), HasSubstr("written before a quorum confirmed"));
+}
+
 TEST_F(Changing, there_is_one_list_of_each_version) {
   change(kOneAndTwo, {1});
   EXPECT_THAT(have_list(2, 1, kAll, 2),
