@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <ctime>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <openssl/err.h>
@@ -121,6 +123,14 @@ std::optional<Expiry> last_date_of(const X509* wanted, const List& list, const s
   return last;
 }
 
+// Certificates that have the same subject and the same key are equivalent.
+struct BySubjectAndKey {
+  bool operator()(const X509* one, const X509* other) const {
+    if (const int order = ::X509_subject_name_cmp(one, other); order != 0) return order < 0;
+    return ::ASN1_STRING_cmp(::X509_get0_pubkey_bitstr(one), ::X509_get0_pubkey_bitstr(other)) < 0;
+  }
+};
+
 }  // namespace
 
 std::string common_name_of(const X509* certificate) {
@@ -146,10 +156,14 @@ auto Certificates::Authorities::read(const std::string& file)
   auto list = read_pem(file, "the certificates (PEM) of an authority", parse_certificates);
   if (!list) return tl::unexpected(std::move(list.error()));
   Authorities found{.all = std::move(**list), .store = {::X509_STORE_new(), ::X509_STORE_free}};
+  std::map<const X509*, std::size_t, BySubjectAndKey> places;
   for (const auto& each : found.all) {
     HOLDFAST_CHECK(::X509_STORE_add_cert(found.store.get(), each.get()) == 1);
     const std::int64_t at = seconds_of(::X509_get0_notAfter(each.get())).value_or(0);
-    found.dates.push_back(last_date_of(each.get(), found.all, file).value_or(Expiry{at, file, ""}));
+    const auto [place, is_new] = places.try_emplace(each.get(), found.dates.size());
+    if (is_new) found.dates.push_back({at, file, common_name_of(each.get())});
+    Expiry& last = found.dates[place->second];
+    last.at = std::max(last.at, at);
   }
   return found;
 }
@@ -324,12 +338,13 @@ Expiry Certificates::expiry(std::int64_t now) const {
 std::vector<std::string> Certificates::warnings(std::int64_t now) const {
   if (end_.at < now) return {why_dates_invalid(now)};
   std::vector<std::string> all;
+  std::set<std::string> said;
   if (end_.at < now + kRenewalSeconds) all.push_back(end_.text(now) + "; have a new one signed");
   for (const Authorities* const authorities : {&members_, &clients_}) {
     for (const Expiry& date : authorities->dates) {
       if (date.at >= now + kRenewalSeconds || date.text(now) == end_.text(now)) continue;
       std::string text = date.text(now) + "; renew that authority, or remove it if it is unused";
-      if (std::ranges::count(all, text) == 0) all.push_back(std::move(text));
+      if (said.insert(text).second) all.push_back(std::move(text));
     }
   }
   return all;
