@@ -35,6 +35,16 @@ std::size_t aligned(std::size_t bytes) {
   return (bytes + 7) / 8 * 8;
 }
 
+// Says why the file does not begin like a trace, or returns "".
+std::string problem_of_magic(int file) {
+  char magic[sizeof(kMagic)] = {};
+  if (::pread(file, magic, sizeof(magic), 0) < 0) return "cannot be read: " + system_text(errno);
+  if (std::ranges::all_of(magic, [](char c) { return c == 0; }))
+    return "has no events: the member was killed while it started";
+  if (std::ranges::equal(magic, kMagic)) return "";
+  return "is not a trace of a member (holdfastd writes them)";
+}
+
 }  // namespace
 
 // In the mapped page.  A copy of it is what a reader sees.
@@ -231,13 +241,16 @@ tl::expected<std::unique_ptr<TraceReader>, std::string> TraceReader::open(const 
   const bool is_known = ::fstat(file, &status) == 0;
   const bool is_short =
       is_known && S_ISREG(status.st_mode) && status.st_size < static_cast<off_t>(kHeadBytes);
-  if (is_known && !is_short) {
+  // Before the file is mapped, for which a large file of another kind may lack the address space.
+  const std::string foreign = S_ISREG(status.st_mode) && !is_short ? problem_of_magic(file) : "";
+  if (is_known && !is_short && foreign.empty()) {
     bytes =
         ::mmap(nullptr, static_cast<std::size_t>(status.st_size), PROT_READ, MAP_PRIVATE, file, 0);
   }
   const int code = S_ISDIR(status.st_mode) ? EISDIR : errno;
   ::close(file);
   if (is_short) return tl::unexpected(path + ": is too short for a trace");
+  if (!foreign.empty()) return tl::unexpected(path + ": " + foreign);
   if (bytes == MAP_FAILED) return tl::unexpected(path + ": cannot be read: " + system_text(code));
   std::unique_ptr<TraceReader> reader(new TraceReader(
       path, static_cast<const char*>(bytes), static_cast<std::size_t>(status.st_size)));
@@ -250,12 +263,6 @@ tl::expected<std::unique_ptr<TraceReader>, std::string> TraceReader::open(const 
 std::string TraceReader::take_head() {
   TraceFile::Head head{};
   std::memcpy(&head, bytes_, sizeof(head));
-  if (std::all_of(std::begin(head.magic), std::end(head.magic), [](char c) { return c == 0; })) {
-    return "has no events: the member was killed while it started";
-  }
-  if (std::memcmp(head.magic, kMagic, sizeof(kMagic)) != 0) {
-    return "is not a trace of a member (holdfastd writes them)";
-  }
   if (head.window_bytes < 4096 || head.window_bytes % 4096 != 0 ||
       head.window_bytes > kWindowBytesMax || head.member > 255 ||
       head.end > static_cast<std::uint32_t>(ProcessEnd::Kind::kAborted)) {

@@ -21,10 +21,11 @@ def huge_file(path, begin):
     return path
 
 
-def expect_refusal(arguments, limit, **how):
-    def limit_memory():
-        resource.setrlimit(resource.RLIMIT_AS, (500 << 20, 500 << 20))
+def limit_memory():
+    resource.setrlimit(resource.RLIMIT_AS, (500 << 20, 500 << 20))
 
+
+def expect_refusal(arguments, limit, **how):
     expect_exit(refused := call(*arguments, preexec_fn=limit_memory, **how), 2)
     check(f"limit of {limit}" in refused.stderr, f"{arguments} names the limit {limit}", refused)
 
@@ -43,6 +44,9 @@ def sizes(folder):
             ("8 MiB", "run", "--changed", big), ("8 MiB", "soak", "--ledger", big),
             ("1 GiB", "replay", 1, "--compare-events", big)):
         expect_refusal(arguments, limit, cwd=folder)
+    for command in ("flight", "judge"):
+        expect_exit(refused := call(command, schedule, cwd=folder, preexec_fn=limit_memory), 2)
+        check("is not a trace" in refused.stderr, f"{command} says what is wrong", refused)
 
 
 def nesting(folder):
