@@ -81,12 +81,28 @@ def main():
     check(page.count("\nDistribute the files.") == 3, "the page has three rounds")
     with new_shell(sys.argv[1]) as shell:
         site = Site(shell)
-        for section in page.split("\n## "):
-            for _, _, block in blocks_of("\n" + section):
-                for command, shown in commands_of(block):
-                    shell.must(command, shown)
-            if "\nDistribute the files." in section:
-                site.distribute()
+        shell.must("cd orders")
+        rounds = [[command for _, _, block in blocks_of("\n" + section)
+                   for command, _ in commands_of(block)] for section in page.split("\n## ")[1:]]
+        commands = sum(rounds, [])
+        # Round 3 comes too early, and must not drop the authorities in use.
+        shell.must(commands[0])
+        before = shell.must("cat */*.pem")
+        for command in rounds[-1]:
+            check(shell.run(command)[0] != 0, f"this fails before round 2: {command}")
+        check(shell.must("cat */*.pem") == before, "a round that comes too early changes nothing")
+        # After each round the operator loses the shell, and begins the page again.
+        for done in range(2, len(rounds) + 1):
+            for command in sum(rounds[:done], []):
+                shell.must(f"( {command} )")
+            site.distribute()
+        for kind, files in (("members", "member?/orders.pem"), ("clients", "*/orders-client.pem")):
+            shell.must(f"openssl verify -x509_strict -CAfile authorities/{kind}.pem {files}")
+        before = shell.must("cat */*.pem */*.key")
+        for command in commands[1:]:
+            shell.run(command)
+        check(shell.must("cat */*.pem */*.key") == before, "rounds typed again change nothing")
+        shell.must("holdfast renew-certificates .")
         # These trust the new members, so that only their own certificates can be refused.
         for folder in ("client", "member1"):
             shell.must(f"cp authorities/members.pem ../old/{folder}/orders-members.pem")
