@@ -68,19 +68,41 @@ int store_roles(const RolesArguments& arguments, const Call& call, RoleTable rol
   return 0;
 }
 
-int set_role(const RolesArguments& arguments, const Call& call) {
+// Complains of an unknown role, and warns of names that are likely to be mistakes.
+bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
   if (std::ranges::count(real::kRoleNames, arguments.role) == 0) {
-    return complain(fmt::format("roles set: there is no role \"{}\"; the roles are {}",
-                                arguments.role,
-                                fmt::join(real::kRoleNames, ", ")),
-                    real::ExitCode::kUsage);
+    complain(fmt::format("roles {}: there is no role \"{}\"; the roles are {}",
+                         command,
+                         arguments.role,
+                         fmt::join(real::kRoleNames, ", ")),
+             real::ExitCode::kUsage);
+    return false;
   }
-  if (arguments.clients.empty() != arguments.nobody)
-    return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
   for (const std::string& name : arguments.clients) {
     if (name != "*" && name.find_first_of(",=*") != std::string::npos)
       warn("\"" + name + "\" matches only a certificate whose common name is exactly that text");
   }
+  return true;
+}
+
+int add_to_role(const RolesArguments& arguments, const Call& call) {
+  if (!is_role_or_complain("add", arguments)) return static_cast<int>(real::ExitCode::kUsage);
+  const auto before = real::Client(call.client).retention({}, call.patience);
+  if (!before) return complain(before.error());
+  RoleTable table = before->access.roles;
+  if (table.empty()) {
+    return complain("the log has no roles to add to; begin with `holdfast roles import`",
+                    real::ExitCode::kRefused);
+  }
+  auto& names = table[arguments.role];
+  if (!names.contains("*")) names.insert(arguments.clients.begin(), arguments.clients.end());
+  return store_roles(arguments, call, {{arguments.role, names}});
+}
+
+int set_role(const RolesArguments& arguments, const Call& call) {
+  if (!is_role_or_complain("set", arguments)) return static_cast<int>(real::ExitCode::kUsage);
+  if (arguments.clients.empty() != arguments.nobody)
+    return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
   const auto before = real::Client(call.client).retention({}, call.patience);
   if (!before) return complain(before.error());
   // The first change must not take all other roles away, and with them the caller's.
@@ -134,6 +156,11 @@ void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
   setting->add_option(
       "CLIENT", arguments->clients, "The common names of their certificates, or '*'");
   setting->add_flag("--nobody", arguments->nobody, "Take the role from all clients");
+  CLI::App* const adding =
+      add("add", "Give a role to these clients, and leave it to those that have it", add_to_role);
+  adding->add_option("ROLE", arguments->role, "read, append, truncate or administer")->required();
+  adding->add_option("CLIENT", arguments->clients, "The common names of their certificates")
+      ->required();
   add("import", "Replace the roles in the log by [roles] of the configuration file", import_roles);
   add("off",
       "Remove the roles from the log, so that only the files decide",

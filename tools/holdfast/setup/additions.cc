@@ -7,8 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "protocol/link/terminal_text.h"
-
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/steps.h"
@@ -147,22 +145,22 @@ std::string problem_of_new_client(const std::string& client, const ClusterFolder
 // The commands that give the client its roles in the log, or "".
 std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
   if (folder.log_roles.empty()) return "";
-  std::string steps;
-  for (RoleTable table = folder.log_roles; const std::string& role : roles_in(client)) {
-    auto& names = table[role];
-    if (names.contains("*") || !names.insert(name_in(client)).second) continue;
-    steps += "  holdfast roles set --config " + for_shell(folder.model().config.file) + " " + role;
-    for (const std::string& name : names)
-      steps += " " + real::terminal_text(for_shell(name));
-    steps += "\n";
+  std::string steps = "\nAdd it to the present roles in the log:\n\n";
+  for (const std::string& role : roles_in(client)) {
+    steps += fmt::format("  holdfast roles add --config {} {} {}\n",
+                         for_shell(folder.model().config.file),
+                         role,
+                         name_in(client));
   }
-  return steps.empty() ? "" : "\nAdd it to the present roles in the log:\n\n" + steps;
+  return steps;
 }
 
 }  // namespace
 
 SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
                                            const NewMachineArguments& arguments) {
+  if (const auto current = folder.check_is_current(); !current)
+    return tl::unexpected(current.error());
   const std::string& kind = arguments.kind;
   const std::string& host = arguments.host;
   if (const std::string problem = problem_of_host(host); !problem.empty())
@@ -193,14 +191,15 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
   const fs::path own = folder.path / (kind + number);
   if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
 
-  const MachineSteps steps(own / (stem + ".toml"), self);
+  const MachineSteps steps(
+      own / (stem + ".toml"), model.cluster, self, model.tls ? stem + ".key" : "");
   const std::string said =
       fmt::format("The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
                   kind,
                   own.string(),
                   source_of_members(folder) + (folder.runs_service ? kRunTheService : ""),
                   is_this_machine(host) ? "" : ", with the package installed on " + host,
-                  steps.copy_folder(model.tls ? stem + ".key" : ""),
+                  steps.copy_folder(),
                   steps.start());
   if (kind != "member")
     return said + "It then learns the log, and serves clients at " +
@@ -216,6 +215,8 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
 }
 
 SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std::string& client) {
+  if (const auto current = folder.check_is_current(); !current)
+    return tl::unexpected(current.error());
   const real::Config& model = folder.model().config;
   if (const std::string problem = problem_of_new_client(client, folder); !problem.empty())
     return bad_usage(problem);
@@ -235,7 +236,7 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
     const auto file = of_machine.as_file(holder.config.file);
     if (!file) return tl::unexpected(file.error());
     changed.push_back(*file);
-    const MachineSteps steps(holder.config.file, *holder.config.self);
+    const MachineSteps steps(holder.config.file, holder.config.cluster, *holder.config.self);
     if (!holder.is_gone) reloads += steps.copy_configuration() + steps.reload();
   }
   const fs::path own = folder.path / ("client-" + name);

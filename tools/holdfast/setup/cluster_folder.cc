@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "protocol/client/causes.h"
+
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
 
@@ -43,9 +45,16 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
   return holders;
 }
 
-// A machine that was removed may answer with an old list, so the newest one counts.
-std::optional<real::ListOfMembers> ask_machines(std::vector<Holder>& holders, Duration patience) {
+struct MachineAnswers {
+  // A machine that was removed may answer with an old list, so the newest one counts.
   std::optional<real::ListOfMembers> newest;
+  // The client addresses at which this cluster answers, and one at which another cluster does.
+  std::vector<real::Address> own;
+  std::optional<real::Address> other;
+};
+
+MachineAnswers ask_machines(std::vector<Holder>& holders, Duration patience) {
+  MachineAnswers heard;
   std::vector<real::Address> asked;
   const auto answers = [&](const Holder& as, const real::Address& at) {
     auto options = as.config.client_options();
@@ -53,9 +62,14 @@ std::optional<real::ListOfMembers> ask_machines(std::vector<Holder>& holders, Du
     asked.push_back(at);
     options->members = {{NodeId{}, at}};
     const auto list = real::Client(*options).members(NodeId{}, patience);
-    if (list && !list->members.empty() && (!newest || list->version > newest->version))
-      newest = *list;
-    return list.has_value();
+    if (!list) {
+      if (!heard.other && real::is_other_cluster(list.error())) heard.other = at;
+      return false;
+    }
+    heard.own.push_back(at);
+    if (!list->members.empty() && (!heard.newest || list->version > heard.newest->version))
+      heard.newest = *list;
+    return true;
   };
   for (Holder& holder : holders) {
     if (holder.is_machine())
@@ -66,7 +80,7 @@ std::optional<real::ListOfMembers> ask_machines(std::vector<Holder>& holders, Du
       if (std::ranges::count(asked, member.client_address) == 0)
         answers(holder, member.client_address);
   }
-  return newest;
+  return heard;
 }
 
 // Requires: folder.present is set.
@@ -120,11 +134,17 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
   const real::Config& first = folder.holders.front().config;
   if (!consists_of(first.cluster_name, "_-"))
     return bad_usage(first.file + ": cluster.name names files, so use letters, digits, _ and -");
-  if (const auto list = ask_machines(folder.holders, patience)) {
-    const auto present = members_in(*list, first.members);
+  const MachineAnswers heard = ask_machines(folder.holders, patience);
+  if (heard.newest) {
+    const auto present = members_in(*heard.newest, first.members);
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;
   }
+  // A machine that a restore has left out may still answer for the old cluster.
+  const auto answering = std::ranges::count_if(folder.members(), [&](const auto& member) {
+    return std::ranges::count(heard.own, member.client_address) != 0;
+  });
+  if (2 * answering <= std::ssize(folder.members())) folder.other_cluster_at = heard.other;
   std::size_t found = 0;
   for (Holder& holder : folder.holders) {
     if (!folder.present || !holder.is_machine()) continue;
@@ -137,6 +157,15 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
   if (folder.present) ask_about_log(folder, patience);
   return folder;
+}
+
+SetupResult<void> ClusterFolder::check_is_current() const {
+  if (!other_cluster_at) return {};
+  return tl::unexpected(SetupError{
+      path.string() + ": another cluster answers at " + other_cluster_at->text() +
+          ", so nothing was changed; name the folder of that cluster, which after a restore is the "
+          "one that `holdfast prepare-restore` wrote",
+      real::ExitCode::kRefused});
 }
 
 const Holder& ClusterFolder::model() const {

@@ -41,9 +41,14 @@ struct ClusterFolder {
   // What the cluster has answered: the roles in its log, and whether a member runs a service.
   RoleTable log_roles = {};
   bool runs_service = false;
+  // Where another cluster answers, unless a quorum of this one does too.
+  std::optional<real::Address> other_cluster_at = {};
 
   // Reads the configurations, and asks each machine for the members, for `patience` at most.
   static SetupResult<ClusterFolder> open(const std::string& path, Duration patience);
+
+  // Fails if another cluster has taken the place of this one, as after a restore.
+  SetupResult<void> check_is_current() const;
 
   // Returns the machine whose settings new machines get: the first present member, if one is known.
   const Holder& model() const;

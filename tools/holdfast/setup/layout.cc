@@ -15,6 +15,7 @@
 
 #include "tools/holdfast/setup/authority.h"
 #include "tools/holdfast/setup/names.h"
+#include "tools/holdfast/setup/steps.h"
 
 namespace holdfast::tools {
 namespace {
@@ -267,53 +268,39 @@ std::string address_table(const Layout& layout) {
   return text;
 }
 
-std::string local_steps(const NewClusterArguments& arguments,
-                        const Layout& layout,
-                        const fs::path& folder) {
-  std::string text = fmt::format(
-      "On this machine, as a user who may write to {0}:\n\n  mkdir -p {0}\n", arguments.data);
+std::string founding_steps(const NewClusterArguments& arguments,
+                           const Layout& layout,
+                           const fs::path& folder,
+                           const std::vector<MachineSteps>& members) {
+  std::string inits;
   std::string starts;
-  for (std::size_t i = 0; i < layout.members(); ++i) {
-    const std::string stem = (folder / Layout::folder_of(i) / layout.stem_of(i)).string();
-    const std::string config = for_shell(stem + ".toml");
-    text += fmt::format("  holdfast init --config {}\n", config);
-    starts += fmt::format("  holdfastd --config {} 2> {} &\n", config, for_shell(stem + ".log"));
+  for (const MachineSteps& member : members) {
+    inits += member.initialise();
+    starts += member.start_prepared();
   }
-  return text + starts + fmt::format("  export HOLDFAST_CONFIG={}\n", for_shell(folder / "client"));
-}
-
-std::string remote_steps(const NewClusterArguments& arguments,
-                         const Layout& layout,
-                         const fs::path& folder) {
-  std::string text = "With the package installed on each host:\n\n";
-  for (std::size_t i = 0; i < layout.members(); ++i) {
-    const std::string& host = arguments.hosts[i];
-    const std::string stem = layout.stem_of(i);
-    text += fmt::format("  scp -p {}/* root@{}:/etc/holdfast/\n  ssh root@{} '",
-                        for_shell(folder / Layout::folder_of(i)),
-                        host.find(':') == std::string::npos ? host : "[" + host + "]",
-                        host);
-    if (arguments.tls) text += fmt::format("chown holdfast /etc/holdfast/{}.key &&\n    ", stem);
-    text += fmt::format("holdfast init --config /etc/holdfast/{}.toml'\n", stem);
+  if (!layout.is_local()) {
+    return fmt::format(
+        "With the package installed on each host:\n\n{}\nThen start them:\n\n{}", inits, starts);
   }
-  text += "\nWhen all are initialised:\n\n";
-  for (std::size_t i = 0; i < layout.members(); ++i) {
-    text += fmt::format("  ssh root@{} systemctl enable --now holdfastd@{}\n",
-                        arguments.hosts[i],
-                        layout.stem_of(i));
-  }
-  return text;
+  return fmt::format(
+      "On this machine, as a user who may write to {}:\n\n"
+      "  mkdir -p {}\n{}{}  export HOLDFAST_CONFIG={}\n",
+      arguments.data,
+      for_shell(arguments.data),
+      inits,
+      starts,
+      for_shell(folder / "client"));
 }
 
 std::string steps_of(const NewClusterArguments& arguments,
                      const Layout& layout,
-                     const fs::path& folder) {
+                     const fs::path& folder,
+                     const std::vector<MachineSteps>& members) {
   std::string text = fmt::format(
       "The files of {} are in {}.\n\n{}\n", arguments.name, folder.string(), address_table(layout));
-  text += layout.is_local() ? local_steps(arguments, layout, folder)
-                            : remote_steps(arguments, layout, folder);
-  text +=
-      fmt::format("\nThen run `holdfast status`{}.\n", layout.is_local() ? "" : " on any of them");
+  text += founding_steps(arguments, layout, folder, members);
+  text += fmt::format("\nIf a step fails, run all steps again. Then run `holdfast status`{}.\n",
+                      layout.is_local() ? "" : " on any of them");
   text += fmt::format("{} need {}.\n",
                       arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
                       (folder / "client").string());
@@ -344,6 +331,7 @@ SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments)
   const Layout layout(arguments);
   std::vector<File> files = layout.configurations();
   const fs::path folder = arguments.output.empty() ? arguments.name : arguments.output;
+  std::vector<MachineSteps> members;
   for (const File& file : files) {
     const auto config = real::parse_config(file.text, file.path.string());
     if (!config)
@@ -354,14 +342,21 @@ SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments)
                       "another --data or --output",
                       config->self->data_directory));
     }
+    if (!config->self) continue;
+    members.emplace_back(folder / file.path,
+                         config->cluster,
+                         *config->self,
+                         config->tls ? config->tls->files.key : "");
   }
+  for (std::size_t i = 0; i < layout.members(); ++i)
+    files.push_back(mark_to_prepare(Layout::folder_of(i)));
   if (arguments.tls) {
     const auto certificates = layout.certificates();
     if (!certificates) return bad_usage(certificates.error());
     files.insert(files.end(), certificates->begin(), certificates->end());
   }
   if (const auto made = create_folder(folder, files); !made) return tl::unexpected(made.error());
-  return steps_of(arguments, layout, folder);
+  return steps_of(arguments, layout, folder, members);
 }
 
 }  // namespace holdfast::tools

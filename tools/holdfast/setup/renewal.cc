@@ -56,6 +56,8 @@ SetupResult<File> renewed_certificate(const std::string& path, const Authority& 
 
 SetupResult<std::string> renew_certificates(const ClusterFolder& folder,
                                             const RenewalArguments& arguments) {
+  if (const auto current = folder.check_is_current(); !current)
+    return tl::unexpected(current.error());
   for (const std::string& name : arguments.names)
     if (const auto found = folder.find(name); !found) return tl::unexpected(found.error());
   std::vector<File> files;
@@ -74,7 +76,7 @@ SetupResult<std::string> renew_certificates(const ClusterFolder& folder,
     if (!holder.is_machine()) {
       clients += " " + (folder.path / holder.name).string();
     } else if (is_named || !holder.is_gone) {
-      const MachineSteps steps(holder.config.file, *holder.config.self);
+      const MachineSteps steps(holder.config.file, holder.config.cluster, *holder.config.self);
       reloads += steps.copy_certificates() + steps.reload();
     }
   }

@@ -93,6 +93,7 @@ SetupResult<void> copy_credentials(const ClusterFolder& folder,
     const fs::path& path = at->path();
     if (path.extension() == ".toml" || path.extension() == ".log" || !at->is_regular_file(error))
       continue;
+    if (path.filename() == kToPrepare || path.filename() == kPrepared) continue;
     const auto text = read_setup_file(path);
     if (!text) return tl::unexpected(text.error());
     files.push_back(
@@ -108,10 +109,12 @@ bool is_left_out(const Holder& holder, const Seats& seats) {
 
 std::string restore_steps(const ClusterFolder& folder,
                           const Seats& seats,
+                          std::uint64_t cluster,
                           const RestoredArguments& arguments) {
   const fs::path root = arguments.output;
   std::string said = fmt::format("The files of the restored cluster are in {}.\n\n", root.string());
   std::string stops, restores, starts, left_out;
+  std::vector<fs::path> members;
   for (const Holder& holder : folder.holders) {
     if (is_left_out(holder, seats)) left_out += " " + holder.name;
     if (!holder.is_machine() || is_left_out(holder, seats)) continue;
@@ -122,22 +125,29 @@ std::string restore_steps(const ClusterFolder& folder,
                         holder.name,
                         votes ? fmt::format("member {}", self.reached.id.value) : "a listener",
                         self.reached.address.text());
-    const MachineSteps steps(root / holder.name / fs::path(holder.config.file).filename(), self);
-    stops += steps.set_aside();
-    restores += steps.copy_folder(holder.config.tls ? holder.config.tls->files.key : "");
-    if (votes) restores += steps.restore(arguments.input);
-    starts += steps.start();
+    const MachineSteps steps(root / holder.name / fs::path(holder.config.file).filename(),
+                             cluster,
+                             self,
+                             holder.config.tls ? holder.config.tls->files.key : "");
+    stops += votes ? steps.set_aside_member() : steps.set_aside_listener();
+    starts += steps.start_prepared(root);
+    if (!votes) continue;
+    restores += steps.restore(arguments.input);
+    members.push_back(root / holder.name);
   }
   if (!left_out.empty()) said += "Left out, and to be stopped if they still run:" + left_out + "\n";
   return fmt::format(
-      "{}\nStop the old cluster, and move its data into folders named old.*:\n\n{}\n"
-      "Restore each member. Never repeat that once it has started:\n\n{}\n"
-      "When all are restored:\n\n{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
+      "{}\nIf a step fails, run all steps again: they leave restored machines as they are.\n"
+      "Stop the old cluster, and move its data into folders named old.*:\n\n{}\n"
+      "Restore each member:\n\n{}\n"
+      "Start the machines, if most members are restored:\n\n"
+      "{}{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
       "Every client needs its new file from {}. Use that folder from now on.\n"
       "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n",
       said,
       stops,
       restores,
+      mark_if_quorum_is_prepared(root, members),
       starts,
       for_shell(root / seats.begin()->first),
       root.string());
@@ -164,12 +174,21 @@ SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
     const auto file = restored_configuration(holder, *seats, new_id);
     if (!file) return tl::unexpected(file.error());
     files.push_back(*file);
+    if (holder.is_machine()) files.push_back(mark_to_prepare(holder.name));
     copied = copy_credentials(folder, holder.name, files);
   }
   if (copied) copied = create_folder(arguments.output, files);
   if (!copied) return tl::unexpected(copied.error());
-  const std::string steps =
-      (backup->is_of_service ? kRunTheService : "") + restore_steps(folder, *seats, arguments);
+  std::string steps = (backup->is_of_service ? kRunTheService : "") +
+                      restore_steps(folder, *seats, new_id, arguments);
+  if (folder.other_cluster_at) {
+    steps = fmt::format(
+        "Warning: another cluster than that of {} runs at {}.\n"
+        "The steps stop it, and take away all that it has acknowledged.\n{}",
+        folder.path.string(),
+        folder.other_cluster_at->text(),
+        steps);
+  }
   if (backup->head.cluster == old_id) return steps;
   return fmt::format("Note: the backup is of another cluster, {} with the id {}.\n{}",
                      real::terminal_text(backup->head.cluster_name),

@@ -10,12 +10,40 @@ namespace holdfast::tools {
 
 namespace fs = std::filesystem;
 
-MachineSteps::MachineSteps(fs::path file, const real::Config::Self& self)
+namespace {
+
+constexpr const char* kUnpack = "cd /etc/holdfast && tar -xom --backup=numbered";
+
+}  // namespace
+
+File mark_to_prepare(const fs::path& folder) {
+  return {folder / kToPrepare,
+          "While this file exists, the printed steps may make the machine's data directory.\n"};
+}
+
+std::string mark_if_quorum_is_prepared(const fs::path& folder,
+                                       const std::vector<fs::path>& members) {
+  std::string marks;
+  for (const fs::path& member : members)
+    marks += " " + for_shell(member / kPrepared);
+  return fmt::format("  [ $(ls{} | wc -l) -le {} ] ||\n    touch {}\n",
+                     marks,
+                     members.size() / 2,
+                     for_shell(folder / kPrepared));
+}
+
+MachineSteps::MachineSteps(fs::path file,
+                           std::uint64_t cluster,
+                           const real::Config::Self& self,
+                           const fs::path& key)
     : file_(std::move(file)),
+      cluster_(cluster),
       host_(self.reached.address.host),
       is_local_(is_this_machine(host_)),
+      file_on_machine_(for_shell(is_local_ ? file_ : "/etc/holdfast" / file_.filename())),
       data_(for_shell(self.data_directory)),
-      unit_("holdfastd@" + for_shell(file_.stem())) {}
+      unit_("holdfastd@" + for_shell(file_.stem())),
+      key_(key.empty() ? "" : for_shell("/etc/holdfast" / key.filename())) {}
 
 std::string MachineSteps::by_ssh(const std::string& command) const {
   return fmt::format("ssh root@{} {}", host_, for_shell(command));
@@ -23,30 +51,50 @@ std::string MachineSteps::by_ssh(const std::string& command) const {
 
 // Unlike scp, tar can keep what it replaces.
 std::string MachineSteps::copy(const std::string& files, const std::string& then) const {
-  if (is_local_) return "";
-  return fmt::format("  (cd {} && tar -ch {}) |\n    {}\n",
-                     for_shell(file_.parent_path()),
-                     files,
-                     by_ssh("cd /etc/holdfast && tar -xom --backup=numbered" + then));
+  return fmt::format(
+      "(cd {} && tar -ch {}) |\n    {}", for_shell(file_.parent_path()), files, by_ssh(then));
 }
 
-std::string MachineSteps::copy_folder(const fs::path& key) const {
-  return copy("*", key.empty() ? "" : " && chown holdfast " + for_shell(key.filename()));
+std::string MachineSteps::copy_within_cluster(const std::string& files,
+                                              const std::string& then) const {
+  if (is_local_) return "";
+  const std::string command = fmt::format(
+      "if grep -s ^cluster {}/identity | grep -vx \"cluster {}\"; then\n"
+      "    echo \"This machine belongs to that cluster: use its folder.\"; exit 4; fi\n"
+      "    {}{}",
+      data_,
+      cluster_,
+      kUnpack,
+      then);
+  return "  " + copy(files, command) + "\n";
+}
+
+std::string MachineSteps::give_key() const {
+  return key_.empty() ? "" : " && chown holdfast " + key_;
+}
+
+std::string MachineSteps::copy_folder() const {
+  return copy_within_cluster("*", give_key());
 }
 
 std::string MachineSteps::copy_configuration() const {
-  return copy(for_shell(file_.filename()), "");
+  return copy_within_cluster(for_shell(file_.filename()), "");
 }
 
 std::string MachineSteps::copy_certificates() const {
-  return copy("*.pem", "");
+  return copy_within_cluster("*.pem", "");
+}
+
+// A second process finds the directory locked, and ends.
+std::string MachineSteps::start_command() const {
+  if (!is_local_) return by_ssh("systemctl enable --now " + unit_);
+  return fmt::format("holdfastd --config {} 2>> {} &",
+                     for_shell(file_),
+                     for_shell(fs::path(file_).replace_extension(".log")));
 }
 
 std::string MachineSteps::start() const {
-  if (!is_local_) return "  " + by_ssh("systemctl enable --now " + unit_) + "\n";
-  return fmt::format("  holdfastd --config {} 2>> {} &\n",
-                     for_shell(file_),
-                     for_shell(fs::path(file_).replace_extension(".log")));
+  return "  " + start_command() + "\n";
 }
 
 std::string MachineSteps::reload() const {
@@ -54,37 +102,91 @@ std::string MachineSteps::reload() const {
   return fmt::format("  fuser -s -k -HUP {}/lock\n", data_);
 }
 
-std::string MachineSteps::set_aside() const {
-  // The directory itself stays, because it may be a mount point or a link to another disk.
-  const std::string move = fmt::format(
-      "find {0}/ -mindepth 1 -maxdepth 1 ! -name \"old.*\" ! -name lost+found \\\n"
-      "    -exec mv -t \"$(mktemp -d {0}/old.XXXXXX)\" {{}} +",
-      data_);
-  if (is_local_) {
-    return fmt::format(
-        "  if [ -e {0} ]; then fuser -s -k -TERM {0}/lock;\n    flock {0}/lock {1}; fi\n",
-        data_,
-        move);
-  }
-  const std::string command =
-      fmt::format("systemctl stop {} && if [ -e {} ]; then\n    {}; fi", unit_, data_, move);
-  return "  " + by_ssh(command) + "\n";
+std::string MachineSteps::mark(const char* name) const {
+  return for_shell(file_.parent_path() / name);
 }
 
+// With the subshell, `set -e` notices every failure in a list of commands.
+std::string MachineSteps::if_to_prepare(const std::string& command) const {
+  return fmt::format("  [ ! -e {} ] || ( {} )\n", mark(kToPrepare), command);
+}
+
+std::string MachineSteps::prepare(const std::string& command) const {
+  return if_to_prepare(fmt::format("{} && mv {} {}", command, mark(kToPrepare), mark(kPrepared)));
+}
+
+std::string MachineSteps::start_prepared(const fs::path& cluster) const {
+  return fmt::format("  ls {}{} >/dev/null && {}\n",
+                     cluster.empty() ? "" : for_shell(cluster / kPrepared) + " ",
+                     mark(kPrepared),
+                     is_local_ ? "{ " + start_command() + " }" : start_command());
+}
+
+// A restore writes `identity` before it is complete.
+std::string MachineSteps::is_of_this_cluster() const {
+  return fmt::format(
+      "{{ grep -qsx \"cluster {1}\" {0}/identity && [ ! -e {0}/filling ]; }}", data_, cluster_);
+}
+
+// Exit code 6: the others have begun without this member, which recovers from them at its start.
+// The step is one line, for scripts that run line after line.
+std::string MachineSteps::initialise() const {
+  const std::string init = fmt::format(
+      "holdfast init --config {} || [ $? = 6 ] || {}", file_on_machine_, is_of_this_cluster());
+  if (is_local_) return prepare(init);
+  return prepare(fmt::format(
+      "scp -p {}/* root@{}:/etc/holdfast/ && {}",
+      for_shell(file_.parent_path()),
+      host_.find(':') == std::string::npos ? host_ : "[" + host_ + "]",
+      by_ssh(key_.empty() ? init : fmt::format("chown holdfast {} && {{ {}; }}", key_, init))));
+}
+
+// The directory itself stays, because it may be a mount point or a link to another disk.  The lock
+// also waits for a restore that has outlived its connection.  The unit is disabled, so that no
+// reboot starts the machine before it is prepared.
+std::string MachineSteps::set_aside() const {
+  const std::string command = fmt::format(
+      "{1} || {{\n"
+      "    {2} if [ -e {0} ]; then flock {0}/lock \\\n"
+      "    find {0}/ -mindepth 1 -maxdepth 1 ! -name \"old.*\" ! -name lost+found \\\n"
+      "    -exec mv -t \"$(mktemp -d {0}/old.XXXXXX)\" {{}} +; fi; }}",
+      data_,
+      is_of_this_cluster(),
+      is_local_ ? fmt::format("[ ! -e {0}/lock ] || fuser -s -k -TERM {0}/lock || true;", data_)
+                : "systemctl disable --now " + unit_ + " &&");
+  if (is_local_) return command;
+  return copy("*", fmt::format("{}{} || exit\n    {}", kUnpack, give_key(), command));
+}
+
+std::string MachineSteps::set_aside_member() const {
+  return if_to_prepare(set_aside());
+}
+
+std::string MachineSteps::set_aside_listener() const {
+  return prepare(set_aside());
+}
+
+// Exit code 6: as in initialise().
 std::string MachineSteps::restore(const std::string& backup) const {
-  const auto command = [](const fs::path& config, const std::string& input) {
+  const auto command = [this](const char* user, const std::string& input) {
     return fmt::format(
-        "holdfast restore --never-started --config {} --input {}", for_shell(config), input);
+        "{} ||\n    {}holdfast restore --never-started --config {} --input {} ||\n"
+        "    [ $? = 6 -a ! -e {}/log ]",
+        is_of_this_cluster(),
+        user,
+        file_on_machine_,
+        input,
+        data_);
   };
-  if (is_local_) return "  " + command(file_, for_shell(backup)) + "\n";
+  if (is_local_) return prepare(command("", for_shell(backup)));
   // A restore reads its input several times, so a pipe will not do.
   const std::string there = fmt::format(
-      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
-      "    mkdir -p -m 750 {0} && chown holdfast: {0}/ $f &&\n"
-      "    runuser -u holdfast -- {1}",
+      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT &&\n"
+      "    cat > $f && mkdir -p -m 750 {0} && chown holdfast: {0}/ $f || exit\n"
+      "    {1}",
       data_,
-      command("/etc/holdfast" / file_.filename(), "$f"));
-  return fmt::format("  {} < {}\n", by_ssh(there), for_shell(backup));
+      command("runuser -u holdfast -- ", "$f"));
+  return prepare(fmt::format("{} < {}", by_ssh(there), for_shell(backup)));
 }
 
 }  // namespace holdfast::tools
