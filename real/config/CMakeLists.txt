@@ -2,7 +2,7 @@
 holdfast_layer(real_config
   HEADERS config.h descriptors.h exit_code.h folder.h text_journal.h tunables.h
   SOURCES
-    config.cc folder.cc host_name.cc host_name.h tunables.cc
+    changed_keys.cc changed_keys.h config.cc folder.cc host_name.cc host_name.h tunables.cc
     # Needs fmt.
     NEXT_UNIT text_journal.cc
     # Need no other library.

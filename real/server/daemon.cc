@@ -16,6 +16,7 @@
 #include "protocol/service/follow_members.h"
 #include "protocol/service/server.h"
 
+#include "real/config/changed_keys.h"
 #include "real/config/descriptors.h"
 #include "real/disk/ballast.h"
 #include "real/disk/disk_watch.h"
@@ -25,6 +26,7 @@
 #include "real/server/certificate_keeper.h"
 #include "real/server/http_pages.h"
 #include "real/server/metrics.h"
+#include "real/server/preflight.h"
 #include "real/server/service_runner.h"
 #include "real/server/status_poller.h"
 #include "real/server/systemd.h"
@@ -86,10 +88,12 @@ bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Jou
   return signals.pause(pause);
 }
 
-bool have_same_tls(const Config& one, const Config& other) {
-  if (!one.tls || !other.tls) return one.tls.has_value() == other.tls.has_value();
-  return one.tls->files == other.tls->files && one.tls->mode == other.tls->mode &&
-         one.tls->client_authority == other.tls->client_authority;
+// Returns the changed keys that SIGHUP does not apply, with commas between them.
+std::string keys_for_restart(const Config& running, const Config& changed) {
+  std::string all;
+  for (const std::string& key : changed_keys(running.text, changed.text))
+    if (key != "log.level" && !key.starts_with("roles.")) all += (all.empty() ? "" : ", ") + key;
+  return all;
 }
 
 // One life of a member, with everything around it.
@@ -350,6 +354,14 @@ class Daemon final : public MemberPorts {
     return certificates_.turn_roles_on();
   }
 
+  void refuse(const std::string& why) {
+    journal_.say(
+        Level::kError,
+        "configuration_refused",
+        {{"why", why}, {"next", "nothing has changed; correct that, and send SIGHUP again"}});
+    certificates_.keep("the configuration was refused");
+  }
+
   // Roles and certificates are safe only for each other, so both change or neither does.  Roles
   // apply to connections that stand as well.  [tls] stays as it was at the start.
   void reload() {
@@ -359,19 +371,20 @@ class Daemon final : public MemberPorts {
         journal_.say(Level::kError, "configuration_refused", {{"why", error.to_text()}});
       return certificates_.keep("the configuration was refused");
     }
+    const std::string pending = keys_for_restart(config_, *config);
+    if (const auto why =
+            pending.empty() ? "" : why_restart_fails(config_, *config, options_.extras);
+        !why.empty()) {
+      return refuse(config_.file + ": the member could not start with this file: " + why);
+    }
+    if (config->roles && (!config_.tls || config_.tls->mode != TlsMode::kRequire))
+      return refuse("roles: this member runs without required TLS; restart it");
     if (options_.reread) options_.reread(*config);
     say_warnings(*config, journal_);
-    if (config->roles && (!config_.tls || config_.tls->mode != TlsMode::kRequire)) {
-      journal_.say(Level::kError,
-                   "configuration_refused",
-                   {{"why", "roles: this member runs without required TLS; restart it"}});
-      return certificates_.keep("the configuration was refused");
-    }
-    if (!have_same_tls(*config, config_)) {
-      journal_.say(
-          Level::kWarning,
-          "configuration_warning",
-          {{"why", config_.file + ": [tls] has changed, and only a restart applies that"}});
+    if (!pending.empty()) {
+      journal_.say(Level::kWarning,
+                   "configuration_warning",
+                   {{"why", config_.file + ": only a restart applies the changes of " + pending}});
     }
     const bool is_about_roles = config->roles || server_.has_roles();
     using WithRoles = Certificates::WithRoles;

@@ -1,5 +1,7 @@
 #include "real/server/preflight.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <optional>
@@ -13,6 +15,7 @@
 
 #include "real/member/data_directory.h"
 #include "real/member/member.h"
+#include "real/member/service_mark.h"
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"
 
@@ -66,26 +69,33 @@ std::optional<Obstacle> look_at_store(const std::string& path) {
   return std::nullopt;
 }
 
-// Names are not looked up: a check must not wait for a name server.
-bool is_elsewhere(const Address& address) {
+// Returns the error number with which binding to `address` fails, or 0.  Names are not looked up: a
+// check must not wait for a name server.
+int error_of_bind(const Address& address) {
   const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+  const std::string port = std::to_string(address.port);
   addrinfo* found = nullptr;
-  if (::getaddrinfo(address.host.c_str(), "0", &hints, &found) != 0) return false;
+  if (::getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found) != 0) return 0;
   const int socket = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool refused = socket >= 0 && ::bind(socket, found->ai_addr, found->ai_addrlen) != 0 &&
-                       errno == EADDRNOTAVAIL;
-  if (socket >= 0) ::close(socket);
+  int error = 0;
+  if (socket >= 0) {
+    const int on = 1;
+    ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (::bind(socket, found->ai_addr, found->ai_addrlen) != 0) error = errno;
+    ::close(socket);
+  }
   ::freeaddrinfo(found);
-  return refused;
+  return error;
+}
+
+std::array<std::optional<Address>, 4> addresses_of(const Config::Member& own) {
+  return {own.address, own.client_address, own.http_address, own.grpc_address};
 }
 
 // No obstacle: the machine may get its address before the member starts.
 std::string look_at_addresses(const Config::Member& own) {
-  for (const std::optional<Address>& address : {std::optional(own.address),
-                                                std::optional(own.client_address),
-                                                own.http_address,
-                                                own.grpc_address}) {
-    if (!address || !is_elsewhere(*address)) continue;
+  for (const std::optional<Address>& address : addresses_of(own)) {
+    if (!address || error_of_bind({address->host, 0}) != EADDRNOTAVAIL) continue;
     return "; warning: " + address->host +
            " is not an address of this machine now, so the member could not listen there; behind "
            "NAT, set [listen]";
@@ -93,12 +103,29 @@ std::string look_at_addresses(const Config::Member& own) {
   return "";
 }
 
-Said look_at_directory(const Config& config) {
-  const std::string& path = config.self->data_directory;
+// The ports of the running member are free when it starts again.
+std::string why_cannot_listen(const Config::Member& running, const Config::Member& changed) {
+  const auto held = addresses_of(running);
+  for (const std::optional<Address>& address : addresses_of(changed)) {
+    if (!address || std::ranges::count(held, address) != 0) continue;
+    const bool holds_port = std::ranges::any_of(
+        held, [&](const auto& own) { return own && own->port == address->port; });
+    if (const int error = error_of_bind(holds_port ? Address{address->host, 0} : *address))
+      return "cannot listen at " + address->text() + ": " + system_text(error);
+  }
+  return "";
+}
 
+// Whoever looks leaves a lock, which the member's user could not open.
+bool is_of_another_user(const std::string& path) {
   struct stat found {};
 
-  if (::stat(path.c_str(), &found) != 0) {
+  return ::stat(path.c_str(), &found) == 0 && found.st_uid != ::geteuid();
+}
+
+Said look_at_directory(const Config& config) {
+  const std::string& path = config.self->data_directory;
+  if (::access(path.c_str(), F_OK) != 0) {
     const std::string parent = fs::path(path).parent_path();
     if (errno == ENOENT && ::access(parent.c_str(), W_OK | X_OK) == 0) {
       return path + " will be created at the first start";
@@ -106,12 +133,6 @@ Said look_at_directory(const Config& config) {
     return obstacle(ExitCode::kStorage,
                     path + ": cannot be created: " + system_text(errno) +
                         "; create its parent directory, and give this user write permission there");
-  }
-  // Whoever looks leaves a lock, which the member's user could not open.
-  if (found.st_uid != ::geteuid()) {
-    return obstacle(
-        ExitCode::kStorage,
-        path + ": belongs to another user; run this check as the user that runs the member");
   }
   if (auto closed = look_at_store(path + "/log")) return tl::unexpected(std::move(*closed));
   const auto taken = DataDirectory::take(config);
@@ -130,9 +151,35 @@ Said look_at_directory(const Config& config) {
 Said check_before_start(const Config& config) {
   const Said certificates = look_at_certificates(config);
   if (!certificates) return certificates;
+  if (const std::string& path = config.self->data_directory; is_of_another_user(path)) {
+    return obstacle(
+        ExitCode::kStorage,
+        path + ": belongs to another user; run this check as the user that runs the member");
+  }
   const Said directory = look_at_directory(config);
   if (!directory) return directory;
   return *certificates + "; " + *directory + look_at_addresses(config.self->listens());
+}
+
+std::string why_restart_fails(const Config& running,
+                              const Config& changed,
+                              const MemberExtras& extras) {
+  if (!changed.self) return "it has no [member] table, so it is a client's configuration";
+  const Config own = with_given_id(changed);
+  // The files in use are checked when they are read again.
+  const bool has_same_files = running.tls && own.tls && running.tls->files == own.tls->files &&
+                              running.tls->client_authority == own.tls->client_authority;
+  if (!has_same_files) {
+    if (const auto security = load_security(own); !security) return security.error();
+  }
+  if (const std::string& path = own.self->data_directory; path == running.self->data_directory) {
+    if (const auto owned = check_owner(own); !owned) return owned.error().text;
+  } else {
+    const auto plain = check_no_service(path);
+    if (!plain && !extras.runs_service) return plain.error().text;
+    if (const Said directory = look_at_directory(own); !directory) return directory.error().text;
+  }
+  return why_cannot_listen(running.self->listens(), own.self->listens());
 }
 
 std::vector<std::string> warnings_before_start(const Config& config) {

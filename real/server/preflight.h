@@ -1,6 +1,7 @@
 #pragma once
 
-// Checks whether a member could start, without starting it.  Used by `holdfastd --check`.
+// Checks whether a member could start, without starting it.  Used by `holdfastd --check`, and at
+// SIGHUP.
 
 #include <string>
 #include <vector>
@@ -11,6 +12,8 @@
 #include "real/config/exit_code.h"
 
 namespace holdfast::real {
+
+struct MemberExtras;
 
 struct Obstacle {
   // The exit code with which the member would fail.
@@ -24,6 +27,12 @@ struct Obstacle {
 // can be checked before a restart.  The member's data is not changed.  Requires: config.self is
 // set.
 tl::expected<std::string, Obstacle> check_before_start(const Config& config);
+
+// Returns why the member that runs with `running` in this process could not start again with
+// `changed`, or an empty string.  Requires: running.self is set.
+std::string why_restart_fails(const Config& running,
+                              const Config& changed,
+                              const MemberExtras& extras);
 
 // Returns the warnings that the member would log at its start, about its configuration and its
 // certificates.
