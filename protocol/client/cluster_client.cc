@@ -150,7 +150,24 @@ ClientResult<Position> ClusterClient::truncate(Position to, Duration patience) {
 }
 
 ClientResult<NodeId> ClusterClient::hand_over(NodeId to, Duration patience) {
-  const auto done = ask_coordinator<HandedOver>({.body = HandOverRequest{to}}, patience);
+  const Request request{.body = HandOverRequest{to}};
+  std::optional<NodeId> named;
+  // If the coordinator that a member has named cannot be called, `to` gets the request.
+  const auto attempt = [&](const WriteCall& call) {
+    const ClientOptions::Member target = route_.target();
+    auto response = ask(target.address, request, call.patience(dialer_->now()));
+    const bool is_unsent = !response && is_temporary_error(response.error().kind);
+    const ClientOptions::Member successor = options().members[place_of(options(), to)];
+    const Duration left = call.patience(dialer_->now());
+    if (is_unsent && named == target.id && target.id != to && successor.id == to &&
+        left > Duration()) {
+      response = ask(successor.address, {.body = request.body, .forward = true}, left);
+    }
+    const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
+    if (failed != nullptr && failed->coordinator) named = failed->coordinator;
+    return response;
+  };
+  const auto done = retry<HandedOver>({route_, request, dialer_->now() + patience}, attempt);
   if (!done) return tl::unexpected(done.error());
   return done->coordinator;
 }
@@ -412,7 +429,7 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
-  request.forward = route_.forwards();
+  request.forward = request.forward || route_.forwards();
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   // The channel may lead to a machine that the list has left behind.

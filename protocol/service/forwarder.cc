@@ -15,6 +15,8 @@ constexpr int kPauseParts = 8;
 // After so many election timeouts, in which a dead coordinator would have been replaced, clients
 // are sent to one that this member cannot call, and a listener leaves one that is silent.
 constexpr int kCallingTimeouts = 3;
+// The coordinator has so many election timeouts to hand over, before this member runs without that.
+constexpr int kHandOverTimeouts = 2;
 
 bool is_write(const Request& request) {
   return entries_in(request) > 0 || std::holds_alternative<TruncateRequest>(request.body) ||
@@ -27,6 +29,14 @@ bool is_worth_another_try(ErrorKind kind, bool is_local) {
   if (kind == ErrorKind::kNotCoordinator || kind == ErrorKind::kLostElection) return true;
   return !is_local && (kind == ErrorKind::kStopping || kind == ErrorKind::kNotReady ||
                        kind == ErrorKind::kNotVoting);
+}
+
+// True if the coordinator has neither done nor refused what was passed on to it.
+bool is_unanswered(const Response& response) {
+  const auto* const failed = std::get_if<Failed>(&response.body);
+  return failed != nullptr &&
+         (failed->kind == ErrorKind::kDeadline || failed->kind == ErrorKind::kUnknown ||
+          failed->kind == ErrorKind::kNotCoordinator);
 }
 
 template <typename Map, typename Wanted>
@@ -52,9 +62,32 @@ Forwarder::Forwarder(const Node& node,
 void Forwarder::handle(Request request, Dispatcher::Reply reply) {
   if (request.forward && only_redirects(request))
     return redirect(std::move(request), std::move(reply));
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  if (request.forward && hand_over != nullptr && hand_over->to == node_.options().self &&
+      !listens()) {
+    return ask_for_role(std::move(request), std::move(reply));
+  }
   if (!request.forward || !is_write(request))
     return dispatcher_.handle(std::move(request), std::move(reply));
   enqueue(std::move(request), std::move(reply));
+}
+
+// A coordinator that gets the request finishes its writes first, so it is asked first.
+void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
+  const Instant end = context_.loop.now() + request.patience;
+  Request first = request;
+  first.patience = std::min(request.patience, node_.options().election_timeout * kHandOverTimeouts);
+  const bool has_time = first.patience < request.patience;
+  enqueue(
+      std::move(first),
+      [=, this, request = std::move(request), reply = std::move(reply)](Response response) {
+        Request second = request;
+        second.patience = end - context_.loop.now();
+        if (!has_time || second.patience < Duration::milliseconds(1) || !is_unanswered(response)) {
+          return reply(std::move(response));
+        }
+        dispatcher_.handle(std::move(second), reply);
+      });
 }
 
 bool Forwarder::only_redirects(const Request& request) const {

@@ -40,7 +40,8 @@ class Forwarder {
 
   // Forwards the request if it is a write with Request::forward set, and otherwise gives it to the
   // dispatcher, which runs requests on this member.  The rules of Dispatcher::handle()
-  // (dispatcher.h) apply.
+  // (dispatcher.h) apply.  A hand-over to this member is forwarded too; if the coordinator does not
+  // answer it, this member runs an election.
   void handle(Request request, Dispatcher::Reply reply);
 
   // The coordinator grants a listener the rights of a member.  So a listener that does not check
@@ -74,6 +75,7 @@ class Forwarder {
 
   bool only_redirects(const Request& request) const;
   void redirect(Request request, Dispatcher::Reply reply);
+  void ask_for_role(Request request, Dispatcher::Reply reply);
   void enqueue(Request request, Dispatcher::Reply reply);
   NodeId wanted_target();
   void guess_again(std::optional<NodeId> named);

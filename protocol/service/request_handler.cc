@@ -188,6 +188,36 @@ std::string why_no_vote(const Node& node) {
              : text + "; the last attempt failed: " + listener.refused_for();
 }
 
+// Forwarder keeps `forward` set on a hand-over to this member that the coordinator has not
+// answered.
+bool asks_to_take_over(const Node& node, const Request& request) {
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  return hand_over != nullptr && request.forward && hand_over->to == node.options().self &&
+         node.coordinator() && !node.coordinating();
+}
+
+// Runs an election although a coordinator is alive (docs/internals/proofs.md, 11).
+std::optional<Failed> take_over(Node& node) {
+  // A heartbeat ends an attempt whose round is not durable yet, and the first ballot may be too
+  // low.  The next attempt has neither problem.
+  constexpr int kAttempts = 3;
+  if (node.feeds().age() > node.options().election_timeout) {
+    return Failed{.kind = ErrorKind::kNotVoting,
+                  .text = "member " + std::to_string(int{node.options().self.value}) +
+                          " cannot take over: it is behind the coordinator; name another member"};
+  }
+  Failure failure = Failure::kNone;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    failure = node.log().writer().start().failure;
+    if (failure != Failure::kForgone && failure != Failure::kRejected) break;
+  }
+  if (failure == Failure::kNone) return std::nullopt;
+  if (failure == Failure::kBusy || failure == Failure::kNotVoting) return failed_write(failure);
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text = "outcome unknown: the member began an election, and did not win it: " +
+                        std::string(failure_text(failure))};
+}
+
 // A search that a truncation overtakes begins again.
 template <typename Search>
 auto despite_truncation(const Search& search) {
@@ -231,6 +261,7 @@ void RequestHandler::begin(std::vector<StartingRequest> starting) {
       const StartingRequest one = std::move((*all)[i]);
       const auto answer_body = [&](const auto& body) { return answer(body, one); };
       auto refusal = has_program_ ? refusal_by_program(one.request) : std::nullopt;
+      if (asks_to_take_over(node_, one.request)) refusal = take_over(node_);
       Answer answered = refusal ? std::move(*refusal) : std::visit(answer_body, one.request.body);
       // Who asks the wrong member, or one that was left out, may have an old list.
       auto* const failed = std::get_if<Failed>(&answered);
