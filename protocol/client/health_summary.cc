@@ -23,10 +23,12 @@ struct Groups {
   Ids recovering;
   Ids empty;
   Ids low;
-  bool has_coordinator = false;
+  Ids coordinators;
   bool refuses = false;
   // True if a voting member has heard of a coordinator lately, or has just started.
   bool is_in_touch = false;
+  // True if each voting member is connected to a quorum.
+  bool are_connected = true;
 };
 
 Groups groups_of(std::span<const SeenMember> members) {
@@ -35,7 +37,7 @@ Groups groups_of(std::span<const SeenMember> members) {
   for (const SeenMember& member : members)
     if (member.status) answers.push_back(&*member.status);
   const Ids cut_off = cut_off_among(answers);
-  for (const auto& [id, status, is_starting] : members) {
+  for (const auto& [id, status, is_starting, trouble] : members) {
     if (!status) {
       (is_starting ? groups.starting : groups.down).push_back(id);
       continue;
@@ -48,7 +50,9 @@ Groups groups_of(std::span<const SeenMember> members) {
       (status->status == Status::kRecovering ? groups.recovering : groups.empty).push_back(id);
     }
     if (status->disk && status->disk->wanted_bytes) groups.low.push_back(id);
-    groups.has_coordinator |= status->role == MemberRole::kCoordinator;
+    if (status->role == MemberRole::kCoordinator) groups.coordinators.push_back(id);
+    if (status->status == Status::kVoting && status->connected < members.size() / 2)
+      groups.are_connected = false;
     groups.is_in_touch |= status->status == Status::kVoting && !status->out_of_touch;
     groups.refuses |= status->refuses_appends;
   }
@@ -100,7 +104,95 @@ std::string step_for_absent(const Groups& groups, bool has_quorum) {
          " to recover. Bring an original disk back, or see `holdfast rescue --help`.";
 }
 
+// True if the two members vote in different logs, each of which has a coordinator.
+bool write_different_logs(const SeenMember& one, const SeenMember& other) {
+  const auto is_led = [](const SeenMember& member) {
+    return member.status && member.status->status == Status::kVoting && member.status->coordinator;
+  };
+  if (one.id == other.id || !is_led(one) || !is_led(other)) return false;
+  const bool are_rivals =
+      one.trouble == CoordinatorTrouble::kHasRival && other.trouble == one.trouble;
+  return are_rivals || one.status->founding.contradicts(other.status->founding);
+}
+
+std::optional<HealthSummary> summary_of_trouble(const SeenMember& member) {
+  const std::string name = named({member.id});
+  switch (member.trouble) {
+    case CoordinatorTrouble::kNone:
+    case CoordinatorTrouble::kHasRival:
+      return std::nullopt;
+    case CoordinatorTrouble::kUnreachable:
+      return HealthSummary{
+          Level::kStopped,
+          "Appends from here do not work: " + name +
+              " coordinates, but its client address does not answer.",
+          "Run `holdfast hand-over`. Then check the firewall, the client address and the "
+          "certificate of " +
+              name + "."};
+    case CoordinatorTrouble::kOverloaded:
+      return HealthSummary{
+          Level::kRefused,
+          "Appends are refused: " + name + " coordinates, and has too many requests in progress.",
+          "Reduce the load. If the requests do not end, read the log of " + name + "."};
+    case CoordinatorTrouble::kCannotTellClients:
+      return HealthSummary{
+          Level::kRefused,
+          "Appends are refused: the log has roles, and " + name +
+              ", which coordinates, cannot tell its clients apart.",
+          "Give the members required [tls] with a client_authority that signs only clients. "
+          "Without TLS, run `holdfast roles off`."};
+    case CoordinatorTrouble::kStuck:
+      return HealthSummary{
+          Level::kStopped,
+          "Appends do not work: " + name + " coordinates, but no quorum confirms its writes.",
+          "Look for a slow disk or link, and for frame_too_large in the log of " + name + "."};
+  }
+  HOLDFAST_UNREACHABLE("trouble of a coordinator");
+}
+
+// These causes come first, because the count of votes would hide them or give a wrong reason.
+std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember> members) {
+  for (const SeenMember& one : members) {
+    for (const SeenMember& other : members) {
+      if (!write_different_logs(one, other)) continue;
+      return HealthSummary{
+          Level::kRefused,
+          "Appends are not safe: the client addresses of " + named({one.id, other.id}) +
+              " lead to two clusters with the same id, and both take writes.",
+          "Stop the writers. Correct the addresses, or stop the cluster that you do not want."};
+    }
+  }
+  for (const SeenMember& member : members)
+    if (auto summary = summary_of_trouble(member)) return summary;
+  return std::nullopt;
+}
+
+HealthSummary summary_without_coordinator(const Groups& groups) {
+  if (groups.is_in_touch) {
+    return {Level::kAtRisk,
+            "Appends wait: no member that answers coordinates.",
+            "An election takes a few seconds. If this lasts, check the links between the members."};
+  }
+  return {Level::kStopped,
+          "Appends do not work: the members run, but elect no coordinator.",
+          groups.are_connected
+              ? "The members are connected. Look for a link or a disk that is too slow for the "
+                "entries, and raise the tunable election_timeout if it has to stay so."
+              : "Check the links between the members. If their addresses have changed, switch off "
+                "any machine at the old ones, and run `holdfast member move --all`."};
+}
+
+// Such a coordinator keeps its role, and takes appends only until its memory for them is full.
+bool has_stalled_without_successor(const Groups& groups) {
+  const auto is_in = [](const Ids& ids) {
+    return [&ids](NodeId id) { return std::ranges::count(ids, id) != 0; };
+  };
+  return std::ranges::all_of(groups.coordinators, is_in(groups.stalled)) &&
+         std::ranges::all_of(groups.voting, is_in(groups.low));
+}
+
 HealthSummary summary_of_log(std::span<const SeenMember> members) {
+  if (auto summary = summary_of_coordinators(members)) return std::move(*summary);
   const Groups groups = groups_of(members);
   const std::size_t quorum = members.size() / 2 + 1;
   const std::size_t votes = groups.voting.size();
@@ -120,16 +212,14 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   if (groups.refuses)
     return {
         Level::kRefused, "Appends are refused: " + disks_are_full(groups.low) + ".", kMakeSpace};
-  if (!groups.has_coordinator && !groups.is_in_touch) {
-    return {Level::kStopped,
-            "Appends do not work: the members run, but elect no coordinator.",
-            "Check the links between the members. If their addresses have changed, switch off any "
-            "machine at the old ones, and run `holdfast member move --all`."};
-  }
-  if (!groups.has_coordinator) {
-    return {Level::kAtRisk,
-            "Appends wait: no member that answers coordinates.",
-            "An election takes a few seconds. If this lasts, check the links between the members."};
+  if (groups.coordinators.empty()) return summary_without_coordinator(groups);
+  if (has_stalled_without_successor(groups)) {
+    return {Level::kRefused,
+            "Appends stop soon, or have stopped: the disk of the coordinator does not answer, "
+            "and " +
+                disks_are_full(groups.low) + ".",
+            "Free space on " + named(groups.voting) + ", and check the disk of " +
+                named(groups.coordinators) + "."};
   }
   if (votes < members.size()) {
     return {Level::kAtRisk,
@@ -193,7 +283,7 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
   HealthSummary summary = summary_of_log(members);
   const auto runs_service = [](const SeenMember& one) { return one.status && one.status->service; };
   if (std::ranges::none_of(members, runs_service)) return summary;
-  for (const auto& [id, status, is_starting] : members) {
+  for (const auto& [id, status, is_starting, trouble] : members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
     if (status->service && status->service->is_ready) continue;

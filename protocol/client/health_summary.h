@@ -13,20 +13,31 @@
 
 namespace holdfast::protocol_client {
 
+// What further questions (survey.h) have shown about a member that coordinates.
+enum class CoordinatorTrouble : std::uint8_t {
+  kNone,
+  kUnreachable,        // other members hear it, but its client address does not answer
+  kOverloaded,         // it refuses requests, because it has too many in progress
+  kHasRival,           // another member coordinates too, and each is connected to a quorum
+  kCannotTellClients,  // the log has roles, and its [tls] does not identify clients
+  kStuck,              // a quorum does not confirm its writes
+};
+
 struct SeenMember {
   NodeId id;
   // The member's status, or nullopt if the member did not report one.
   std::optional<MemberStatus> status;
   // True if the member is running but replies only that it is not ready yet.
   bool is_starting = false;
+  CoordinatorTrouble trouble = CoordinatorTrouble::kNone;
 };
 
 struct HealthSummary {
   enum class Level : std::uint8_t {
     kWell,
     kAtRisk,   // appends work, or will in a moment, but something needs attention
-    kRefused,  // appends are refused because the leader's disk is nearly full
-    kStopped,  // appends do not work because fewer than a quorum of members can vote
+    kRefused,  // a quorum votes, but appends are refused or unsafe
+    kStopped,  // appends get no answer: there is no quorum, or no coordinator that works
   };
 
   Level level = Level::kWell;
@@ -39,8 +50,8 @@ struct HealthSummary {
 // Returns "well", "at_risk", "refused" or "stopped".
 std::string_view name_of(HealthSummary::Level level);
 
-// Summarizes the status of all members.  The result agrees with health_of() (health.h) on whether a
-// quorum can vote and whether appends are refused.
+// Summarizes the status of all members.  Where health_of() (health.h) finds that no quorum can vote
+// or that appends are refused, so does this.  docs/operate/monitor.md lists the further causes.
 HealthSummary health_summary_of(std::span<const SeenMember> members);
 
 // Returns the summary that one machine can give from its `own` status, without asking the others.

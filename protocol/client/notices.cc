@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <map>
 
+#include "protocol/link/units.h"
+
 namespace holdfast::protocol_client {
 namespace {
 
@@ -182,6 +184,22 @@ void note_roles(const Survey& found, Notices& notices) {
                      "and send SIGHUP."});
 }
 
+void note_entry_limits(const Survey& found, Notices& notices) {
+  // One member for each limit.
+  std::map<std::size_t, std::string> limits;
+  for (const Survey::Row& row : found.rows)
+    if (row.entry_bytes_max) limits.try_emplace(*row.entry_bytes_max, id_of(row));
+  if (limits.size() < 2) return;
+  const auto text_of = [](const auto& limit) {
+    return write_size(limit.first) + " at member " + limit.second;
+  };
+  notices.push_back({"limits",
+                     "The tunable entry_bytes_max is " + text_of(*limits.begin()) + ", and " +
+                         text_of(*limits.rbegin()) +
+                         ". An entry between these sizes can stop all appends.",
+                     "Give all members the larger value, and restart them one at a time."});
+}
+
 void note_clocks(const Survey& found, Notices& notices) {
   const Survey::Row* const middle = middle_clock(found);
   for (const Survey::Row& row : found.rows) {
@@ -206,6 +224,7 @@ Notices notices_of(const Survey& found) {
                        "and run `holdfast member cancel`."});
   }
   note_logs(found, notices);
+  note_entry_limits(found, notices);
   note_hold(found, notices);
   note_lags(found, notices);
   note_services(found, notices);

@@ -14,7 +14,7 @@ namespace holdfast::protocol_client {
 
 struct Notice {
   // One of "change", "logs", "retention", "members", "listeners", "certificate", "scrub", "roles",
-  // "versions", "clock" and "service".
+  // "versions", "clock", "service" and "limits".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;

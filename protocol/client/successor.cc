@@ -19,7 +19,7 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
                                        Instant deadline) {
   std::optional<NodeId> best;
   // Smaller is better; those without a preference share the last rank.
-  std::tuple<bool, std::ptrdiff_t, std::uint64_t> best_key;
+  std::tuple<bool, bool, std::ptrdiff_t, std::uint64_t> best_key;
   for (const ClientOptions::Member& member : client.options().members) {
     if (member.id == leaving) continue;
     const Instant now = client.dialer().now();
@@ -31,6 +31,7 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
     const std::uint64_t learned = status->learned ? status->learned->next().value : 0;
     const bool unfit = status->disk && !trouble_of(*status->disk).empty();
     const std::tuple key{unfit,
+                         !status->service || !status->service->is_ready,
                          std::ranges::find(preference, member.id) - preference.begin(),
                          Position::max().value - learned};
     if (best && key >= best_key) continue;

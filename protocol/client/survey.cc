@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "protocol/client/causes.h"
+#include "protocol/client/codec.h"
 #include "protocol/client/health.h"
 #include "protocol/client/member_change.h"
+#include "protocol/model/quorum.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -12,6 +14,8 @@ namespace {
 constexpr std::size_t kListenersAskedMax = 100;
 constexpr Duration kListenersTime = Duration::seconds(2);
 constexpr Duration kListenerTime = Duration::seconds(1);
+// Longer than a client waits for one attempt of a write.
+constexpr Duration kStuckTime = Duration::seconds(4);
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
 Position first_unlearned(Position begin, std::optional<Position> learned) {
@@ -62,16 +66,119 @@ Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Dura
   return row;
 }
 
+void ask_again(ClusterClient& client, Survey::Row& row, Duration patience) {
+  Survey::Row now = ask(client, row.member, patience);
+  row.status = std::move(now.status);
+  row.clock = now.clock;
+}
+
+bool coordinates(const Survey::Row& row) {
+  return row.status && row.status->role == MemberRole::kCoordinator;
+}
+
+void ask_coordinators_later(ClusterClient& client, Survey& found, Duration patience) {
+  client.dialer().sleep_until(client.dialer().now() + client.options().pause * 5);
+  for (Survey::Row& row : found.rows)
+    if (coordinates(row)) ask_again(client, row, patience);
+}
+
 // A member that has just begun to vote has not answered a heartbeat yet.
 void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
   std::vector<const MemberStatus*> answers;
   for (const Survey::Row& row : found.rows)
     if (row.status) answers.push_back(&*row.status);
-  if (cut_off_among(answers).empty()) return;
-  client.dialer().sleep_until(client.dialer().now() + client.options().pause * 5);
+  if (!cut_off_among(answers).empty()) ask_coordinators_later(client, found, patience);
+}
+
+// A deposed coordinator steps down within a heartbeat if it still reaches a quorum.
+void find_rivals(ClusterClient& client, Survey& found, Duration patience) {
+  const auto has_quorum = [&](const Survey::Row& row) {
+    return coordinates(row) && Quorum(found.rows.size()).reached(row.status->connected + 1);
+  };
+  if (std::ranges::count_if(found.rows, has_quorum) < 2) return;
+  ask_coordinators_later(client, found, patience);
+  if (std::ranges::count_if(found.rows, has_quorum) < 2) return;
   for (Survey::Row& row : found.rows)
-    if (row.status && row.status->role == MemberRole::kCoordinator)
-      row = ask(client, row.member, patience);
+    if (has_quorum(row)) row.trouble = CoordinatorTrouble::kHasRival;
+}
+
+// The members name a coordinator that has failed until their election timeout ends.  So this waits
+// until one of them hears from `coordinator` again, or none names it any more.
+bool is_still_heard(ClusterClient& client, Survey& found, NodeId coordinator, Duration patience) {
+  Dialer& dialer = client.dialer();
+  const auto names_it = [&](const Survey::Row& row) {
+    return row.status && row.status->coordinator == coordinator && row.status->age;
+  };
+  const Instant since = dialer.now();
+  const Instant end = since + std::min(patience, client.options().silence);
+  while (std::ranges::any_of(found.rows, names_it) && dialer.now() < end) {
+    dialer.sleep_until(dialer.now() + client.options().pause);
+    for (Survey::Row& row : found.rows) {
+      if (!names_it(row)) continue;
+      const Duration waited = dialer.now() - since;
+      ask_again(client, row, patience);
+      if (names_it(row) && *row.status->age < waited) return true;
+    }
+  }
+  return false;
+}
+
+void find_silent_coordinator(ClusterClient& client, Survey& found, Duration patience) {
+  if (std::ranges::any_of(found.rows, coordinates)) return;
+  for (Survey::Row& row : found.rows) {
+    if (row.status || !is_still_heard(client, found, row.member.id, patience)) continue;
+    ask_again(client, row, patience);
+    if (row.status) return;
+    const ErrorKind kind = row.status.error().kind;
+    if (kind == ErrorKind::kOverloaded) row.trouble = CoordinatorTrouble::kOverloaded;
+    if (kind > kLastSentError) row.trouble = CoordinatorTrouble::kUnreachable;
+  }
+}
+
+HealthSummary summarize(const Survey& found) {
+  std::vector<SeenMember> seen;
+  seen.reserve(found.rows.size());
+  for (const Survey::Row& row : found.rows) {
+    seen.push_back({.id = row.member.id,
+                    .status = row.status ? std::optional(*row.status) : std::nullopt,
+                    .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady,
+                    .trouble = row.trouble});
+  }
+  return health_summary_of(seen);
+}
+
+// A member announces its limit only in the handshake.
+std::optional<std::size_t> entry_limit_of(ClusterClient& client,
+                                          const ClientOptions::Member& member,
+                                          Duration patience) {
+  const auto channel = client.dialer().open(
+      member.address,
+      hello_of(client.options(), member.id),
+      client.dialer().now() + std::min(patience, client.options().connect_deadline));
+  if (!channel || (*channel)->frame_bytes_max() < kClientOverheadBytes) return std::nullopt;
+  return (*channel)->frame_bytes_max() - kClientOverheadBytes;
+}
+
+// The coordinator checks the client's role first.  It answers once the writes that were in flight
+// are chosen.
+void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Duration patience) {
+  const Address& at = row.member.address;
+  auto report = client.show_retention(at, std::min(patience, client.options().silence));
+  const auto is_late = [&] { return !report && report.error().kind == ErrorKind::kDeadline; };
+  if (is_late()) report = client.show_retention(at, kStuckTime);
+  if (report) {
+    found.retention = std::move(*report);
+    return;
+  }
+  if (is_late()) {
+    ask_again(client, row, patience);
+    if (coordinates(row)) row.trouble = CoordinatorTrouble::kStuck;
+  } else if (report.error().text.find(kClientsUnknownText) != std::string::npos) {
+    row.trouble = CoordinatorTrouble::kCannotTellClients;
+  } else {
+    return;
+  }
+  found.health_summary = summarize(found);
 }
 
 // True if no member coordinates, and a member answers only at the client address in the file.
@@ -201,22 +308,20 @@ Survey survey(ClusterClient& client, Duration patience) {
     found.next = std::max(found.next, first_unlearned(status->begin, status->learned));
   }
   confirm_cut_off(client, found, patience);
-  std::vector<SeenMember> seen;
+  find_rivals(client, found, patience);
+  find_silent_coordinator(client, found, patience);
   for (Survey::Row& row : found.rows) {
     const auto lag = [&] { return row.status ? missing_of(found, *row.status) : 0; };
     // It may only have been asked before the others.
-    if (lag() > kFarBehind) row = ask(client, row.member, patience);
+    if (lag() > kFarBehind) ask_again(client, row, patience);
     row.lag = lag();
     // Only the coordinator knows what a change waits for.
-    if (row.status && row.status->role == MemberRole::kCoordinator && row.status->disk) {
+    if (coordinates(row) && row.status->disk) {
       if (const auto list = client.members(row.member.id, patience))
         found.change = change_text(*list);
     }
-    seen.push_back({.id = row.member.id,
-                    .status = row.status ? std::optional(*row.status) : std::nullopt,
-                    .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady});
   }
-  found.health_summary = health_summary_of(seen);
+  found.health_summary = summarize(found);
   if (newest) explain_lost_ids(client, *newest, found);
   if (finds_only_another_cluster(found) || (!newest && is_other_cluster(newest.error()))) {
     found.health_summary.next_step =
@@ -233,13 +338,12 @@ Survey survey(ClusterClient& client, Duration patience) {
 
 Survey survey_with_holds(ClusterClient& client, Duration patience) {
   Survey found = survey(client, patience);
+  for (Survey::Row& row : found.rows)
+    if (row.status) row.entry_bytes_max = entry_limit_of(client, row.member, patience);
   if (found.health_summary.level == HealthSummary::Level::kStopped) return found;
-  for (const Survey::Row& row : found.rows) {
+  for (Survey::Row& row : found.rows) {
     // Release 0.1.0 does not know the question.
-    if (!row.status || row.status->role != MemberRole::kCoordinator || !row.status->disk) continue;
-    if (auto report =
-            client.show_retention(row.member.address, std::min(patience, client.options().silence)))
-      found.retention = std::move(*report);
+    if (coordinates(row) && row.status->disk) ask_for_holds(client, found, row, patience);
   }
   return found;
 }

@@ -34,6 +34,9 @@ struct Survey {
     std::uint64_t lag = 0;
     // Unset if the member does not answer or runs release 0.1.0.
     std::optional<ClockReading> clock{};
+    CoordinatorTrouble trouble = CoordinatorTrouble::kNone;
+    // The member's tunable of that name.  Set by survey_with_holds().
+    std::optional<std::size_t> entry_bytes_max{};
   };
 
   // A machine that learns the log but does not vote.
@@ -70,7 +73,9 @@ struct Survey {
 // whole is limited to `patience` or two seconds, whichever is shorter.
 Survey survey(ClusterClient& client, Duration patience);
 
-// Like survey(), but also asks the coordinator for the holds, which takes the role `read`.
+// Like survey(), but also compares the members' limits on entries, and asks the coordinator for the
+// holds, which takes the role `read`.  That question also shows whether the coordinator admits
+// clients and completes its writes; if it does not complete them, the call takes 4 s longer.
 Survey survey_with_holds(ClusterClient& client, Duration patience);
 
 // Returns the percentage of the log, from 0 to 100, that a machine with this `lag` has learned.

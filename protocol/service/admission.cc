@@ -2,6 +2,7 @@
 
 #include "protocol/env/hash.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_service {
@@ -30,9 +31,9 @@ std::optional<Failed> Admission::refusal_of(const Request& request) const {
     return Failed{
         .kind = ErrorKind::kNotAllowed,
         .text =
-            std::string("nothing was done: this machine cannot tell its clients apart, which roles "
-                        "in the log need; "
-                        "give it required [tls] with a client_authority that signs only clients") +
+            "nothing was done: this machine " + std::string(kClientsUnknownText) +
+            ", which roles in the log need; give it required [tls] with a client_authority that "
+            "signs only clients" +
             (machine_.has_tls || sets_roles ? "" : ", or run `holdfast roles off`")};
   }
   return refusal_by_list(machine_.members->list(), request);

@@ -82,7 +82,8 @@ constexpr const char* kQueryFooter =
     "answer or no quorum in time.";
 
 constexpr const char* kHandOverFooter =
-    "Appends in progress are finished first, and no entry is lost.  If cluster.preference\n"
+    "Appends in progress are finished first, and no entry is lost.  If the coordinator's client\n"
+    "address does not answer, the new member runs an election instead.  If cluster.preference\n"
     "prefers another member, that one takes over again after it has been healthy for a while.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no coordinator, or no\n"
     "answer in time, 8 outcome unknown: `holdfast status` shows which member coordinates.";
@@ -322,6 +323,8 @@ int truncate(const TruncateArguments& arguments) {
 
 // --- hand-over
 
+constexpr Duration kShortLook = Duration::milliseconds(500);
+
 // A member that does not answer leaves half of the remaining time to the hand-over itself.
 real::ClientResult<real::MemberStatus> status_before(Client& client, NodeId member, Instant end) {
   return client.status(member, (end - client.dialer().now()) / 2);
@@ -339,6 +342,21 @@ bool anybody_is_fit(Client& client, Instant end) {
     return status && status->status == Status::kVoting &&
            (!status->disk || real::trouble_of(*status->disk).empty());
   });
+}
+
+void warn_if_without_service(Client& client, NodeId to, Instant end) {
+  const auto look = [&](NodeId member) {
+    return client.status(member, std::min((end - client.dialer().now()) / 8, kShortLook));
+  };
+  const auto target = look(to);
+  if (!target || target->service || !target->coordinator) return;
+  const auto& members = client.options().members;
+  if (std::ranges::count(members, *target->coordinator, &real::ClientOptions::Member::id) == 0)
+    return;
+  if (const auto present = look(*target->coordinator); !present || !present->service) return;
+  warn("member " + std::to_string(int{to.value}) +
+       " does not run the service, so commands fail while it coordinates; run `holdfast "
+       "hand-over` to undo this");
 }
 
 int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
@@ -361,6 +379,7 @@ int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
                         "; name another member, or omit --to",
                     ExitCode::kRefused);
   }
+  warn_if_without_service(client, *to, end);
   const Duration left = end - client.dialer().now();
   if (left <= Duration()) {
     return complain(
@@ -496,8 +515,8 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
       command->add_flag("--watch")->description("Refresh the status every second, until Ctrl-C");
   command->footer(
       "Exit codes: 0 a quorum votes and appends are accepted, 2 bad usage or configuration, 6\n"
-      "appends are refused, or the coordinator's service is not ready, 7 no quorum of voting\n"
-      "members answered, or they elect no coordinator.");
+      "appends are refused or unsafe, or the coordinator's service is not ready, 7 no quorum of\n"
+      "voting members answered, or they have no coordinator that answers and completes writes.");
   command->callback([=, &output] {
     const auto call = prepare(*arguments);
     if (!call) return done(static_cast<int>(ExitCode::kUsage));

@@ -181,7 +181,7 @@ std::string summary_of(const Survey& found, const std::string& cluster) {
   if (found.begin < found.next) {
     text = fmt::format("{} log of {} has the positions {} to {}. ",
                        found.health_summary.level == Level::kStopped
-                           ? "As far as is known without a quorum, the"
+                           ? "As far as the members that answer know, the"
                            : "The",
                        cluster,
                        found.begin.value,

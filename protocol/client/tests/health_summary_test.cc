@@ -97,6 +97,39 @@ TEST(HealthSummary, AgreesWithTheExitCodesInEveryClusterOfFour) {
   }
 }
 
+TEST(HealthSummary, AStalledCoordinatorNeedsASuccessorWithSpace) {
+  for (const auto& [letters, level] :
+       {std::pair("SLL", Level::kRefused), std::pair("SLV", Level::kAtRisk)}) {
+    std::vector<SeenMember> members = cluster(letters);
+    members[0].status->role = MemberRole::kCoordinator;
+    EXPECT_EQ(health_summary_of(members).level, level) << letters;
+  }
+}
+
+TEST(HealthSummary, AsksForNewAddressesOnlyIfTheMembersAreNotConnected) {
+  for (const auto& [connected, step] : {std::pair(0u, "member move"), std::pair(2u, "too slow")}) {
+    std::vector<SeenMember> members = cluster("VVV");
+    for (SeenMember& member : members) {
+      member.status->out_of_touch = true;
+      member.status->connected = connected;
+    }
+    EXPECT_EQ(health_summary_of(members).level, Level::kStopped);
+    EXPECT_THAT(health_summary_of(members).next_step, HasSubstr(step));
+  }
+}
+
+TEST(HealthSummary, AnotherLogIsUnsafeOnceItHasACoordinator) {
+  std::vector<SeenMember> members = cluster("CVV");
+  for (SeenMember& member : members) {
+    member.status->coordinator = NodeId{1};
+    member.status->founding = Founding(NodeId{1}, member.id == NodeId{3} ? 8 : 7, Quorum(1));
+  }
+  EXPECT_EQ(health_summary_of(members).level, Level::kRefused);
+  EXPECT_THAT(health_summary_of(members).answer, HasSubstr("members 1 and 3 lead to two clusters"));
+  members[2].status->coordinator.reset();
+  EXPECT_THAT(health_summary_of(members).answer, HasSubstr("Appends work"));
+}
+
 TEST(HealthSummary, AMemberAloneClaimsNoMoreThanItKnows) {
   MemberStatus own{.status = Status::kVoting, .coordinator = NodeId{2}, .connected = 2};
   EXPECT_EQ(health_summary_alone(own, 3).answer, "Appends seem to work.");

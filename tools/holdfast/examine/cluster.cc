@@ -72,6 +72,8 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
   const auto add = [&](Finding::Level level, const std::string& text, std::string step) {
     findings.push_back({level, "members", fmt::format("member {}: {}", id, text), std::move(step)});
   };
+  if (!row.status && row.trouble != real::CoordinatorTrouble::kNone)
+    return add(kProblem, row.status.error().text, "It runs and coordinates; see `appends`.");
   if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
     return add(kWarning, row.status.error().text, "Check again in a minute.");
   if (!row.status && real::is_other_cluster(row.status.error()))

@@ -1,0 +1,163 @@
+#include "protocol/client/survey.h"
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include <gmock/gmock.h>
+
+#include "protocol/client/codec.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+// Three members in virtual time, of which member 1 coordinates.  A test changes their answers.
+class SurveyTest : public ::testing::Test {
+ protected:
+  using Body = decltype(Response::body);
+  using Level = HealthSummary::Level;
+
+  HealthSummary summary() {
+    ClientOptions options;
+    for (std::uint8_t id = 1; id <= 3; ++id)
+      options.members.push_back({NodeId{id}, {"db", id}});
+    ClusterClient client(options, std::make_unique<FakeDialer>(*this));
+    return survey_with_holds(client, Duration::seconds(1)).health_summary;
+  }
+
+  Duration elapsed_;
+  // The member whose client port is closed.
+  NodeId closed_;
+  std::function<Body(MemberStatus)> status_ = [](MemberStatus status) { return status; };
+  std::function<Body(Duration patience)> holds_ = [](Duration) { return RetentionReport{}; };
+
+ private:
+  Body answer(NodeId id, const Request& request) const {
+    if (std::holds_alternative<MembersRequest>(request.body)) return ListOfMembers{};
+    if (std::holds_alternative<RetentionRequest>(request.body)) return holds_(request.patience);
+    if (std::holds_alternative<ListenersRequest>(request.body)) return Branch{.member = id};
+    return status_({.member = id,
+                    .status = Status::kVoting,
+                    .role = id == NodeId{1} ? MemberRole::kCoordinator : MemberRole::kFollower,
+                    .coordinator = NodeId{1},
+                    .connected = 2,
+                    .disk = DiskStatus{},
+                    .age = Duration::milliseconds(30)});
+  }
+
+  class FakeChannel final : public Channel {
+   public:
+    FakeChannel(const SurveyTest& test, NodeId id) : test_(test), id_(id) {}
+
+    std::uint16_t version() const override { return kClientVersion; }
+
+    std::size_t frame_bytes_max() const override { return 1 << 20; }
+
+    bool is_readable() const override { return false; }
+
+    Error send_frame(std::string_view body, Instant) const override {
+      request_ = *decode_request(body);
+      return "";
+    }
+
+    Error receive_frame(Frame& frame, Instant) override {
+      frame = std::make_shared<const std::string>(
+          encode(Response{request_.id, test_.answer(id_, request_)}));
+      return "";
+    }
+
+   private:
+    const SurveyTest& test_;
+    const NodeId id_;
+    mutable Request request_;
+  };
+
+  class FakeDialer final : public Dialer, private Random {
+   public:
+    explicit FakeDialer(SurveyTest& test) : test_(test) {}
+
+    Instant now() const override { return Instant() + test_.elapsed_; }
+
+    void sleep_until(Instant then) override { test_.elapsed_ = then - Instant(); }
+
+    Random& random() override { return *this; }
+
+    ClientResult<std::unique_ptr<Channel>> open(const Address&,
+                                                const Hello& hello,
+                                                Instant) override {
+      if (hello.receiver == test_.closed_)
+        return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "refused"});
+      return std::make_unique<FakeChannel>(test_, hello.receiver);
+    }
+
+   private:
+    std::uint64_t draw(RandomStream) override { return 0; }
+
+    SurveyTest& test_;
+  };
+};
+
+TEST_F(SurveyTest, AHealthyClusterCostsNoPause) {
+  EXPECT_EQ(summary().level, Level::kWell);
+  EXPECT_EQ(elapsed_, Duration());
+}
+
+TEST_F(SurveyTest, ACoordinatorThatOnlyTheMembersHearStopsAppends) {
+  closed_ = NodeId{1};
+  EXPECT_EQ(summary().level, Level::kStopped);
+  EXPECT_THAT(summary().answer, ::testing::HasSubstr("member 1 coordinates, but its client"));
+}
+
+TEST_F(SurveyTest, ACoordinatorThatHasJustFailedMeansAShortElection) {
+  closed_ = NodeId{1};
+  status_ = [this](MemberStatus status) {
+    status.age = elapsed_;
+    return status;
+  };
+  EXPECT_EQ(summary().level, Level::kAtRisk);
+  EXPECT_LE(elapsed_, Duration::seconds(1));
+}
+
+TEST_F(SurveyTest, AnOverloadedCoordinatorRefusesAppendsUnlessThatPasses) {
+  Duration until = Duration::milliseconds(50);
+  status_ = [&](MemberStatus status) -> Body {
+    if (status.member != NodeId{1} || elapsed_ >= until) return status;
+    return Failed{.kind = ErrorKind::kOverloaded, .text = "too many"};
+  };
+  EXPECT_EQ(summary().level, Level::kWell);
+  until = Duration::seconds(60);
+  EXPECT_EQ(summary().level, Level::kRefused);
+  EXPECT_THAT(summary().answer, ::testing::HasSubstr("too many requests"));
+}
+
+TEST_F(SurveyTest, TwoCoordinatorsAreUnsafeUnlessOneStepsDown) {
+  Duration until = Duration::milliseconds(200);
+  status_ = [&](MemberStatus status) {
+    if (status.member == NodeId{2} && elapsed_ < until) status.role = MemberRole::kCoordinator;
+    return status;
+  };
+  EXPECT_EQ(summary().level, Level::kWell);
+  until = Duration::seconds(60);
+  EXPECT_EQ(summary().level, Level::kRefused);
+}
+
+TEST_F(SurveyTest, WritesThatAreOnlySlowStopNothing) {
+  Duration needed = Duration::seconds(2);
+  holds_ = [&](Duration patience) -> Body {
+    if (patience >= needed) return RetentionReport{};
+    return Failed{.kind = ErrorKind::kDeadline, .text = "late"};
+  };
+  EXPECT_EQ(summary().level, Level::kWell);
+  needed = Duration::seconds(60);
+  EXPECT_EQ(summary().level, Level::kStopped);
+}
+
+TEST_F(SurveyTest, AClientWithoutTheRoleReadSeesAHealthyCluster) {
+  holds_ = [](Duration) {
+    return Failed{.kind = ErrorKind::kNotAllowed, .text = "lacks the role"};
+  };
+  EXPECT_EQ(summary().level, Level::kWell);
+}
+
+}  // namespace
+}  // namespace holdfast::protocol_client

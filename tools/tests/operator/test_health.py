@@ -1,0 +1,222 @@
+"""The causes of failing writes in docs/operate/monitor.md, and a hand-over past a blocked port."""
+
+import json
+import signal
+import subprocess
+import urllib.request
+
+import pytest
+
+from cluster_testing import (ALL, DONE, NO_ANSWER, PATIENCE, REFUSED, the_coordinator, votes,
+                             wait_until)
+from links import Links
+from ports import free_ports
+
+WAIT = f"--deadline={PATIENCE}s"
+PROBLEM = 13
+MEMBER_PORT, CLIENT_PORT, HTTP_PORT = range(3)
+# So that a busy machine causes no election.
+STEADY = '\n[tunables]\nelection_timeout = "2s"\n'
+
+
+def add_to(file, text):
+    file.write_text(file.read_text() + text)
+
+
+def begin(cluster):
+    cluster.start_all()
+    wait_until(lambda: votes(cluster), "all members vote", cluster)
+
+
+def lead(cluster, member):
+    def leads():
+        done = cluster.call("hand-over", "--to", member)
+        return done.stdout.strip() == str(member)
+    wait_until(leads, f"member {member} coordinates", cluster)
+
+
+def await_verdict(cluster, code, words):
+    """Both commands name the cause, and fail.  Returns the report of `status`."""
+    reports = []
+
+    def status_says_it():
+        done = cluster.call("status", "--json")
+        reports.append(json.loads(done.stdout))
+        return done.returncode == code and words in reports[-1]["answer"]
+
+    def doctor_says_it():
+        done = cluster.call("doctor", "--json")
+        return done.returncode == PROBLEM and any(
+            each["level"] == "problem" and words in each["text"]
+            for each in json.loads(done.stdout)["findings"])
+
+    wait_until(status_says_it, f"status says: {words}", cluster)
+    wait_until(doctor_says_it, f"doctor says: {words}", cluster)
+    return reports[-1]
+
+
+def page(cluster, member, path):
+    """Empty for an answer that reports an error."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    url = f"http://127.0.0.1:{cluster.ports_of(member)[HTTP_PORT]}{path}"
+    try:
+        with opener.open(url, timeout=PATIENCE) as answer:
+            return answer.read().decode()
+    except OSError:
+        return ""
+
+
+def listen_elsewhere(cluster, key):
+    """Moves that port of each member, and returns the new ports."""
+    ports = dict(zip(ALL, free_ports(len(ALL))))
+    for member, port in ports.items():
+        add_to(cluster.config(member), f'\n[listen]\n{key} = "127.0.0.1:{port}"\n')
+    return ports
+
+
+@pytest.fixture
+def proxies():
+    """Forwards one kind of port of each member to `targets`.  The link to 2 is (0, 2)."""
+    made = []
+
+    def make(cluster, kind, targets):
+        made.append(Links({(0, m): cluster.ports_of(m)[kind] for m in ALL}, targets))
+        return made[-1]
+
+    yield make
+    for links in made:
+        # Connections that are held would never end.
+        links.mend([(0, member) for member in ALL])
+        links.close()
+
+
+@pytest.mark.parametrize("block, to", [(Links.cut, []), (Links.hold, ["--to", 3])],
+                         ids=["refused", "dropped"])
+def test_the_client_port_of_the_coordinator_is_blocked(new_cluster, proxies, block, to):
+    cluster = new_cluster(tables=lambda _: STEADY)
+    links = proxies(cluster, CLIENT_PORT, listen_elsewhere(cluster, "client_address"))
+    begin(cluster)
+    lead(cluster, 1)
+    # From now on member 3 has a connection to the port, which may stay open.
+    at = f"127.0.0.1:{cluster.ports_of(3)[CLIENT_PORT]}"
+    assert cluster.call("append", "before", "--at", at, WAIT).returncode == DONE
+    block(links, [(0, 1)])
+
+    cause = "member 1 coordinates, but its client address does not answer"
+    assert "holdfast hand-over" in await_verdict(cluster, NO_ANSWER, cause)["next_step"]
+    wait_until(lambda: cause in page(cluster, 2, "/readyz?verbose"), "the page says it", cluster)
+    for member in ALL:
+        wait_until(lambda: page(cluster, member, "/readyz") == "ready\n", "it is ready", cluster)
+
+    done = cluster.call("hand-over", *to, "--deadline=40s")
+    assert done.returncode == DONE, done.stderr
+    assert int(done.stdout) in (to[1:] or [2, 3])
+    assert cluster.call("append", "after", "--key", "1:1", WAIT).returncode == DONE
+    read = cluster.call("read", "--member", 2, WAIT).stdout
+    assert [line.split("\t")[1] for line in read.splitlines()] == ["before", "after"]
+    wait_until(lambda: cluster.call("status").returncode == DONE, "status is content", cluster)
+
+
+def test_a_coordinator_that_the_successor_can_call_finishes_its_writes(new_cluster, proxies):
+    """Member 3 has an address of member 1 that does not lead through the proxy."""
+    cluster = new_cluster(tables=lambda _: STEADY)
+    inner = listen_elsewhere(cluster, "client_address")
+    links = proxies(cluster, CLIENT_PORT, inner)
+    file = cluster.config(3)
+    file.write_text(file.read_text().replace(f':{cluster.ports_of(1)[CLIENT_PORT]}"',
+                                             f':{inner[1]}"'))
+    begin(cluster)
+    lead(cluster, 1)
+    links.cut([(0, 1)])
+    before = cluster.log(1).read_text().count("event=handed_over")
+    assert cluster.call("hand-over", "--to", 3, WAIT).stdout == "3\n"
+    wait_until(lambda: cluster.log(1).read_text().count("event=handed_over") > before,
+               "member 1 hands over itself", cluster)
+
+
+@pytest.mark.parametrize("end", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_a_short_election_keeps_exit_code_0(cluster, end):
+    cluster.processes[the_coordinator(cluster)].send_signal(end)
+    done = cluster.call("status", "--json", "--deadline=300ms")
+    report = json.loads(done.stdout)
+    assert "coordinates, but" not in report["answer"]
+    # On a machine that is too busy for an answer or an election, exit code 7 is right.
+    answers = [row for row in report["members"] if row["reachable"] and not row["out_of_touch"]]
+    assert done.returncode == DONE or len(answers) < 2, report
+
+
+def test_connected_members_elect_no_coordinator(new_cluster, proxies):
+    cluster = new_cluster(tables=lambda _: '\n[tunables]\nelection_timeout = "400ms"\n')
+    links = proxies(cluster, MEMBER_PORT, listen_elsewhere(cluster, "address"))
+    begin(cluster)
+    wait_until(lambda: [row["connected"] for row in cluster.statuses().values()] == [2, 2, 2],
+               "all are connected", cluster)
+    links.hold([(0, member) for member in ALL])
+    report = await_verdict(cluster, NO_ANSWER, "elect no coordinator")
+    assert "too slow" in report["next_step"]
+
+
+def test_an_entry_that_the_others_do_not_take_stops_all_writes(new_cluster):
+    cluster = new_cluster(tables=lambda _: STEADY)
+    add_to(cluster.config(1), 'entry_bytes_max = "4MiB"\nwrite_deadline = "1h"\n')
+    begin(cluster)
+    lead(cluster, 1)
+    notice = "entry_bytes_max is 1MiB at member 2, and 4MiB at member 1"
+    wait_until(lambda: notice in cluster.call("status", "--json").stdout, notice, cluster)
+    large = cluster.folder / "large"
+    large.write_bytes(bytes(3 << 20))
+
+    def is_stuck():
+        lead(cluster, 1)
+        cluster.call("append", "--file", large, "--deadline=1s")
+        return "frame_too_large" in cluster.log(1).read_text()
+
+    wait_until(is_stuck, "the entry is not sent", cluster)
+    await_verdict(cluster, NO_ANSWER, "member 1 coordinates, but no quorum confirms its writes")
+
+
+def test_the_addresses_lead_to_two_clusters(new_cluster, proxies):
+    """A copy of the cluster runs elsewhere, and the client address of member 2 leads there."""
+    cluster, copy = (new_cluster(more=f"preference = [{first}]\n") for first in (1, 2))
+    own_id = copy.id()
+    for file in (*map(copy.config, ALL), copy.client_config):
+        file.write_text(file.read_text().replace(str(own_id), str(cluster.id())))
+    for member in ALL:
+        copy.data(member).rename(copy.folder / f"unused{member}")
+        assert copy.call("init", config=copy.config(member)).returncode == DONE
+    targets = listen_elsewhere(cluster, "client_address")
+    targets[2] = copy.ports_of(2)[CLIENT_PORT]
+    proxies(cluster, CLIENT_PORT, targets)
+    cluster.start_all()
+    copy.start_all()
+    await_verdict(cluster, REFUSED, "members 1 and 2 lead to two clusters with the same id")
+
+
+def test_the_coordinator_lacks_the_service(new_cluster, programs):
+    cluster = new_cluster(tables=lambda _: STEADY)
+    for member in (1, 3):
+        with cluster.log(member).open("ab") as log:
+            cluster.processes[member] = subprocess.Popen(
+                [programs.parent / "test/test_ledger", "--config", cluster.config(member)],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    cluster.start(2)
+    for member in ALL:
+        wait_until(lambda: page(cluster, member, "/readyz"), f"member {member} is ready", cluster)
+
+    # Only the client prefers member 2, so the role stays where it is put.
+    cluster.client_config.write_text(
+        cluster.client_config.read_text().replace("[cluster]", "[cluster]\npreference = [2]"))
+
+    def picks_the_service():
+        lead(cluster, 1)
+        return cluster.call("hand-over").stdout == "3\n"
+
+    wait_until(picks_the_service, "hand-over passes over member 2", cluster)
+
+    def is_warned():
+        lead(cluster, 1)
+        return "member 2 does not run the service" in cluster.call("hand-over", "--to", 2).stderr
+
+    wait_until(is_warned, "hand-over warns", cluster)
+    lead(cluster, 2)
+    await_verdict(cluster, REFUSED, "member 2 coordinates")
