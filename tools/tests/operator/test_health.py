@@ -1,6 +1,7 @@
 """The causes of failing writes in docs/operate/monitor.md, and a hand-over past a blocked port."""
 
 import json
+import re
 import signal
 import subprocess
 import urllib.request
@@ -132,6 +133,29 @@ def test_a_coordinator_that_the_successor_can_call_finishes_its_writes(new_clust
     assert cluster.call("hand-over", "--to", 3, WAIT).stdout == "3\n"
     wait_until(lambda: cluster.log(1).read_text().count("event=handed_over") > before,
                "member 1 hands over itself", cluster)
+
+
+def test_the_judges_accept_a_take_over_under_appends(simulator):
+    """Nobody can call member 1 anew, while the connections between the members stand."""
+    (simulator.folder / "blocked.plan").write_text("""holdfast-plan 1
+option seed 1
+option nodes 4
+option quorum 3
+option length 6s
+scenario name clients
+scenario store memory
+scenario log.elector 1
+scenario log.preferred 1
+scenario service.on 1
+scenario service.bound 24s
+operation stream at=1900ms node=1 arg=50
+operation block_name at=2000ms node=1 arg=60000
+operation hand_over at=2500ms node=2 arg=1
+operation stream at=4500ms node=2 arg=50
+""")
+    trace = simulator("replay", "blocked.plan", "--trace", "--no-frames").stdout
+    events = re.findall(r"^ +\S+s +(\d) +(elected|handed_over) ", trace, re.M)
+    assert events[:2] == [("1", "elected"), ("2", "elected")]
 
 
 @pytest.mark.parametrize("end", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
