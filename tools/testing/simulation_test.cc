@@ -181,18 +181,18 @@ TEST_F(Plays, AClientNumbersItsWritesUnlessItIsBusyOrTheLineNamesNone) {
       ids += std::to_string(call.id().client) + "." + std::to_string(call.id().sequence) + " ";
     return Objection{ids};
   };
-  const auto list = simulation().check({.name = "ids", .statement = "shows ids", .find = find});
+  auto list = simulation().check({.name = "ids", .statement = "shows ids", .find = find});
   const auto write = [](const std::string& rest) {
     return "operation ask node=1 call=append key=a " + rest;
   };
-  EXPECT_THAT(play_lines(list,
-                         {write("at=600ms client=7"),
-                          write("at=600ms client=7"),
-                          write("at=700ms"),
-                          write("at=800ms"),
-                          write("at=900ms client=7")})
-                  .text,
-              HasSubstr("1.1 2.1 3.1 4.1 1.2 "));
+  const std::vector<std::string> lines{write("at=600ms client=7"),
+                                       write("at=600ms client=7"),
+                                       write("at=700ms"),
+                                       write("at=800ms"),
+                                       write("at=900ms client=7")};
+  EXPECT_THAT(play_lines(list, lines).text, HasSubstr("1.1 2.1 3.1 4.1 1.2 "));
+  EXPECT_THAT(play_lines(list.client_for_each_write(), lines).text,
+              HasSubstr("1.1 2.1 3.1 4.1 5.1 "));
 }
 
 TEST_F(Plays, AFailureIsShrunkToldAndReplayed) {

@@ -91,6 +91,8 @@ struct Definition {
   std::function<std::string(const StateMachine&)> violation = {};
   // See Simulation::calls_at_a_time().  0 means no limit.
   std::size_t calls_at_a_time = 0;
+  // See Simulation::client_for_each_write().
+  bool has_client_for_each_write = false;
 };
 
 }  // namespace holdfast::testing

@@ -110,6 +110,13 @@ class Simulation {
     return *this;
   }
 
+  // Gives each write a `client` of its own in Call::id(), for code that identifies a call by that
+  // field alone.  No copy of an acknowledged write arrives late then.
+  Simulation& client_for_each_write() {
+    definition_.has_client_for_each_write = true;
+    return *this;
+  }
+
   // Allows the state machine to read the real clock, which otherwise fails the run.  Use this for
   // code whose behaviour does not depend on that time, such as a logging library.
   Simulation& allow_real_clock() {

@@ -31,13 +31,14 @@ Clients::Clients(const Definition& definition,
 void Clients::ask(const scenarios::Operation& operation) {
   const auto kind = std::ranges::find(definition_.calls, operation.call, &CallKind::name);
   HOLDFAST_REQUIRE(kind != definition_.calls.end(), operation.call);
+  const bool shares_client = kind->role == Role::kWrite && !definition_.has_client_for_each_write;
   waiting_.push_back(&wishes_.emplace_back(
       PendingCall{.kind = &*kind,
                   .key = operation.key,
                   .first_member = operation.node,
                   .arg = operation.arg,
                   .attempts_left = kind->role == Role::kWrite ? kAttemptsOfWrite : 1,
-                  .client = kind->role == Role::kWrite ? operation.client : 0}));
+                  .client = shares_client ? operation.client : 0}));
   start_waiting();
 }
 
