@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/client/codec.h"
+#include "protocol/service/dispatcher.h"
 
 namespace holdfast::protocol_service {
 namespace {
@@ -17,6 +18,13 @@ constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
+}
+
+// The connection keeps the frame until it is sent, and so long the page counts.
+Frame frame_of(std::string bytes, PageBudget::Charge charge) {
+  const auto both = std::make_shared<const std::pair<std::string, PageBudget::Charge>>(
+      std::move(bytes), std::move(charge));
+  return {both, &both->first};
 }
 
 }  // namespace
@@ -50,11 +58,11 @@ class ClientConnections::Caller {
   }
 
   // May end this object.
-  void answer(const Response& response) {
+  void answer(const Response& response, PageBudget::Charge charge) {
     const auto* const page = std::get_if<Entries>(&response.body);
     got_nothing_ = page != nullptr && page->entries.empty() && !page->next;
     const bool was_full = --waiting_ + 1 == port_.options_.requests_max;
-    if (!connection_->send(frame_of(encode(response, version_)))) {
+    if (!connection_->send(frame_of(encode(response, version_), std::move(charge)))) {
       send_away("slow", "it does not read its replies");
       return;
     }
@@ -68,6 +76,9 @@ class ClientConnections::Caller {
   }
 
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
+
+  // Expires with this object.
+  std::weak_ptr<const void> life() const { return life_; }
 
   bool says_it_is_member() const { return says_it_is_member_; }
 
@@ -126,6 +137,7 @@ class ClientConnections::Caller {
   std::uint64_t number_;
   ConnectionPtr connection_;
   std::shared_ptr<const Peer> peer_;
+  const std::shared_ptr<const int> life_ = std::make_shared<const int>();
   bool stranger_ = true;
   bool says_it_is_member_ = false;
   bool has_written_ = false;
@@ -146,6 +158,7 @@ ClientConnections::ClientConnections(Loop& loop,
       options_(std::move(options)),
       handle_(std::move(handle)),
       refusals_(loop, journal, "clients"),
+      page_budget_(std::make_shared<PageBudget>(loop, options_.read_memory_bytes)),
       lingering_connections_(options_.pending_max),
       owner_(std::make_shared<Owner>(Owner{this})) {}
 
@@ -222,23 +235,60 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
   request->peer = caller.peer();
   request->polls = caller.polls(*request);
   caller.asked();
+  const Instant deadline = loop_.now() + (request->patience - request->patience / kTimeoutParts);
+  start(caller.number(), std::move(*request), deadline);
+}
+
+void ClientConnections::start(std::uint64_t number, Request request, Instant deadline) {
   ++waiting_;
-  const std::uint64_t id = request->id;
-  Reply reply = [owner = owner_, number = caller.number()](const Response& response) {
-    if (owner->port != nullptr) owner->port->deliver(number, response);
+  const std::uint64_t id = request.id;
+  // Only a read may have to be repeated.
+  auto read = std::holds_alternative<ReadRequest>(request.body)
+                  ? std::make_shared<const Request>(request)
+                  : nullptr;
+  Reply reply = [owner = owner_, number, deadline, read](const Response& response) {
+    ClientConnections* const port = owner->port;
+    if (port == nullptr) return;
+    --port->waiting_;
+    const auto* const page = std::get_if<Entries>(&response.body);
+    if (read == nullptr || page == nullptr) return port->deliver(number, response);
+    port->deliver_page(number, *read, deadline, *page);
   };
   if (winding_down_) {
     return reply({id,
                   Failed{.kind = ErrorKind::kStopping,
                          .text = "this member is shutting down; ask another one"}});
   }
-  handle_(std::move(*request), std::move(reply));
+  handle_(std::move(request), std::move(reply));
 }
 
-void ClientConnections::deliver(std::uint64_t number, const Response& response) {
-  --waiting_;
+void ClientConnections::deliver(std::uint64_t number,
+                                const Response& response,
+                                PageBudget::Charge charge) {
   const auto caller = callers_.find(number);
-  if (caller != callers_.end()) caller->second->answer(response);
+  if (caller != callers_.end()) caller->second->answer(response, std::move(charge));
+}
+
+void ClientConnections::deliver_page(std::uint64_t number,
+                                     const Request& request,
+                                     Instant deadline,
+                                     Entries page) {
+  const auto caller = callers_.find(number);
+  if (caller == callers_.end()) return;
+  const std::string connection = std::to_string(number);
+  if (auto charge = page_budget_->take(connection, page))
+    return deliver(number, {request.id, std::move(page)}, std::move(*charge));
+  const auto resume = [owner = owner_, number, request, deadline] {
+    if (owner->port != nullptr) owner->port->start(number, request, deadline);
+  };
+  const auto expire = [owner = owner_, number, id = request.id] {
+    const Failed late{.kind = ErrorKind::kOverloaded,
+                      .text =
+                          "the read waited too long, because stalled readers hold all of "
+                          "member.read_memory here; retry, or read from another machine"};
+    if (owner->port != nullptr) owner->port->deliver(number, {id, late});
+  };
+  page_budget_->wait(page, {connection, caller->second->life(), resume, deadline, expire});
 }
 
 void ClientConnections::drop(std::uint64_t number) {

@@ -17,6 +17,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/lingering_connections.h"
 #include "protocol/link/refusal_log.h"
+#include "protocol/service/pages/page_budget.h"
 
 namespace holdfast::protocol_service {
 
@@ -37,6 +38,8 @@ struct ClientConnectionsOptions {
   // The maximum number of unanswered requests on one connection.  At this limit, the member stops
   // reading from that connection.
   std::size_t requests_max = 256;
+  // The size of the budget for pages that wait to be sent.
+  std::size_t read_memory_bytes = PageBudget::kBytesDefault;
 };
 
 class ClientConnections {
@@ -69,6 +72,9 @@ class ClientConnections {
   // The number of connections so far that were refused, for example because of an invalid hello.
   std::uint64_t refused() const { return refusals_.count(); }
 
+  // The machine's other ports share this budget.
+  const std::shared_ptr<PageBudget>& page_budget() const { return page_budget_; }
+
   // Closes all connections.  Responses that are produced later are discarded.
   void close();
 
@@ -85,7 +91,10 @@ class ClientConnections {
 
   void take(Caller& caller, const Frame& frame);
   bool has_place_for(Caller& caller, const Request& request);
-  void deliver(std::uint64_t number, const Response& response);
+  // Passes the request of the connection with this number to the handler.
+  void start(std::uint64_t number, Request request, Instant deadline);
+  void deliver(std::uint64_t number, const Response& response, PageBudget::Charge charge = {});
+  void deliver_page(std::uint64_t number, const Request& request, Instant deadline, Entries page);
   void make_room_for_pending();
   // Decides whether the connection with this number is accepted, given its hello.  If the result is
   // kWelcome, the connection is established.
@@ -96,6 +105,7 @@ class ClientConnections {
   ClientConnectionsOptions options_;
   Handle handle_;
   RefusalLog refusals_;
+  const std::shared_ptr<PageBudget> page_budget_;
   LingeringConnections lingering_connections_;
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t last_caller_ = 0;

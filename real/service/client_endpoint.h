@@ -36,6 +36,9 @@ class ClientEndpoint {
   // before the first connection, and after each renewal.
   virtual void use_certificates(TlsPtr checked) = 0;
 
+  // Gives the endpoint the budget that the pages of all ports share, before the first connection.
+  virtual void share(const std::shared_ptr<PageBudget>&) {}
+
   // Sets the answer to health checks.  Until the first call, the endpoint reports that the member
   // is not ready.
   virtual void set_ready(bool is_ready) = 0;

@@ -12,7 +12,8 @@ ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions opti
                          .hello_deadline = options.hello_deadline,
                          .pending_max = options.strangers_max,
                          .connections_max = options.connections_max,
-                         .requests_max = options.requests_max},
+                         .requests_max = options.requests_max,
+                         .read_memory_bytes = options.read_memory_bytes},
                         std::move(handle)),
       event_loop_(loop),
       socket_options_(std::move(options)) {}

@@ -25,6 +25,7 @@ struct ClientPortOptions {
   std::size_t strangers_max = ClientConnectionsOptions().pending_max;
   std::size_t connections_max = ClientConnectionsOptions().connections_max;
   std::size_t requests_max = ClientConnectionsOptions().requests_max;
+  std::size_t read_memory_bytes = ClientConnectionsOptions().read_memory_bytes;
 };
 
 class ClientPort : public ClientConnections {

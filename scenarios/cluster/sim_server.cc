@@ -29,6 +29,11 @@ constexpr std::size_t kEntryOverheadBytes = 256;
 // To ClientSettings::reserve_bytes about as production's is to its reserve.
 constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
 
+// Where queues are short, a few readers fill the budget.  Elsewhere pages keep their full size.
+std::size_t read_memory_bytes_of(const ClientSettings& settings) {
+  return settings.queue_bytes_max < (24 << 10) ? 1 << 10 : 1 << 20;
+}
+
 int allocate(Files& files, const std::string& path, std::uint64_t bytes) {
   std::unique_ptr<OpenFile> file;
   const int error = files.open(path, Opening::kKeep, &file);
@@ -127,6 +132,7 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
                           connection_options_,
                           std::bind_front(&protocol_service::Server::handle, &server_)),
       rpc_(ports.loop(), std::bind_front(&protocol_service::Server::handle, &server_)) {
+  rpc_.share(client_connections_.page_budget());
   ports_.send_by(&mesh_);
   ports_.tell_learned([this] { server_.on_learned(); });
 }
@@ -230,7 +236,8 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .hello_deadline = settings_.bound / kDiskSilenceParts,
       .pending_max = kPendingMax,
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
-      .requests_max = kRequestsEach};
+      .requests_max = kRequestsEach,
+      .read_memory_bytes = read_memory_bytes_of(settings_)};
 }
 
 void SimServer::start() {
@@ -334,8 +341,14 @@ std::string SimServer::excess() const {
       server_.dispatcher().awaiting() > max) {
     return over(server_.dispatcher().awaiting(), max, "reads wait");
   }
-  // One frame may always wait.
   const NodeOptions& node = node_.options();
+  const std::size_t pages = client_connections_.page_budget()->bytes();
+  if (const std::size_t max = connection_options_.read_memory_bytes + node.entry_bytes_max +
+                              protocol_service::PageBudget::kEntryOverheadBytes;
+      pages > max) {
+    return over(pages, max, "bytes of pages wait for readers");
+  }
+  // One frame may always wait.
   const std::size_t queue_max = mesh_.options().limits.queue_bytes_max +
                                 std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
                                 node.window * (node.entry_bytes_max + kEntryOverheadBytes);

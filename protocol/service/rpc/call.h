@@ -11,12 +11,14 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include <tl/expected.hpp>
 
 #include "protocol/client/messages.h"
 #include "protocol/link/loop.h"
+#include "protocol/service/pages/page_budget.h"
 
 namespace holdfast::protocol_service {
 
@@ -44,9 +46,16 @@ class RpcEndpoint {
 
   Loop& loop() { return loop_; }
 
+  // Replaces the endpoint's own budget by that of the machine.  Call it before the first call.
+  void share(std::shared_ptr<PageBudget> budget) { page_budget_ = std::move(budget); }
+
+  PageBudget& page_budget() { return *page_budget_; }
+
  private:
   Loop& loop_;
   const Handle handle_;
+  std::shared_ptr<PageBudget> page_budget_ =
+      std::make_shared<PageBudget>(loop_, PageBudget::kBytesDefault);
   bool winding_down_ = false;
   std::size_t waiting_ = 0;
 };
@@ -97,6 +106,9 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
   virtual void finish(const RpcEnd& how) = 0;
   // The transport returns the time until the client's deadline, or nullopt if there is none.
   virtual std::optional<Duration> time_left() const = 0;
+
+  // The transport returns a name that the calls on one connection share.
+  virtual std::string connection() const { return {}; }
 
   virtual bool owes_outcome() const { return is_writing_; }
 

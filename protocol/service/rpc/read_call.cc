@@ -102,6 +102,9 @@ void RpcReadCall::take_page(const Response& response, Position to) {
     return;
   }
   Entries page = std::get<Entries>(response.body);
+  auto charge = endpoint().page_budget().take(connection(), page);
+  if (!charge) return wait_for_memory(page);
+  charge_ = std::move(*charge);
   next_ = page.next.value_or(to.next());
   // If `since_ms` lies in the future, entries appended after the search can still be too early.
   const auto is_early = [this](const ReadEntry& entry) {
@@ -113,7 +116,16 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   write(page);
 }
 
+// The transport cancels the call at the client's deadline.
+void RpcReadCall::wait_for_memory(const Entries& page) {
+  const auto resume = [this, weak = weak_from_this()] {
+    if (const auto alive = weak.lock()) read_on();
+  };
+  endpoint().page_budget().wait(page, {connection(), weak_from_this(), resume});
+}
+
 void RpcReadCall::written() {
+  charge_.reset();
   if (next_ <= last_) return read_on();
   if (!reading_.follow) return end({});
   reading_.from = next_;

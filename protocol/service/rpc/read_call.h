@@ -42,12 +42,15 @@ class RpcReadCall : public RpcCall {
   void choose_range();
   void take_range(const MemberStatus& status);
   void read_on();
+  void wait_for_memory(const Entries& page);
   void take_page(const Response& response, Position to);
 
   RpcReading reading_;
   // The next and the last position of the range being read.  They are set when reading begins.
   Position next_;
   Position last_;
+  // Counts the page that the transport is sending.
+  PageBudget::Charge charge_;
   // Retries the read after the member has reported an overload.
   Timer again_;
 };

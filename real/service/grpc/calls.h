@@ -11,6 +11,8 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -79,7 +81,8 @@ class ReactorCall : public Reactor, public Decisions {
   ReactorCall(Calls& calls, grpc::CallbackServerContext& context, More... more)
       : Decisions(calls, calls.credentials().peer_of(context), std::move(more)...),
         calls_(calls),
-        context_(context) {}
+        context_(context),
+        connection_(kStreamsPages ? context.peer() : "") {}
 
   // Begins the call, unless it is meant for another cluster.  Requires: not ended().
   void begin_if_meant() {
@@ -101,8 +104,13 @@ class ReactorCall : public Reactor, public Decisions {
 
   std::optional<Duration> time_left() const override { return time_left_of(context_); }
 
+  std::string connection() const override { return connection_; }
+
+  static constexpr bool kStreamsPages = std::is_same_v<Decisions, RpcReadCall>;
+
   Calls& calls_;
   grpc::CallbackServerContext& context_;
+  const std::string connection_;
 };
 
 // A call that streams several messages to the client, one at a time.
@@ -112,7 +120,11 @@ class WriterCall : public ReactorCall<Reactor, Decisions> {
   using ReactorCall<Reactor, Decisions>::ReactorCall;
 
   void OnWriteDone(bool ok) override {
-    this->post([this, ok] { ok ? this->written() : this->cancel(); });
+    this->post([this, ok] {
+      // An idle Tail would keep its last page.
+      outgoing_.Clear();
+      ok ? this->written() : this->cancel();
+    });
   }
 
  protected:

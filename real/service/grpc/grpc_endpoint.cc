@@ -137,6 +137,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   void use_certificates(TlsPtr checked) override { credentials_.use(std::move(checked)); }
 
+  void share(const std::shared_ptr<PageBudget>& budget) override { calls_.share(budget); }
+
   void set_ready(bool is_ready) override {
     if (std::exchange(is_ready_, is_ready) != is_ready && server_ != nullptr) say_health();
   }
