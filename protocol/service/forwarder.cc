@@ -93,16 +93,22 @@ void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
 bool Forwarder::only_redirects(const Request& request) const {
   if (!listens()) return false;
   if (std::holds_alternative<ChangeMembersRequest>(request.body)) return true;
-  return is_write(request) && request.peer != nullptr && !request.peer->is_member &&
-         !checks_roles_();
+  if (!is_write(request)) return false;
+  return refuses_as_listener_ ||
+         (request.peer != nullptr && !request.peer->is_member && !checks_roles_());
+}
+
+const char* Forwarder::why_redirected(const Request& request) const {
+  if (!is_write(request)) return "this machine has no vote; ask the coordinator";
+  if (refuses_as_listener_)
+    return "this listener has member.listener_writes = \"refuse\"; ask a member";
+  return "this listener has [tls] but no [roles], so it passes no writes on; "
+         "ask a member, or give it the members' [roles]";
 }
 
 // In place of the request, a member is asked who coordinates.
 void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
-  const char* const why =
-      is_write(request) ? "this listener has [tls] but no [roles], so it passes no writes on; "
-                          "ask a member, or give it the members' [roles]"
-                        : "this machine has no vote; ask the coordinator";
+  const char* const why = why_redirected(request);
   request.body = StatusRequest{};
   enqueue(std::move(request), [this, why, reply = std::move(reply)](const Response& response) {
     const auto* const status = std::get_if<MemberStatus>(&response.body);
@@ -269,6 +275,11 @@ bool Forwarder::is_reached() {
 
 // False: the line is full.
 bool Forwarder::send(std::uint64_t number, Write& write) {
+  // The machine may have become a listener while the write waited.
+  if (only_redirects(write.request)) {
+    finish(number, not_coordinator(target_, why_redirected(write.request)));
+    return true;
+  }
   const Instant now = context_.loop.now();
   Request request = write.request;
   request.id = number;

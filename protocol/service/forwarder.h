@@ -51,6 +51,9 @@ class Forwarder {
     checks_roles_ = std::move(checks_roles);
   }
 
+  // From now on a listener redirects all writing clients.
+  void refuse_writes_as_listener() { refuses_as_listener_ = true; }
+
   // The number of clients' requests in progress.
   std::size_t writes() const { return writes_.size() - further_parts_; }
 
@@ -74,6 +77,7 @@ class Forwarder {
   bool listens() const { return node_.is_ready() && node_.listener().listens(); }
 
   bool only_redirects(const Request& request) const;
+  const char* why_redirected(const Request& request) const;
   void redirect(Request request, Dispatcher::Reply reply);
   void ask_for_role(Request request, Dispatcher::Reply reply);
   void enqueue(Request request, Dispatcher::Reply reply);
@@ -98,6 +102,7 @@ class Forwarder {
   const ClientConnection::Context& context_;
   const std::size_t writes_max_;
   std::function<bool()> checks_roles_ = [] { return true; };
+  bool refuses_as_listener_ = false;
   // The unanswered writes, by a number that gives their order of arrival.  A write with several
   // entries takes a number for each, in case it has to be split.
   std::map<std::uint64_t, Write> writes_;

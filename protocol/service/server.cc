@@ -39,6 +39,7 @@ Server::Server(Node& node, Host host, Settings settings)
                  .waiting = host_.requests_waiting}) {
   forwarder_.set_role_check(
       [this, has_tls = settings.has_tls] { return !has_tls || has_roles() || log_has_roles(); });
+  if (settings.listener_refuses_writes) forwarder_.refuse_writes_as_listener();
   admission_.check_log_of({&node.members(), settings.has_tls, host_.identifies_clients});
   retention_.clock().read_by(host_.mesh);
   // Opening a large directory takes long even on a healthy disk.

@@ -91,6 +91,8 @@ class Server {
     // Returns a member's client address as this member's configuration has it, or "" if it has
     // none.  This address is tried when the one in the member list does not answer.
     std::function<std::string(NodeId)> configured_address_of = {};
+    // If true, a listener sends writing clients to the coordinator instead of passing writes on.
+    bool listener_refuses_writes = false;
   };
 
   // `node` and the references in `host` must outlive the server.  The node's fibers must end before

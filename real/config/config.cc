@@ -42,6 +42,13 @@ std::string advice_on_name(std::string_view name) {
   return "";
 }
 
+bool is_web_origin(std::string_view text) {
+  const std::size_t scheme = text.find("://");
+  if (scheme == 0 || scheme == std::string_view::npos) return false;
+  const std::string_view host = text.substr(scheme + 3);
+  return !host.empty() && host.find_first_of("/*? ") == std::string_view::npos;
+}
+
 // What only a member reads, after what its clients read as well.
 class Loader : public ConfigReader {
  public:
@@ -135,6 +142,34 @@ class Loader : public ConfigReader {
     }
   }
 
+  void load_serving(const toml::table& member) {
+    if (const auto bytes =
+            parsed(member, "read_memory", "a size like \"128MiB\"", Need::kOptional, parse_size)) {
+      if (*bytes < (1 << 20))
+        fail(*member.get("read_memory"), full("read_memory"), "must be at least 1MiB");
+      config_.read_memory_bytes = *bytes;
+    }
+    const std::string type = "\"pass\" or \"refuse\"";
+    const auto writes = text(member, "listener_writes", type, Need::kOptional);
+    config_.listener_refuses_writes = writes == "refuse";
+    if (writes && *writes != "pass" && *writes != "refuse")
+      fail(*member.get("listener_writes"), full("listener_writes"), "must be " + type);
+  }
+
+  void load_http_origins(const toml::table& member) {
+    const std::string type =
+        "a list of origins without a path, like [\"https://ops.example.net:8443\"], or [\"*\"]";
+    const auto* const listed = array(member, "http_origins", type, Need::kOptional);
+    if (listed == nullptr) return;
+    for (const toml::node& entry : *listed) {
+      std::string origin = entry.value_exact<std::string>().value_or("");
+      if (origin.ends_with('/')) origin.pop_back();
+      if (origin != "*" && !is_web_origin(origin))
+        fail(entry, full("http_origins"), "must be " + type);
+      config_.http_origins.push_back(std::move(origin));
+    }
+  }
+
   void load_self(const toml::table& member) {
     enter("member");
     known(member,
@@ -145,8 +180,13 @@ class Loader : public ConfigReader {
            "client_address",
            "http_address",
            "grpc_address",
-           "upstreams"});
+           "upstreams",
+           "read_memory",
+           "listener_writes",
+           "http_origins"});
     load_upstreams(member);
+    load_serving(member);
+    load_http_origins(member);
     if (const toml::node* const format = member.get("format")) {
       config_.node.first_format = format->value_or(std::uint32_t{0});
       if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)

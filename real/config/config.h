@@ -86,6 +86,13 @@ struct Config {
 
   std::vector<ClusterConfig::Seed> seeds = {};
 
+  // The memory for entries that wait to be sent to readers.  Unset: the default of PageBudget.
+  std::optional<std::size_t> read_memory_bytes = {};
+  // While this machine has no vote, it passes no writes on.
+  bool listener_refuses_writes = false;
+  // The origins of the web pages that may read the HTTP port's answers, or "*" for all.
+  std::vector<std::string> http_origins = {};
+
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;
 

@@ -96,7 +96,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
 class AsioHttpPort final : public HttpPort {
  public:
-  AsioHttpPort(const Limits& limits, Answer answer) : limits_(limits), answer_(std::move(answer)) {}
+  AsioHttpPort(Limits limits, Answer answer)
+      : limits_(std::move(limits)),
+        answer_(std::move(answer)) {}
 
   ~AsioHttpPort() override {
     acceptor_ = nullptr;
@@ -226,10 +228,14 @@ void Exchange::write(HttpAnswer answer) {
   response_.set(http::field::date, http_date());
   response_.set(http::field::cache_control, "no-store");
   const auto origin = request[http::field::origin];
-  if (std::ranges::any_of(answer.readers, [&](const std::string& reader) {
-        return beast::iequals(reader, origin);
-      }))
+  const auto is_origin = [&](const std::string& reader) { return beast::iequals(reader, origin); };
+  const std::vector<std::string>& origins = port_->limits().origins;
+  if (std::ranges::count(origins, "*") != 0) {
+    response_.set(http::field::access_control_allow_origin, "*");
+  } else if (std::ranges::any_of(answer.readers, is_origin) ||
+             std::ranges::any_of(origins, is_origin)) {
     response_.set(http::field::access_control_allow_origin, origin);
+  }
   if (answer.status == 405) response_.set(http::field::allow, "GET, HEAD");
   response_.keep_alive(keep_alive);
   response_.body() = std::move(answer.body);

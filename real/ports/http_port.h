@@ -51,6 +51,8 @@ class HttpPort {
     std::size_t header_bytes_max = 32 << 10;
     // The timeout for receiving a whole request, and for sending an answer.
     Duration patience = Duration::seconds(10);
+    // The origins of the web pages that may read every answer (CORS).  "*" stands for all.
+    std::vector<std::string> origins = {};
   };
 
   // Starts listening at `at`.  The error names the address and says what to do.  `loop` must

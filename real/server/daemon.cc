@@ -254,7 +254,8 @@ class Daemon final : public MemberPorts {
             .hello = client_port_options().hello,
             .connection_limits = ClientConnectionsOptions().limits,
             .disk_reserve_bytes = config_.disk_reserve_bytes,
-            .configured_address_of = configured_address_of};
+            .configured_address_of = configured_address_of,
+            .listener_refuses_writes = config_.listener_refuses_writes};
   }
 
   ClientPortOptions client_port_options() const {
@@ -269,6 +270,7 @@ class Daemon final : public MemberPorts {
     const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
     options.connections_max = connection_limits.clients;
     options.strangers_max = connection_limits.strangers;
+    options.read_memory_bytes = config_.read_memory_bytes.value_or(options.read_memory_bytes);
     options.tls = member_.security().clients;
     return options;
   }
@@ -278,7 +280,8 @@ class Daemon final : public MemberPorts {
     if (!address) return {};
     auto port = HttpPort::open(member_.loop(),
                                *address,
-                               {.connections_max = connection_limits_for(descriptor_limit()).http},
+                               {.connections_max = connection_limits_for(descriptor_limit()).http,
+                                .origins = config_.http_origins},
                                [this](std::string_view path) { return pages_.answer(path); });
     if (!port) return tl::unexpected(port.error());
     http_port_ = std::move(*port);
@@ -296,7 +299,9 @@ class Daemon final : public MemberPorts {
         member_.loop(), journal_, config_, std::bind_front(&Server::handle, &server_));
     if (!endpoint) return tl::unexpected(endpoint.error());
     endpoint_ = std::move(*endpoint);
-    if (endpoint_ != nullptr) certificates_.supply(*endpoint_);
+    if (endpoint_ == nullptr) return {};
+    endpoint_->share(client_port_.page_budget());
+    certificates_.supply(*endpoint_);
     return {};
   }
 
@@ -336,7 +341,9 @@ class Daemon final : public MemberPorts {
             .kept = server_.retention().report(),
             .removed_bytes = server_.retention().removed_bytes(),
             .manifest_bytes = manifest_bytes(config_),
-            .events_left_out = member_.machine().tracer().left_out()};
+            .events_left_out = member_.machine().tracer().left_out(),
+            .read_memory_bytes = client_port_.page_budget()->bytes(),
+            .reads_waiting_for_memory = client_port_.page_budget()->waiting()};
   }
 
   bool has_open_change() const {

@@ -515,6 +515,12 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   gauge("holdfast_requests_waiting",
         "Client requests in progress",
         static_cast<double>(now.requests_waiting));
+  gauge("holdfast_read_memory_bytes",
+        "Bytes of entries that wait to be sent to readers; member.read_memory limits them",
+        static_cast<double>(now.read_memory_bytes));
+  gauge("holdfast_reads_waiting_for_memory",
+        "Reads that wait because stalled readers hold member.read_memory",
+        static_cast<double>(now.reads_waiting_for_memory));
   add_certificates(moment, impl_->labels, now);
   add_disk(gauge, now);
   if (status.service) {

@@ -62,6 +62,9 @@ struct MetricsSnapshot {
   std::uint64_t manifest_bytes = 0;
   // See TraceRing::left_out().
   std::vector<std::uint64_t> events_left_out{};
+  // See PageBudget.
+  std::size_t read_memory_bytes = 0;
+  std::size_t reads_waiting_for_memory = 0;
 };
 
 // Reads the counts of discarded frames from the member's tracer.

@@ -19,7 +19,7 @@ def name_of(item: pytest.Item) -> str:
 def labels_of(item: pytest.Item) -> list[str]:
     fixtures = set(getattr(item, "fixturenames", ()))
     labels = ["sim"] if "simulator" in fixtures else []
-    if fixtures & WAITING_FIXTURES:
+    if fixtures & WAITING_FIXTURES or item.get_closest_marker("real"):
         labels += ["real"] if item.get_closest_marker("computes") else ["real", "waits"]
     labels += [f"night_{mark.args[0]}" for mark in item.iter_markers("night")]
     return labels + (["long"] if item.get_closest_marker("long") else [])
