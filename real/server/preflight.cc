@@ -116,7 +116,7 @@ std::string why_cannot_listen(const Config::Member& running, const Config::Membe
   return "";
 }
 
-// Whoever looks leaves a lock, which the member's user could not open.
+// A check by another user would create a lock file that the member's user cannot open.
 bool is_of_another_user(const std::string& path) {
   struct stat found {};
 

@@ -33,7 +33,7 @@ def check_objection(world, notes, file, change, what):
 
 
 def forget_entry(lines):
-    # The newest one: an older one may be missing if a truncation was asked for, even in vain.
+    # Remove the newest entry, because the judges excuse those below any requested truncation.
     del lines[max(i for i, line in enumerate(lines) if " read_entry " in line)]
 
 

@@ -136,7 +136,7 @@ def test_a_coordinator_that_the_successor_can_call_finishes_its_writes(new_clust
 
 
 def test_the_judges_accept_a_take_over_under_appends(simulator):
-    """Nobody can call member 1 anew, while the connections between the members stand."""
+    """New connections to member 1 fail, while the connections between the members stay open."""
     (simulator.folder / "blocked.plan").write_text("""holdfast-plan 1
 option seed 1
 option nodes 4
