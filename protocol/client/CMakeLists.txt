@@ -23,7 +23,7 @@ holdfast_rest_is_for_developers()
 
 holdfast_test(calls_test PROGRAM encoding_tests
   SOURCES tests/append_queue_test.cc tests/change_progress_test.cc tests/codec_test.cc tests/health_summary_test.cc tests/route_test.cc
-          tests/survey_test.cc
+          tests/query_call_test.cc tests/survey_test.cc
   DEPS calls
   LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)
 target_include_directories(encoding_tests SYSTEM PRIVATE ${generated})

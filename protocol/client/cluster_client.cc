@@ -33,6 +33,13 @@ ClientResult<Answer> outcome_of(ClientResult<Response> response) {
   return answer;
 }
 
+// True if the machine has sent the client to another one.
+bool is_turned_away(const ClientResult<Response>& response) {
+  const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
+  return failed != nullptr && is_temporary_error(failed->kind) &&
+         failed->kind != ErrorKind::kOverloaded;
+}
+
 }  // namespace
 
 ClusterClient::ClusterClient(ClientOptions options, std::unique_ptr<Dialer> dialer)
@@ -79,8 +86,27 @@ ClientResult<Answered> ClusterClient::submit_again(std::string command,
 ClientResult<Answered> ClusterClient::query(std::string question,
                                             Duration patience,
                                             Consistency consistency) {
-  return ask_coordinator<Answered>({.body = QueryRequest{std::move(question), consistency}},
-                                   patience);
+  Request request{.body = QueryRequest{std::move(question), consistency}};
+  const Instant deadline = dialer_->now() + patience;
+  QueryCall query(*dialer_, deadline);
+  const auto attempt = [&](const WriteCall& call) -> ClientResult<Response> {
+    const Address at = route_.target().address;
+    const Instant start_by = dialer_->now() + call.patience(dialer_->now());
+    const auto open = channel(at, start_by);
+    if (!open) return tl::unexpected(open.error());
+    request.id = last_id_ + 1;
+    last_id_ += 2;
+    auto response = query.attempt(**open, request, start_by);
+    if (!query.may_keep_channel() ||
+        (is_turned_away(response) && fallback_of(options(), member_at(at)) != nullptr))
+      channels_.erase(at.text());
+    return response;
+  };
+  auto answered = retry<Answered>({route_, request, deadline}, attempt);
+  // A query changes nothing, so its outcome is never unknown.
+  if (!answered && answered.error().kind == ErrorKind::kUnknown)
+    answered.error().kind = ErrorKind::kUnreachable;
+  return answered;
 }
 
 ClientResult<Answered> ClusterClient::query(const Address& at,
@@ -433,11 +459,8 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   // The channel may lead to a machine that the list has left behind.
-  const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
-  if (failed != nullptr && is_temporary_error(failed->kind) &&
-      failed->kind != ErrorKind::kOverloaded && fallback_of(options(), member_at(at)) != nullptr) {
+  if (is_turned_away(response) && fallback_of(options(), member_at(at)) != nullptr)
     channels_.erase(at.text());
-  }
   return response;
 }
 

@@ -26,6 +26,25 @@ std::string out_of_touch_text(Duration age);
 // Returns the members that vote but answer no coordinator.  They do not help to choose entries.
 std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members);
 
+// Tells a service's log from a plain one, also while some members run the wrong program.
+// Each element of `members` has a `status`, which is empty if that member does not answer.  A
+// service that has served a client or has a snapshot owns the log.  Otherwise most members are
+// right, and the coordinator breaks a tie.
+template <typename Members>
+bool is_log_of_service(const Members& members) {
+  bool has_service = false;
+  int lead = 0;
+  for (const auto& member : members) {
+    if (!member.status) continue;
+    const auto& service = member.status->service;
+    if (service && (service->sessions > 0 || service->snapshot != Position{})) return true;
+    const int weight = member.status->role == MemberRole::kCoordinator ? 3 : 2;
+    lead += service ? weight : -weight;
+    has_service = has_service || service;
+  }
+  return has_service && lead >= 0;
+}
+
 struct Health {
   // True if a quorum of members can vote.  A member that is cut off, or whose disk does not
   // respond, does not count.

@@ -281,18 +281,23 @@ std::string_view name_of(HealthSummary::Level level) {
 
 HealthSummary health_summary_of(std::span<const SeenMember> members) {
   HealthSummary summary = summary_of_log(members);
-  const auto runs_service = [](const SeenMember& one) { return one.status && one.status->service; };
-  if (std::ranges::none_of(members, runs_service)) return summary;
+  const bool is_of_service = is_log_of_service(members);
   for (const auto& [id, status, is_starting, trouble] : members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
-    if (status->service && status->service->is_ready) continue;
+    if (!is_of_service && status->service) {
+      return {Level::kRefused,
+              "Appends do not work now: " + named({id}) +
+                  " coordinates, and runs a service that most members do not run.",
+              "Run `holdfast hand-over --to MEMBER` for a member without a service."};
+    }
+    if (!is_of_service || (status->service && status->service->is_ready)) continue;
     return {Level::kRefused,
             "Commands do not work now: " + named({id}) +
                 " coordinates, and has no service that is ready.",
             "Run `holdfast hand-over --to MEMBER` for a member whose service is ready, or wait."};
   }
-  return for_service(std::move(summary));
+  return is_of_service ? for_service(std::move(summary)) : summary;
 }
 
 HealthSummary health_summary_alone(const MemberStatus& own, std::size_t members) {

@@ -420,7 +420,8 @@ struct MemberStatus {
   // The number of other members to which this member is connected.
   std::uint32_t connected = 0;
   Duration uptime;
-  // A message for people that says why the member does not vote and what to do.  Empty if it votes.
+  // A message for people that says why the member does not vote and what to do.  If it votes,
+  // it says what holds its service back, or is empty.
   std::string waits_for;
   // Unset if the member runs release 0.1.0, which does not report the state of its disk.
   std::optional<DiskStatus> disk{};

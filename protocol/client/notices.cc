@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <map>
 
+#include "protocol/client/health.h"
 #include "protocol/link/units.h"
 
 namespace holdfast::protocol_client {
@@ -60,14 +61,17 @@ void note_lags(const Survey& found, Notices& notices) {
 }
 
 void note_services(const Survey& found, Notices& notices) {
-  const auto runs_service = [](const Survey::Row& row) {
-    return row.status && row.status->service;
-  };
-  if (std::ranges::none_of(found.rows, runs_service)) return;
+  const bool is_of_service = is_log_of_service(found.rows);
   for (const Survey::Row& row : found.rows) {
-    if (!row.status) continue;
+    if (!row.status || (!is_of_service && !row.status->service)) continue;
     const std::uint64_t unapplied = unapplied_of(*row.status);
-    if (!row.status->service) {
+    if (!is_of_service) {
+      notices.push_back({"service",
+                         "Member " + id_of(row) + " runs a service that most members do not run.",
+                         "If this is a plain log, stop that member, remove the file `service` from "
+                         "its data directory, and start holdfastd there. As the coordinator it "
+                         "refuses appends."});
+    } else if (!row.status->service) {
       notices.push_back({"service",
                          "Member " + id_of(row) + " does not run the service that others run.",
                          "Start it with the service's program. As the coordinator it would refuse "

@@ -1,7 +1,10 @@
 #include "protocol/client/write_call.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
+
+#include "protocol/client/codec.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -11,6 +14,29 @@ bool has_key(const Request& request) {
     return submit->key != IdempotencyKey{};
   const auto* const append = std::get_if<AppendRequest>(&request.body);
   return append != nullptr && append->key != IdempotencyKey{};
+}
+
+// A member answers a query that crashes it, unless it is killed for lack of memory or runs release
+// 0.3.0.  One ended connection is more likely an ordinary failure, which a query must survive.
+constexpr int kEndedConnectionsMax = 2;
+
+// Waits for the response to either of two requests.
+ClientResult<Response> receive_either(Channel& channel, std::uint64_t first_id, Instant until) {
+  const auto broken = [](std::string why) {
+    return tl::unexpected(Failed{.kind = ErrorKind::kBroken, .text = std::move(why)});
+  };
+  Frame frame;
+  if (auto wrong = channel.receive_frame(frame, until); !wrong.empty())
+    return broken(std::move(wrong));
+  auto response = decode_response(*frame);
+  if (!response) return broken(response.error());
+  if (response->id - first_id > 1) return broken("reply with an unknown request id");
+  return std::move(*response);
+}
+
+tl::unexpected<Failed> not_repeated(const std::string& why) {
+  return tl::unexpected(Failed{.kind = ErrorKind::kUnknown,
+                               .text = why + "; the query is not sent to another member"});
 }
 
 }  // namespace
@@ -24,7 +50,7 @@ WriteCall::WriteCall(Route& route, const Request& request, Instant deadline)
 
 Duration WriteCall::patience(Instant now) const {
   const Duration left = deadline_ - now;
-  // A slow query starts over at each machine, so each attempt gets more time.
+  // A service that is behind needs time before it begins a query, so each attempt gets more.
   if (is_query_)
     return std::min(left, route_.options().silence * static_cast<std::int64_t>(attempts_ + 1));
   return keyed_ ? std::min(left, route_.options().silence) : left;
@@ -63,6 +89,30 @@ std::optional<Failed> WriteCall::expired(Instant now) const {
     failed.text += std::to_string(int{member.value}) + ": " + text;
   }
   return failed;
+}
+
+ClientResult<Response> QueryCall::attempt(Channel& channel, Request request, Instant start_by) {
+  const std::uint64_t id = request.id;
+  const Instant sent = dialer_.now();
+  const Instant halfway = sent + (start_by - sent) / 2;
+  may_keep_channel_ = false;
+  if (auto done = send_request(channel, std::move(request), sent, start_by); !done)
+    return tl::unexpected(std::move(done.error()));
+  auto response = receive_response(channel, id, halfway);
+  may_keep_channel_ = response.has_value();
+  if (!response && dialer_.now() >= halfway) {
+    // On the same connection, because a load balancer may send another one to another machine.
+    response = send_request(channel, {.id = id + 1, .body = StatusRequest{}}, halfway, start_by)
+                   .and_then([&] { return receive_either(channel, id, start_by); });
+  }
+  if (response && response->id != id) {
+    response = receive_response(channel, id, deadline_);
+    may_keep_channel_ = response.has_value();
+    if (!response) return not_repeated(response.error().text + " while a member had the query");
+  }
+  if (!response && dialer_.now() < start_by && ++ended_connections_ == kEndedConnectionsMax)
+    return not_repeated("two connections ended during the query, which may have stopped members");
+  return response;
 }
 
 }  // namespace holdfast::protocol_client

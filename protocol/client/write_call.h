@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
 
 namespace holdfast::protocol_client {
@@ -46,6 +47,28 @@ class WriteCall {
   // connection attempt fails only because the call's deadline has passed.
   std::optional<Failed> reason_;
   std::map<NodeId, std::string> last_of_;
+};
+
+// Makes the attempts that a WriteCall allows for one query.  A question may keep a service busy for
+// long or crash it, so a query that a machine may be working on is not taken to another one.
+class QueryCall {
+ public:
+  // `dialer` must outlive this object.  `deadline` is that of the whole call.
+  QueryCall(Dialer& dialer, Instant deadline) : dialer_(dialer), deadline_(deadline) {}
+
+  // The machine begins the query by `start_by`, or refuses it.  After half of that time it also
+  // gets a status request, whose id is the next after that of `request`.  If it answers that, the
+  // attempt lasts until the call's deadline.  The error kUnknown forbids further attempts.
+  ClientResult<Response> attempt(Channel& channel, Request request, Instant start_by);
+
+  // True if the channel of the last attempt can take another request.
+  bool may_keep_channel() const { return may_keep_channel_; }
+
+ private:
+  Dialer& dialer_;
+  const Instant deadline_;
+  int ended_connections_ = 0;
+  bool may_keep_channel_ = false;
 };
 
 }  // namespace holdfast::protocol_client

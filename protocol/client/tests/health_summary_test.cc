@@ -33,6 +33,42 @@ std::vector<SeenMember> cluster(std::string_view letters) {
   return members;
 }
 
+// `programs` has a letter for each member: a plain member, a Service, or a service that is Used.
+Survey survey_of_programs(std::string_view roles, std::string_view programs) {
+  std::vector<SeenMember> members = cluster(roles);
+  Survey found;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    auto& status = members[i].status;
+    if (!status) continue;
+    if (programs[i] != 'p')
+      status->service = ServiceStatus{.is_ready = true, .sessions = programs[i] == 'U' ? 1u : 0u};
+    found.rows.push_back({{members[i].id, {}}, *status});
+  }
+  found.health_summary = health_summary_of(members);
+  return found;
+}
+
+TEST(HealthSummary, BlamesTheMemberWithTheWrongProgram) {
+  const struct {
+    std::string_view roles;
+    std::string_view programs;
+    const char* answer;
+    const char* notice;
+  } cases[] = {
+      {"CVV", "ppS", "Appends work.", "Member 3 runs a service that"},
+      {"VVC", "ppS", "Appends do not work now: member 3", "Member 3 runs a service that"},
+      {"C-V", "ppS", "Appends work; one more", "Member 3 runs a service that"},
+      {"CVV", "SSp", "Commands work.", "Member 3 does not run the service"},
+      {"C-V", "SSp", "Commands work; one more", "Member 3 does not run the service"},
+      {"CVV", "ppU", "Commands do not work now: member 1", "Member 1 does not run the service"}};
+
+  for (const auto& one : cases) {
+    const Survey found = survey_of_programs(one.roles, one.programs);
+    EXPECT_THAT(found.health_summary.answer, HasSubstr(one.answer)) << one.programs;
+    EXPECT_THAT(notices_of(found).at(0).text, HasSubstr(one.notice)) << one.programs;
+  }
+}
+
 TEST(HealthSummary, SaysWhetherAppendsWorkAndWhatToDo) {
   const struct {
     std::string_view members;
