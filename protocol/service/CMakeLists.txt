@@ -16,7 +16,7 @@ holdfast_layer(service
     # Users' services, the disk, and operators' changes.
     NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
     wanted_retention.cc replicated/records.cc replicated/replicator.cc replicated/replicator_lead.cc
-    replicated/service_state.cc replicated/sessions.cc replicated/spool.cc
+    replicated/replicator_watch.cc replicated/service_state.cc replicated/sessions.cc replicated/spool.cc
   DEPS protocol calls link)
 
 holdfast_rest_is_for_developers()

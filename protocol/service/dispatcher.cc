@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <utility>
 
 #include "protocol/client/health.h"
@@ -151,7 +152,14 @@ void Dispatcher::serve(Replicator& service, Journal& journal) {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
     return has_times() ? entry_time() : EntryTime{};
   };
-  service.surround({time, [this] { return handler_.pinned(); }, &journal});
+  const auto room = [disk = limits_.disk] {
+    constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
+    // A gauge that cannot read the free space shows none, and is not low.
+    if (disk == nullptr || (disk->free_bytes() == 0 && !disk->is_low())) return kAny;
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(disk->free_bytes(), kAny)) -
+           static_cast<std::int64_t>(disk->wanted_bytes().value_or(disk->reserve()));
+  };
+  service.surround({time, [this] { return handler_.pinned(); }, &journal, room});
 }
 
 void Dispatcher::set_turn() {

@@ -593,6 +593,7 @@ MemberStatus RequestHandler::status() const {
   for (const Interval& run : image.learned_intervals())
     if (run.first > status.begin) status.learned_above += run.last.value - run.first.value + 1;
   if (service_ != nullptr) status.service = service_->status();
+  if (service_ != nullptr && status.waits_for.empty()) status.waits_for = service_->trouble();
   if (host_.describe) host_.describe(status);
   return status;
 }

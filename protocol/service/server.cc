@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "protocol/client/health.h"
+#include "protocol/service/replicated/replicator.h"
 
 namespace holdfast::protocol_service {
 
@@ -46,6 +47,7 @@ Server::Server(Node& node, Host host, Settings settings)
   disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
                       settings.disk_silence);
   disk_.tell([this] {
+    if (service_ != nullptr) service_->watch();
     update_fitness();
     if (host_.disk_checked) host_.disk_checked();
   });
@@ -61,6 +63,11 @@ std::optional<std::uint64_t> Server::free_bytes() const {
   return free ? std::optional(host_.ballast.balance(*free)) : std::nullopt;
 }
 
+void Server::serve(Replicator& service) {
+  service_ = &service;
+  dispatcher_.serve(service, host_.journal);
+}
+
 void Server::handle(Request request, Reply reply) {
   Reply observed = host_.observe(request, std::move(reply));
   admission_.handle(std::move(request), std::move(observed));
@@ -73,6 +80,7 @@ void Server::update_fitness() {
   // This also makes the port for members refuse clients where no client makes a request.
   const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
   const bool is_unfit = is_short_of_space || refuses_clients ||
+                        (service_ != nullptr && service_->is_unfit()) ||
                         (host_.certificates_are_ending && host_.certificates_are_ending());
   if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_short_of_space(is_unfit);
 }

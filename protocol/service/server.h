@@ -105,7 +105,7 @@ class Server {
   // Call one of these two before the first request if a program inside the member writes the log.
   // Clients can then no longer append, set limits, or truncate what that program needs.  `service`
   // gets their commands and queries, and must live until the node's fibers have ended.
-  void serve(Replicator& service) { dispatcher_.serve(service, host_.journal); }
+  void serve(Replicator& service);
 
   void leave_log_to_state_machine() { dispatcher_.leave_log_to_state_machine(); }
 
@@ -120,8 +120,8 @@ class Server {
   void on_learned() { dispatcher_.on_learned(); }
 
   // Tells the node whether it should leave coordinating to another member, because its disk is
-  // nearly full or its certificates are about to expire.  The server does this after each check of
-  // the disk; the host calls it after each check of the certificates.
+  // nearly full, its certificates are about to expire, or its service is stuck.  The server does
+  // this after each check of the disk; the host calls it after each check of the certificates.
   void update_fitness();
 
   // True if the member can serve clients.  This is what the HTTP health check /readyz reports.
@@ -157,6 +157,7 @@ class Server {
   const Host host_;
   // The value that was last given to Host::set_short_of_space.
   bool is_unfit_ = false;
+  Replicator* service_ = nullptr;
   DiskGauge disk_;
   Dispatcher dispatcher_;
   const ClientConnection::Context context_;

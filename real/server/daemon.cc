@@ -157,6 +157,7 @@ class Daemon final : public MemberPorts {
       all = with_host(all, options_.service->attach(member_, server_, state_folder(config_)));
     if (const auto booted = member_.boot(all); !booted) return booted.error();
     member_.flight().catch_crashes();
+    if (options_.service != nullptr) options_.service->catch_crashes();
     signals.take();
     run_until_stopped();
     signals.hold_back();

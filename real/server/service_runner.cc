@@ -52,7 +52,15 @@ Host& ServiceRunner::attach(Member& member, Server& server, const std::string& f
   });
 }
 
+void ServiceRunner::catch_crashes() {
+  crashes_.emplace(member_->loop(), thread_.native_handle(), [this](const std::string& signal) {
+    auto* const replicator = static_cast<protocol_service::Replicator*>(host_->machine());
+    if (replicator != nullptr) member_->act([&] { replicator->on_crash(signal); });
+  });
+}
+
 void ServiceRunner::detach() {
+  crashes_.reset();
   std::deque<Job> dropped;
   {
     const std::lock_guard lock(mutex_);

@@ -19,6 +19,7 @@
 #include "protocol/service/server.h"
 
 #include "real/member/member.h"
+#include "real/server/crash_watch.h"
 
 namespace holdfast::real {
 
@@ -34,6 +35,10 @@ class ServiceRunner final : private Disk {
   // Returns the host of a new instance of the service, which gets the commands and queries of
   // `server`.  Temporary files go into `folder`.
   Host& attach(Member& member, Server& server, const std::string& folder);
+
+  // From now until detach(), a crash of the service is logged, and its query is answered, before
+  // the process ends.  Call it after FlightRecord::catch_crashes().
+  void catch_crashes();
 
   // Drops the instance and its queued jobs, without waiting for the running one.  Call it after
   // Member::end(), while the member still exists.
@@ -51,6 +56,7 @@ class ServiceRunner final : private Disk {
   const ServiceOptions options_;
   std::optional<OwnFiles> queue_;
   std::optional<Host> host_;
+  std::optional<CrashWatch> crashes_;
   std::deque<Done> dones_;
 
   // The mutex guards the fields below it.

@@ -49,6 +49,7 @@ Replicator::Replicator(Host& host,
       worker_({std::move(type), settings.sessions}, settings.spool_memory_bytes, queue),
       follower_(host.node()),
       advanced_(host.scheduler()),
+      answered_(host.scheduler()),
       ready_after_(host.log().reader().learned().value_or(Position{})) {}
 
 void Replicator::fail(const std::string& why, std::string_view next) {
@@ -61,7 +62,8 @@ void Replicator::say(Level level, std::string_view event, const Journal::Fields&
 }
 
 void Replicator::run() {
-  work([](ServiceWorkspace& workspace) { return workspace.state.reset(); });
+  work(ServiceCall::kConstructor,
+       [](ServiceWorkspace& workspace) { return workspace.state.reset(); });
   while (true) {
     Follower::Batch batch = follower_.next();
     if (batch.kind == Follower::Kind::kTruncated) {
@@ -76,7 +78,7 @@ void Replicator::run() {
     advanced_.notify_all();
     // The fiber that appended the pieces cannot wait for this job if it was cancelled.
     if (is_writing_snapshot_ || !std::exchange(has_spooled_, false)) continue;
-    work([](ServiceWorkspace& workspace) {
+    work(ServiceCall::kSpool, [](ServiceWorkspace& workspace) {
       workspace.outgoing = Spool();
       return StateResult<>();
     });
@@ -90,20 +92,37 @@ ServiceRecord Replicator::read(const Entry& entry) {
              " has a format that this release does not know",
          "build the service with the release of holdfast that the other members have");
   }
-  if (record.kind == RecordKind::kForeign && !std::exchange(has_warned_of_foreign_entry_, true)) {
+  if (record.kind == RecordKind::kForeign) note_plain_entry(entry.position);
+  return record;
+}
+
+void Replicator::note_plain_entry(Position position) {
+  if (!plain_) {
     say(Level::kWarning,
         "service_skips_entry",
-        {{"position", std::to_string(entry.position.value)},
+        {{"position", std::to_string(position.value)},
          {"why", "a client appended it through a member that does not run the service"},
-         {"next", "run the service's program on every member"}});
+         {"next",
+          "run the same program on every member; the service keeps the log from here on, until "
+          "`holdfast truncate` deletes the plain entries"}});
   }
-  return record;
+  const Interval known = plain_entries().value_or(Interval{position, position});
+  plain_ = Interval{std::min(known.first, position), std::max(known.last, position)};
+}
+
+// Returns the part of the log that may have plain entries.
+std::optional<Interval> Replicator::plain_entries() const {
+  const Position begin = host_.log().reader().beginning();
+  if (!plain_ || plain_->last < begin) return std::nullopt;
+  return Interval{std::max(plain_->first, begin), plain_->last};
 }
 
 // Notes a record in unfinished_.  Returns true for the end of a snapshot that lacks nothing.
 bool Replicator::completes_snapshot(const ServiceRecord& record, Position position) {
   if (record.kind == RecordKind::kMark) unfinished_ = {position, {}, history_, command_bytes_};
   if (!unfinished_) return false;
+  if (record.kind == RecordKind::kMark || record.kind == RecordKind::kPiece)
+    attempted_at_ = host_.scheduler().now();
   if (record.kind == RecordKind::kPiece)
     unfinished_->sum.add(record.bytes.size(), hash_bytes(record.bytes));
   return record.kind == RecordKind::kEnd && record.mark == unfinished_->mark &&
@@ -121,7 +140,7 @@ void Replicator::follow(Follower::Batch batch) {
     } else if (completes_snapshot(record, entry.position)) {
       // A rescue has dropped a command that the snapshot includes.
       if (record.history != unfinished_->history) return begin_search(record.mark);
-      snapshot_ = *std::exchange(unfinished_, std::nullopt);
+      adopt_snapshot();
     } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
       apply(std::exchange(commands, {}), entry.position);
       save();
@@ -134,39 +153,54 @@ void Replicator::apply(std::vector<Entry> commands, Position next) {
   if (!commands.empty()) {
     using Results = std::map<Position, CommandResult>;
     auto done =
-        work([commands = std::move(commands)](
+        work(ServiceCall::kApply,
+             [commands = std::move(commands)](
                  ServiceWorkspace& workspace) -> StateResult<std::pair<Results, std::size_t>> {
-          Results results;
-          for (const Entry& entry : commands) {
-            auto result = workspace.state.apply(
-                decode_service_record(*entry.bytes), entry.position, entry.stamp.time_ms);
-            if (!result) return tl::unexpected(result.error());
-            results.emplace_hint(results.end(), entry.position, std::move(*result));
-          }
-          return std::pair(std::move(results), workspace.state.sessions());
-        });
+               Results results;
+               for (const Entry& entry : commands) {
+                 auto result = workspace.state.apply(
+                     decode_service_record(*entry.bytes), entry.position, entry.stamp.time_ms);
+                 if (!result) return tl::unexpected(result.error());
+                 results.emplace_hint(results.end(), entry.position, std::move(*result));
+               }
+               return std::pair(std::move(results), workspace.state.sessions());
+             });
     sessions_ = done->second;
     if (!waiting_since_.empty()) results_.merge(done->first);
   }
   applied_ = next;
+  std::erase_if(late_, [this](const auto& late) { return late.second.position < applied_; });
   const Position wanted = waiting_since_.empty() ? applied_ : *waiting_since_.begin();
   results_.erase(results_.begin(), results_.lower_bound(wanted));
+}
+
+void Replicator::adopt_snapshot() {
+  snapshot_ = *std::exchange(unfinished_, std::nullopt);
+  attempted_at_.reset();
+  failed_ = {};
 }
 
 void Replicator::save() {
   const std::size_t entry_bytes = host_.node().options().entry_bytes_max;
   const std::size_t room = std::max(entry_bytes, kRecordOverheadBytes + 1) - kRecordOverheadBytes;
+  const auto free = static_cast<std::uint64_t>(std::max<std::int64_t>(surroundings_.room(), 0));
   has_spooled_ = true;
-  saved_ = *work([snapshot = *unfinished_, first = settings_.piece_bytes, room](
-                     ServiceWorkspace& workspace) mutable {
-    Spool& spool = workspace.outgoing = Spool(workspace.place);
-    SpoolSink sink(spool, first, std::min(kPieceBytesMax, room));
-    return workspace.state.save(sink).map([&] {
-      sink.finish();
-      snapshot.sum = spool.sum();
-      return Saved{snapshot, spool.pieces(), spool.error()};
-    });
-  });
+  saved_ =
+      *work(ServiceCall::kSave,
+            [snapshot = *unfinished_, first = settings_.piece_bytes, room, free](
+                ServiceWorkspace& workspace) mutable {
+              Spool::Place place = workspace.place;
+              place.bytes_max = free / kSnapshotCopies;
+              Spool& spool = workspace.outgoing = Spool(std::move(place));
+              SpoolSink sink(spool, first, std::min(kPieceBytesMax, room));
+              return workspace.state.save(sink).map([&] {
+                sink.finish();
+                snapshot.sum = spool.sum();
+                if (spool.error().empty()) return Saved{snapshot, spool.pieces()};
+                const std::uint64_t needed = kSnapshotCopies * snapshot.sum.size;
+                return Saved{snapshot, 0, Setback{spool.error(), needed - std::min(needed, free)}};
+              });
+            });
 }
 
 void Replicator::begin_search(Position from) {
@@ -184,18 +218,19 @@ void Replicator::search(const Follower::Batch& batch) {
     const bool begins = record.kind == RecordKind::kMark;
     if (!begins && (record.kind != RecordKind::kPiece || !unfinished_)) continue;
     const auto error =
-        work([begins, owner = entry.bytes, piece = record.bytes](ServiceWorkspace& workspace) {
-          if (begins) workspace.incoming = Spool(workspace.place);
-          if (!begins) workspace.incoming.add(piece);
-          return StateResult<std::string>(workspace.incoming.error());
-        });
+        work(ServiceCall::kSpool,
+             [begins, owner = entry.bytes, piece = record.bytes](ServiceWorkspace& workspace) {
+               if (begins) workspace.incoming = Spool(workspace.place);
+               if (!begins) workspace.incoming.add(piece);
+               return StateResult<std::string>(workspace.incoming.error());
+             });
     if (!error->empty()) fail(*error, "free space there or repair the disk, and start again");
   }
   searched_ = batch.next;
 }
 
 void Replicator::restore(const ServiceRecord& end) {
-  sessions_ = *work([mark = end.mark](ServiceWorkspace& workspace) {
+  sessions_ = *work(ServiceCall::kRestore, [mark = end.mark](ServiceWorkspace& workspace) {
     Spool spool = std::exchange(workspace.incoming, {});
     SpoolSource source(spool);
     return workspace.state.restore(source)
@@ -204,7 +239,7 @@ void Replicator::restore(const ServiceRecord& end) {
           return "with the snapshot at position " + std::to_string(mark.value) + ", " + why;
         });
   });
-  snapshot_ = *std::exchange(unfinished_, std::nullopt);
+  adopt_snapshot();
   history_ = end.history;
   is_searching_ = false;
   ready_after_ = std::max(ready_after_, follower_.position().previous());
@@ -220,17 +255,36 @@ bool Replicator::await_applied(Position position, Instant deadline) {
   return advanced_.await_until(deadline, [&] { return applied_ > position; });
 }
 
+std::optional<Position> Replicator::late_copy_of(const ServiceRecord& command) const {
+  const auto late = late_.find({command.key.client, command.key.sequence});
+  if (late == late_.end() || late->second.position < applied_ ||
+      late->second.hash != hash_bytes(command.bytes))
+    return std::nullopt;
+  return late->second.position;
+}
+
 Replicator::Submitted Replicator::submit(Log::Writer& writer,
                                          const ServiceRecord& command,
                                          EntryTime time,
                                          Instant deadline) {
   // The command may be applied before its append returns.
   const WaitingCall waiting(waiting_since_, applied_);
-  Submitted submitted{writer.append_timed(time, encode_service_record(command))};
-  if (!submitted.written.ok() || !await_applied(submitted.written.position, deadline))
+  const std::optional<Position> copy = late_copy_of(command);
+  Submitted submitted{copy ? WriteResult{Outcome::kOk, Failure::kNone, *copy}
+                           : writer.append_timed(time, encode_service_record(command))};
+  if (!submitted.written.ok()) return submitted;
+  const Position position = submitted.written.position;
+  if (!await_applied(position, deadline)) {
+    // A repeat may correct a wrong `after`, and then needs an entry of its own.
+    if (command.key != IdempotencyKey{} && command.after.value_or(Position{}) < position)
+      late_[{command.key.client, command.key.sequence}] = {position, hash_bytes(command.bytes)};
     return submitted;
-  if (auto result = results_.extract(submitted.written.position))
-    submitted.result = std::move(result.mapped());
+  }
+  if (const auto result = results_.find(position); result != results_.end()) {
+    submitted.result = result->second;
+    // Several repeats may wait for one copy.
+    if (!copy) results_.erase(result);
+  }
   host_.moment("before_answer");
   return submitted;
 }
@@ -251,14 +305,48 @@ tl::expected<Answered, Failed> Replicator::query(const QueryRequest& request, In
                          "the service on this machine has not applied position " +
                              std::to_string(wanted.value) + " yet; retry");
   }
-  return *work([question = request.question](ServiceWorkspace& workspace) {
-    using Result = tl::expected<Answered, Failed>;
+  if (worker_.has_queue()) return ask_by(deadline, request.question);
+  return ask(std::make_shared<ServiceCall>(ServiceCall::kQuery), request.question);
+}
+
+Replicator::QueryResult Replicator::ask(const ServiceCallPtr& call, const std::string& question) {
+  return *work(call, [question](ServiceWorkspace& workspace) {
     auto answer = workspace.state.query(question);
-    return StateResult<Result>(
+    return StateResult<QueryResult>(
         tl::in_place,
-        answer ? Result(Answered{workspace.state.last_command(), std::move(*answer)})
+        answer ? QueryResult(Answered{workspace.state.last_command(), std::move(*answer)})
                : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error()));
   });
+}
+
+// A client takes a refused query to another member, so a query is either refused or run.
+Replicator::QueryResult Replicator::ask_by(Instant deadline, const std::string& question) {
+  Scheduler& scheduler = host_.scheduler();
+  const auto busy = [] {
+    return query_failure(ErrorKind::kNotReady,
+                         "the service on this machine is busy with earlier calls; retry");
+  };
+  // Withdrawn jobs stay in the queue, and must not pile up behind a call that never ends.
+  while (has_slow_call()) {
+    if (scheduler.now() >= deadline) return busy();
+    scheduler.sleep_until(std::min(deadline, scheduler.now() + settings_.check_interval));
+  }
+  const auto call = std::make_shared<ServiceCall>(ServiceCall::kQuery);
+  const auto result = std::make_shared<std::optional<QueryResult>>();
+  Fiber asking = scheduler.spawn([this, call, result, question] {
+    *result = ask(call, question);
+    answered_.notify_all();
+  });
+  const auto has_ended = [&] { return result->has_value() || crashed_ == call; };
+  if (!answered_.await_until(deadline, has_ended) && call->withdraw()) {
+    asking.cancel();
+    return busy();
+  }
+  answered_.await(has_ended);
+  if (*result) return std::move(**result);
+  return query_failure(ErrorKind::kBadRequest,
+                       "the service's query() crashed, and stops this machine; do not repeat the "
+                       "question until the program is corrected");
 }
 
 bool Replicator::is_overloaded() const {
@@ -267,7 +355,8 @@ bool Replicator::is_overloaded() const {
 
 ServiceStatus Replicator::status() const {
   const bool is_stuck =
-      applying_since_ && host_.scheduler().now() - *applying_since_ > settings_.stuck_after;
+      has_slow_call() ||
+      (applying_since_ && host_.scheduler().now() - *applying_since_ > settings_.stuck_after);
   return {.next = applied_,
           .is_ready = !is_searching_ && !is_stuck && applied_ > ready_after_,
           .snapshot = snapshot_.mark,
@@ -289,6 +378,9 @@ std::string Replicator::digest() const {
     add({one.has_value()});
     if (one) add({one->mark.value, one->sum.checksum, one->history, one->command_bytes});
   }
+  if (const auto plain = plain_entries()) add({plain->first.value, plain->last.value});
+  for (const auto& [key, late] : late_)
+    add({key.first, key.second, late.position.value, late.hash});
   add({waiting_since_.size()});
   for (const Position since : waiting_since_)
     add({since.value});

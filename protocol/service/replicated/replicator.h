@@ -7,10 +7,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "protocol/client/messages.h"
@@ -32,10 +35,11 @@ struct ReplicatorSettings {
   // Commands are refused while this many learned positions wait to be applied.
   std::uint64_t backlog_max = 16'384;
   // How often the coordinator looks whether a snapshot or a truncation is due, and how long it
-  // waits after a snapshot has failed.
+  // waits after a snapshot has failed.  That pause doubles while snapshots do not fit.
   Duration check_interval = Duration::milliseconds(100);
   Duration retry_interval = Duration::seconds(10);
-  // The service is not ready while one batch of commands has waited or run for this long.
+  // The service is not ready while one call has run, or one batch of commands has waited or run,
+  // for this long.
   Duration stuck_after = Duration::seconds(10);
   // If false, only calls of compact() and tick() start that work.
   bool is_automatic = true;
@@ -51,6 +55,8 @@ class Replicator final : public StateMachine {
     // Returns the lowest position that a running backup has yet to copy.
     std::function<std::optional<Position>()> pinned = [] { return std::nullopt; };
     Journal* journal = nullptr;
+    // Returns how many bytes may be written before the disk is nearly full.  It may be negative.
+    std::function<std::int64_t()> room = [] { return std::numeric_limits<std::int64_t>::max(); };
   };
 
   // `queue` is that of ServiceWorker.
@@ -67,14 +73,16 @@ class Replicator final : public StateMachine {
     std::optional<CommandResult> result = {};
   };
 
-  // Appends a command, and waits until it is applied.
+  // Appends a command, and waits until it is applied.  If an earlier attempt has timed out here and
+  // is not applied yet, it waits for that one instead.
   Submitted submit(Log::Writer& writer,
                    const ServiceRecord& command,
                    EntryTime time,
                    Instant deadline);
 
-  // An exception of the service's query() is an error of kind kBadRequest.  Other errors are
-  // temporary.
+  // An exception or a crash of the service's query() is an error of kind kBadRequest.  Other errors
+  // are temporary, and mean that query() was not called.  A call that has begun by the deadline is
+  // awaited without a limit.
   tl::expected<Answered, Failed> query(const QueryRequest& request, Instant deadline);
 
   // compact() writes a snapshot and truncates the log; tick() calls the service's tick(), and waits
@@ -88,6 +96,19 @@ class Replicator final : public StateMachine {
   bool is_overloaded() const;
 
   ServiceStatus status() const;
+
+  // Call this several times a second.  It notices and logs slow calls.
+  void watch();
+
+  // True if another member should coordinate, because the service here is stuck or restoring.
+  bool is_unfit() const;
+
+  // Call this in a step of the node if the running call has got this signal, and cannot go on.  A
+  // query is then answered, so that its client does not take it to another member.
+  void on_crash(const std::string& signal);
+
+  // Tells an operator what holds the service back, or returns "".
+  std::string trouble() const;
 
   // For the model checker: all state besides that of the workspace.
   std::string digest() const;
@@ -104,35 +125,87 @@ class Replicator final : public StateMachine {
     std::uint64_t command_bytes = 0;
   };
 
+  // A snapshot needs room twice: in the temporary file, and in the log.
+  static constexpr std::uint64_t kSnapshotCopies = 2;
+
+  // Why a snapshot was not written.
+  struct Setback {
+    std::string why;
+    std::uint64_t missing_bytes = 0;
+  };
+
   // A snapshot in ServiceWorkspace::outgoing.
   struct Saved {
     Snapshot snapshot;
     std::size_t pieces = 0;
-    std::string error = {};
+    std::optional<Setback> setback = {};
   };
+
+  // This member's failed attempts since the latest whole snapshot.
+  struct FailedSnapshots {
+    std::int64_t count = 0;
+    // The room that the last one lacked in all, or else why it failed.
+    std::uint64_t needed_bytes = 0;
+    std::string why = {};
+  };
+
+  // A command that is chosen, and was not applied by its deadline.
+  struct LateCommand {
+    Position position;
+    std::uint64_t hash = 0;
+  };
+
+  // The call that watch() last saw at the head of the worker's queue.
+  struct WatchedCall {
+    ServiceCallPtr call = {};
+    Instant since = {};
+    bool is_logged = false;
+  };
+
+  using QueryResult = tl::expected<Answered, Failed>;
 
   // replicator.cc
   template <typename Job>
-  auto work(Job job);
+  auto work(const ServiceCallPtr& call, Job job);
+  template <typename Job>
+  auto work(std::string_view name, Job job);
   [[noreturn]] void fail(const std::string& why, std::string_view next);
   void say(Level level, std::string_view event, const Journal::Fields& fields) const;
   ServiceRecord read(const Entry& entry);
+  void note_plain_entry(Position position);
+  std::optional<Interval> plain_entries() const;
   bool completes_snapshot(const ServiceRecord& record, Position position);
   void follow(Follower::Batch batch);
   void apply(std::vector<Entry> commands, Position next);
+  void adopt_snapshot();
   void save();
   void begin_search(Position from);
   void search(const Follower::Batch& batch);
   void restore(const ServiceRecord& end);
   bool await_applied(Position position, Instant deadline);
+  std::optional<Position> late_copy_of(const ServiceRecord& command) const;
+  QueryResult ask(const ServiceCallPtr& call, const std::string& question);
+  QueryResult ask_by(Instant deadline, const std::string& question);
 
   // replicator_lead.cc
   void take_over();
   bool may_lead() const;
   bool write_snapshot();
-  std::string append_pieces(Log::Writer& writer, const Saved& saved);
+  std::optional<Setback> append_pieces(Log::Writer& writer, const Saved& saved);
+  void note_setback(const Setback& setback, const Saved& saved);
+  bool is_pausing() const;
+  std::uint64_t missing_for(std::uint64_t bytes) const;
   std::optional<Position> append(Log::Writer& writer, const ServiceRecord& record);
   bool truncate();
+
+  // replicator_watch.cc
+  Duration age_of_call() const;
+
+  bool has_slow_call() const { return age_of_call() > settings_.stuck_after; }
+
+  std::string trouble_with_calls() const;
+  std::string trouble_with_snapshots() const;
+  std::string trouble_with_plain_entries() const;
 
   Host& host_;
   const ReplicatorSettings settings_;
@@ -142,6 +215,8 @@ class Replicator final : public StateMachine {
   Follower follower_;
   // Notified after each batch of the log.
   Event advanced_;
+  // Notified when a query has ended or crashed.
+  Event answered_;
 
   // The first position that is not applied.
   Position applied_;
@@ -156,16 +231,27 @@ class Replicator final : public StateMachine {
   // The latest whole snapshot, and the one whose end has not come yet.
   Snapshot snapshot_;
   std::optional<Snapshot> unfinished_;
+  // When this machine last saw any coordinator work on a snapshot that has no end.
+  std::optional<Instant> attempted_at_;
+  FailedSnapshots failed_;
   // True while this machine looks for a snapshot, and applies nothing.  It has found none below
   // `searched_`.
   bool is_searching_ = false;
   Position searched_;
-  bool has_warned_of_foreign_entry_ = false;
+  // Includes every plain entry that this machine has read, and that is not truncated.
+  std::optional<Interval> plain_;
 
   // For each call of submit() that waits, applied_ at its start; and the results that they may
   // want.
   std::multiset<Position> waiting_since_;
   std::map<Position, CommandResult> results_;
+  // By client and sequence number.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, LateCommand> late_;
+
+  WatchedCall watched_;
+  // Since when watch() has seen this machine restore a snapshot, or apply what it had at the start.
+  std::optional<Instant> starting_since_;
+  ServiceCallPtr crashed_;
 
   bool has_taken_over_ = false;
   // True while write_snapshot() runs.  The state is then saved at the next mark.
@@ -177,10 +263,15 @@ class Replicator final : public StateMachine {
 
 // Runs a job of the worker.  Stops the member if the service has failed.
 template <typename Job>
-auto Replicator::work(Job job) {
-  auto result = worker_.run(std::move(job));
+auto Replicator::work(const ServiceCallPtr& call, Job job) {
+  auto result = worker_.run(call, std::move(job));
   if (!result) fail(result.error(), "correct the service's program, and start it again");
   return result;
+}
+
+template <typename Job>
+auto Replicator::work(std::string_view name, Job job) {
+  return work(std::make_shared<ServiceCall>(name), std::move(job));
 }
 
 }  // namespace holdfast::protocol_service

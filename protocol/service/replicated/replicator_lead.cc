@@ -8,6 +8,9 @@
 namespace holdfast::protocol_service {
 namespace {
 
+// The longest pause between two snapshots that do not fit, in retry intervals.
+constexpr std::int64_t kPauseIntervalsMax = 60;
+
 // Runs a function at the end of a scope, also when a cancelled fiber unwinds through it.
 class AtScopeEnd {
  public:
@@ -37,18 +40,34 @@ void Replicator::lead() {
     }
   });
   const AtScopeEnd stop_ticking([&] { ticking.cancel(); });
-  for (Instant next_attempt;; scheduler.sleep_for(settings_.check_interval)) {
+  for (;; scheduler.sleep_for(settings_.check_interval)) {
     // A coordinator without the service may have truncated the snapshot.  Then the state exists
     // only in memory.
     const bool is_lost = host_.log().reader().beginning() > snapshot_.mark;
     const bool is_due =
         is_lost || command_bytes_ - snapshot_.command_bytes >=
                        std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
-    if (is_due && scheduler.now() >= next_attempt && surroundings_.time() && !write_snapshot())
-      next_attempt = scheduler.now() + settings_.retry_interval;
+    if (is_due && !is_pausing() && surroundings_.time() && !write_snapshot())
+      attempted_at_ = scheduler.now();
     // An earlier coordinator may have left this undone, or a hold may have moved.
     truncate();
   }
+}
+
+// Commands wait for each save(), so attempts get rare while the last one would still not fit.  They
+// never end, because the state may have shrunk.
+bool Replicator::is_pausing() const {
+  if (!attempted_at_) return false;
+  const bool lacks_room = missing_for(failed_.needed_bytes) > 0;
+  const std::int64_t doublings = lacks_room ? std::min<std::int64_t>(failed_.count - 1, 32) : 0;
+  const std::int64_t intervals = std::min(std::int64_t{1} << doublings, kPauseIntervalsMax);
+  return host_.scheduler().now() < *attempted_at_ + settings_.retry_interval * intervals;
+}
+
+std::uint64_t Replicator::missing_for(std::uint64_t bytes) const {
+  const std::int64_t room = surroundings_.room();
+  const auto wanted = static_cast<std::int64_t>(bytes);
+  return bytes > 0 && wanted > room ? static_cast<std::uint64_t>(wanted - room) : 0;
 }
 
 // Waits until all entries of earlier coordinators are applied, so that the next mark is our own.
@@ -89,10 +108,8 @@ bool Replicator::write_snapshot() {
   // The save of an attempt that was cancelled may have ended late.
   if (!saved_ || saved_->snapshot.mark != *mark) return false;
   const Saved saved = *saved_;
-  if (const std::string error = append_pieces(writer, saved); !error.empty()) {
-    say(Level::kWarning,
-        "snapshot_failed",
-        {{"why", error}, {"next", "the log grows until a later attempt succeeds"}});
+  if (const auto setback = saved.setback ? saved.setback : append_pieces(writer, saved)) {
+    note_setback(*setback, saved);
     return false;
   }
   host_.moment("before_snapshot_end");
@@ -111,21 +128,39 @@ bool Replicator::write_snapshot() {
   return true;
 }
 
-// One piece is in flight at a time, so commands keep their share.  Returns an error text, or "".
-std::string Replicator::append_pieces(Log::Writer& writer, const Saved& saved) {
-  if (!saved.error.empty()) return saved.error;
+void Replicator::note_setback(const Setback& setback, const Saved& saved) {
+  const bool lacks_room = setback.missing_bytes > 0;
+  failed_ = {.count = failed_.count + 1,
+             .needed_bytes = lacks_room ? kSnapshotCopies * saved.snapshot.sum.size : 0,
+             .why = lacks_room ? "" : setback.why};
+  Journal::Fields fields{{"why", setback.why}};
+  if (lacks_room) fields.push_back({"missing_bytes", std::to_string(setback.missing_bytes)});
+  fields.push_back({"next",
+                    std::string(lacks_room ? "free that much space on this disk; " : "") +
+                        "the log grows until a later attempt succeeds"});
+  say(Level::kWarning, "snapshot_failed", fields);
+}
+
+// One piece is in flight at a time, so commands keep their share.
+std::optional<Replicator::Setback> Replicator::append_pieces(Log::Writer& writer,
+                                                             const Saved& saved) {
+  std::uint64_t left = saved.snapshot.sum.size;
   for (std::size_t index = 0; index < saved.pieces; ++index) {
-    const auto [piece, error] = *work([index](ServiceWorkspace& workspace) {
+    // Commands and other programs take space meanwhile.
+    if (const std::uint64_t missing = missing_for(left); missing > 0)
+      return Setback{"the rest of the snapshot does not fit", missing};
+    const auto [piece, error] = *work(ServiceCall::kSpool, [index](ServiceWorkspace& workspace) {
       std::string bytes = workspace.outgoing.get(index);
       return StateResult<std::pair<std::string, std::string>>(
           tl::in_place, std::move(bytes), workspace.outgoing.error());
     });
-    if (!error.empty()) return error;
+    if (!error.empty()) return Setback{error};
+    left -= piece.size();
     host_.moment("before_snapshot_piece");
     if (!append(writer, {.kind = ServiceRecord::Kind::kPiece, .bytes = piece}))
-      return "this member no longer appends: it has lost its role, or its disk is nearly full";
+      return Setback{"this member no longer appends: it has lost its role, or its disk is low"};
   }
-  return "";
+  return std::nullopt;
 }
 
 std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRecord& record) {
@@ -145,6 +180,8 @@ bool Replicator::truncate() {
   const MemberListPtr& list = host_.node().members().list();
   if (const Retention::Hold* const hold = list ? list->retention.lowest_hold() : nullptr)
     to = std::min(to, hold->from);
+  // No snapshot has the plain entries, so only an operator or a limit may delete them.
+  if (const auto plain = plain_entries()) to = std::min(to, plain->first);
   if (to <= host_.log().reader().beginning()) return true;
   host_.moment("before_truncation");
   return host_.log().current_writer().truncate(to).ok();
@@ -153,9 +190,10 @@ bool Replicator::truncate() {
 bool Replicator::tick() {
   const std::optional<EntryTime> time = may_lead() ? surroundings_.time() : std::nullopt;
   if (!time) return false;
-  const Leader leader = *work([now = Leader(time->ms)](ServiceWorkspace& workspace) mutable {
-    return workspace.state.tick(now).map([&] { return std::move(now); });
-  });
+  const Leader leader =
+      *work(ServiceCall::kTick, [now = Leader(time->ms)](ServiceWorkspace& workspace) mutable {
+        return workspace.state.tick(now).map([&] { return std::move(now); });
+      });
   std::vector<KeyedEntry> entries;
   for (const std::string& command : leader.commands()) {
     entries.push_back(

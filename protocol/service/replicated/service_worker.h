@@ -3,10 +3,13 @@
 // Runs all work on a service's state, one job after the other.  In production the jobs run on a
 // thread of their own, so that a slow service cannot delay its member.
 
+#include <atomic>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -29,6 +32,45 @@ struct ServiceWorkspace {
   std::string failure = {};
 };
 
+// The progress of one job, which the member's thread may look at while the job waits or runs.
+class ServiceCall {
+ public:
+  static constexpr std::string_view kConstructor = "the constructor";
+  static constexpr std::string_view kApply = "apply()";
+  static constexpr std::string_view kQuery = "query()";
+  static constexpr std::string_view kSave = "save()";
+  static constexpr std::string_view kRestore = "restore()";
+  static constexpr std::string_view kTick = "tick()";
+  static constexpr std::string_view kSpool = "the temporary file";
+
+  // `name` is one of the above.
+  explicit ServiceCall(std::string_view name) : name_(name) {}
+
+  std::string_view name() const { return name_; }
+
+  // Only the first call of start() or withdraw() returns true.
+  bool start() { return leave_queue(Stage::kRunning); }
+
+  bool withdraw() { return leave_queue(Stage::kOver); }
+
+  void finish() { stage_ = Stage::kOver; }
+
+  bool is_over() const { return stage_ == Stage::kOver; }
+
+ private:
+  enum class Stage : std::uint8_t { kQueued, kRunning, kOver };
+
+  bool leave_queue(Stage next) {
+    Stage queued = Stage::kQueued;
+    return stage_.compare_exchange_strong(queued, next);
+  }
+
+  const std::string_view name_;
+  std::atomic<Stage> stage_ = Stage::kQueued;
+};
+
+using ServiceCallPtr = std::shared_ptr<ServiceCall>;
+
 class ServiceWorker {
  public:
   // `queue` runs the jobs, and must outlive this object.  If it is null, they run at once on the
@@ -41,22 +83,34 @@ class ServiceWorker {
 
   // Runs `job(workspace)`, which returns a StateResult, and waits for it.  After an error, all
   // later calls return that error.  The job goes on if the fiber is cancelled, so it must own its
-  // data.
+  // data.  Whoever withdraws `call` must also cancel the fiber.
   template <typename Job, typename Result = std::invoke_result_t<Job&, ServiceWorkspace&>>
-  Result run(Job job) {
+  Result run(const ServiceCallPtr& call, Job job) {
     if (queue_ == nullptr) return run_in(*workspace_, job);
+    forget_calls_that_are_over();
+    calls_.push_back(call);
     const auto result = std::make_shared<std::optional<Result>>();
     maybe(queue_
               ->run("work for the service",
-                    [result, workspace = workspace_, job = std::move(job)](
+                    [call, result, workspace = workspace_, job = std::move(job)](
                         Files& files, const std::string& folder) mutable {
+                      if (!call->start()) return 0;
                       if (std::exchange(workspace->place.files, &files) == nullptr)
                         workspace->place.folder = folder;
                       result->emplace(run_in(*workspace, job));
+                      call->finish();
                       return 0;
                     })
               .has_value());
     return std::move(**result);
+  }
+
+  bool has_queue() const { return queue_ != nullptr; }
+
+  // Returns the call that all others wait for, or null if there is none.
+  ServiceCallPtr oldest_call() {
+    forget_calls_that_are_over();
+    return calls_.empty() ? nullptr : calls_.front();
   }
 
   // Requires: the jobs run at once.
@@ -66,6 +120,11 @@ class ServiceWorker {
   }
 
  private:
+  void forget_calls_that_are_over() {
+    while (!calls_.empty() && calls_.front()->is_over())
+      calls_.pop_front();
+  }
+
   template <typename Job, typename Result = std::invoke_result_t<Job&, ServiceWorkspace&>>
   static Result run_in(ServiceWorkspace& workspace, Job& job) {
     if (!workspace.failure.empty()) return tl::unexpected(workspace.failure);
@@ -76,6 +135,7 @@ class ServiceWorker {
 
   const std::shared_ptr<ServiceWorkspace> workspace_;
   OwnFiles* const queue_;
+  std::deque<ServiceCallPtr> calls_;
 };
 
 }  // namespace holdfast::protocol_service

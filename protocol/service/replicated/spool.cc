@@ -18,6 +18,11 @@ namespace {
 }  // namespace
 
 void Spool::add(std::string_view piece) {
+  if (sum_.size + piece.size() > place_.bytes_max) {
+    sum_.size += piece.size();
+    file_.reset();
+    error_ = "the snapshot does not fit";
+  }
   if (!error_.empty()) return;
   if (file_ == nullptr &&
       (place_.files == nullptr || memory_.size() + piece.size() <= place_.memory_bytes)) {

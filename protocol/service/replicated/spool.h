@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ class Spool {
     Files* files = nullptr;
     std::string folder = {};
     std::uint64_t memory_bytes = 0;
+    // A spool that gets more than this closes its file, and only goes on counting their size.
+    std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   };
 
   Spool() = default;

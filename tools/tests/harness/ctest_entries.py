@@ -6,7 +6,7 @@ import pytest
 
 # SKIP_RETURN_CODE of the entries, so that CTest does not count a skipped test as passed.
 SKIPPED = 77
-WAITING_FIXTURES = {"cluster", "new_cluster", "shell"}
+WAITING_FIXTURES = {"cluster", "new_cluster", "service", "shell"}
 
 
 def name_of(item: pytest.Item) -> str:

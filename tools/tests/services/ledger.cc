@@ -7,7 +7,8 @@
 //   throw                        throws, unless LEDGER_IS_FIXED is in the environment
 //   echo BYTES                   answers BYTES, also as a query
 //
-// The queries `transfers`, `balances` and `size` show the state.
+// The queries `transfers`, `balances` and `size` show the state.  The query `wait FILE` blocks like
+// the command, and the queries `abort` and `recurse` crash.
 
 #include <algorithm>
 #include <chrono>
@@ -34,6 +35,20 @@ std::string take_word(std::string_view& text) {
   return word;
 }
 
+void wait_for_file(const std::string& file) {
+  std::ofstream(file + "." + std::to_string(::getpid())).close();
+  while (!std::filesystem::exists(file))
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): it is meant to overflow the stack
+std::uint64_t recurse(std::uint64_t depth) {
+  const volatile std::uint64_t kept = depth;
+  if (depth == 0) return 0;
+  const std::uint64_t below = recurse(depth - 1);
+  return below + kept;
+}
+
 class Ledger {
  public:
   std::string apply(const holdfast::Command& command) {
@@ -53,6 +68,12 @@ class Ledger {
     if (verb == "balances") return lines_of(balances_);
     if (verb == "size") return std::to_string(filler_.size());
     if (verb == "echo") return std::string(question);
+    if (verb == "abort") std::abort();
+    if (verb == "recurse") return std::to_string(recurse(std::uint64_t{1} << 40));
+    if (verb == "wait") {
+      wait_for_file(std::string(question));
+      return "";
+    }
     throw std::invalid_argument("there is no question " + verb);
   }
 
@@ -94,9 +115,7 @@ class Ledger {
   }
 
   std::string wait_for(const std::string& file) {
-    std::ofstream(file + "." + std::to_string(::getpid())).close();
-    while (!std::filesystem::exists(file))
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    wait_for_file(file);
     return std::to_string(++transfers_["wait"]);
   }
 

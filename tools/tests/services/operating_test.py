@@ -199,8 +199,6 @@ def full_disk(cluster):
 
     for member in cluster.members:
         (cluster.data(member) / "log/state/spool").unlink(missing_ok=True)
-    # A new coordinator tries at once.
-    cluster.attempt("hand-over", *WAIT)
     wait_until(lambda: cluster.own_status(1)["begin"] > 1, "a later snapshot succeeds", cluster)
 
     fill_disk(1)
