@@ -160,9 +160,19 @@ void redo_sectors(File& file,
   if (kind == UnsyncedData::kSectors && coin(key, Draw::kLength)) file.bytes.resize(written_end);
 }
 
-// Leaves the durable contents.  True if readable bytes were lost.
+// Such a file has old or new contents as a whole, whichever sectors a power loss takes.
+bool is_one_overwritten_sector(const File& file) {
+  return file.bytes.size() <= kSectorBytes &&
+         std::ranges::all_of(file.unsynced, [&](const File::Change& change) {
+           return change.written == file.bytes.size() && change.size_before == file.bytes.size();
+         });
+}
+
+// Leaves the durable contents.  True if readable bytes were lost in the way that `kind` names.
 bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   if (file.unsynced.empty()) return false;
+  const bool takes_sectors = kind == UnsyncedData::kSectors || kind == UnsyncedData::kStretched;
+  const bool counts = !takes_sectors || !is_one_overwritten_sector(file);
   const std::string before = file.bytes;
   drop_forgotten(file, key);
   const std::vector<Undone> undone = take_back(file);
@@ -180,7 +190,7 @@ bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   }
   file.unsynced.clear();
   file.replaced.clear();
-  return file.bytes != before;
+  return counts && file.bytes != before;
 }
 
 // See FileSystem::keep_first().
