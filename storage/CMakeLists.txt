@@ -1,10 +1,12 @@
 # A member's records in LevelDB or in memory, and the programs' ways to inspect and rescue them.
 holdfast_layer(storage
-  HEADERS database.h durable_store.h inspect.h key_format.h learned_mark.h leveldb_store.h memory_store.h
+  HEADERS damage_note.h database.h durable_store.h file_scrub.h inspect.h key_format.h learned_mark.h
+    leveldb_store.h memory_store.h
     learned_state.h note_keeper.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
   SOURCES
     # The stores.
-    database.cc durable_store.cc key_format.cc learned_mark.cc leveldb_store.cc memory_store.cc learned_state.cc
+    damage_note.cc database.cc durable_store.cc file_scrub.cc key_format.cc learned_mark.cc leveldb_store.cc
+    memory_store.cc learned_state.cc
     note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
     # Work on the directory of a stopped member.
     NEXT_UNIT inspect.cc inspect_report.cc rescue.cc restorer.cc survivor.cc

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <utility>
 
+#include "storage/damage_note.h"
+#include "storage/files/file_checks.h"
 #include "storage/files/log_file.h"
-#include "storage/files/overlay_env.h"
+#include "storage/files/synced_file.h"
 
 namespace holdfast::storage {
 
@@ -170,8 +171,16 @@ StoreResult<void> Database::recognise(leveldb::Env& env) {
     if (!env.FileExists(path_)) return {};
     return fail(StoreError::Kind::kForeign, path_ + ": is not a directory that can be listed");
   }
+  const auto damaged = [this](const std::string& name) {
+    return fail(StoreError::Kind::kCorrupt,
+                path_ + ": the file CURRENT is missing, but " + name +
+                    " is there: the log was damaged (" +
+                    std::string(advice(StoreError::Kind::kCorrupt)) + ")");
+  };
+  if (env.FileExists(path_ + "/" + kDamageName)) return damaged(kDamageName);
+  if (read_synced(env, path_).logs.front().number != 0) return damaged(kSyncedName);
   for (const std::string& name : names) {
-    if (name == "." || name == "..") continue;
+    if (name == "." || name == ".." || name == kSyncedName) continue;
     const auto file = parse_file_name(name);
     if (!file) {
       return fail(StoreError::Kind::kForeign,
@@ -181,12 +190,7 @@ StoreResult<void> Database::recognise(leveldb::Env& env) {
     const bool of_a_used_database = file->kind == FileKind::kLog ||
                                     file->kind == FileKind::kTable ||
                                     (file->kind == FileKind::kManifest && file->number > 1);
-    if (of_a_used_database) {
-      return fail(StoreError::Kind::kCorrupt,
-                  path_ + ": the file CURRENT is missing, but " + name +
-                      " is there: the log was damaged (" +
-                      std::string(advice(StoreError::Kind::kCorrupt)) + ")");
-    }
+    if (of_a_used_database) return damaged(name);
   }
   return {};
 }
@@ -213,7 +217,7 @@ StoreResult<std::optional<bool>> Database::end_adds_up(const std::string& name) 
   std::uint64_t size = 0;
   leveldb::RandomAccessFile* opened = nullptr;
   leveldb::Status status = view_.GetFileSize(name, &size);
-  if (status.ok()) status = view_.NewRandomAccessFile(name, &opened);
+  if (status.ok() && size > 0) status = view_.NewRandomAccessFile(name, &opened);
   const std::unique_ptr<leveldb::RandomAccessFile> file(opened);
   const std::unique_ptr<char[]> scratch(new char[kLogBlockBytes]);
   for (std::uint64_t end = size; status.ok() && end > 0; end = last_block_start(end)) {
@@ -232,7 +236,7 @@ StoreResult<std::optional<bool>> Database::end_adds_up(const std::string& name) 
 StoreResult<std::string> Database::manifest() {
   std::string current;
   if (!view_.FileExists(path_ + "/CURRENT")) return std::string();
-  const leveldb::Status status = read_file(view_, path_ + "/CURRENT", current);
+  const leveldb::Status status = read_current(view_, path_, current);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading CURRENT"));
   if (current.ends_with('\n')) current.pop_back();
   const auto file = parse_file_name(current);
@@ -245,8 +249,7 @@ StoreResult<std::string> Database::manifest() {
 }
 
 // Shows LevelDB the file up to the damage if that is an unfinished write.
-StoreResult<void> Database::leave_out_unfinished(const std::string& name, std::string_view bytes) {
-  const LogScan scan = scan_log(bytes);
+StoreResult<void> Database::leave_out_unfinished(const std::string& name, const LogScan& scan) {
   if (!scan.damage) return {};
   const std::string where = name + " at byte " + std::to_string(scan.damage->offset) + ": ";
   if (scan.damage->intact_behind) {
@@ -256,33 +259,50 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name, std::s
   }
   view_.shorten(name, scan.intact_bytes);
   notes_.push_back(where + scan.damage->text + ", nothing intact follows: left out " +
-                   std::to_string(bytes.size() - scan.intact_bytes) +
+                   std::to_string(scan.bytes - scan.intact_bytes) +
                    " bytes as an unfinished write");
   return {};
 }
 
 StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
-  std::string bytes;
-  const leveldb::Status status = read_file(view_, name, bytes);
+  // If the end is hidden already, LevelDB's complaint was about something else.
+  if (view_.is_shortened(name)) return {};
+  LogScan scan;
+  const leveldb::Status status = scan_log_file(view_, name, scan);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading " + name));
-  return leave_out_unfinished(name, bytes);
+  return leave_out_unfinished(name, scan);
 }
 
 // LevelDB takes any prefix of a MANIFEST for the whole.  But it removes a log only after the edit
 // that stops using it is durable: if the log in use is missing, the last edits are.
 StoreResult<void> Database::check_manifest(const std::string& name) {
-  std::string bytes;
-  const leveldb::Status status = read_file(view_, name, bytes);
+  LogScan scan;
+  Manifest in_use;
+  const leveldb::Status status = scan_manifest(view_, name, scan, in_use);
   if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading " + name));
-  if (auto done = leave_out_unfinished(name, bytes); !done) return done;
-  oldest_log_ = oldest_log_in_use(bytes).value_or(0);
-  if (oldest_log_ == 0) return {};
-  char log[32];
-  std::snprintf(log, sizeof log, "/%06llu.log", static_cast<unsigned long long>(oldest_log_));
-  if (view_.FileExists(path_ + log)) return {};
+  if (auto done = leave_out_unfinished(name, scan); !done) return done;
+  oldest_log_ = in_use.oldest_log;
+  const std::string log = numbered_file(path_, oldest_log_, ".log");
+  if (oldest_log_ == 0 || view_.FileExists(log)) return {};
   return fail(StoreError::Kind::kCorrupt,
-              path_ + log + ": is in use according to " + name + ", but missing: one of the two " +
+              log + ": is in use according to " + name + ", but missing: one of the two " +
                   "lost its end (" + std::string(advice(StoreError::Kind::kCorrupt)) + ")");
+}
+
+// What was synced may have been answered, and is no unfinished write.
+StoreResult<void> Database::check_synced() {
+  const Synced synced = read_synced(view_, path_);
+  was_closed_ = synced.is_closed && synced.logs.front().number >= oldest_log_;
+  for (const Synced::Log& log : synced.logs) {
+    if (log.number < oldest_log_ || log.bytes == 0) continue;
+    const std::string name = numbered_file(path_, log.number, ".log");
+    LogScan scan;
+    leveldb::Status status = scan_log_file(view_, name, scan);
+    if (scan.damage && scan.damage->intact_behind) return leave_out_unfinished(name, scan);
+    if (status.ok() || status.IsNotFound()) status = check_synced_bytes(name, scan, log.bytes);
+    if (!status.ok()) return tl::unexpected(store_error(status, path_, "reading its logs"));
+  }
+  return {};
 }
 
 // Only the newest log can end in an unfinished write.
@@ -302,6 +322,7 @@ StoreResult<void> Database::check_tails() {
   if (!current) return tl::unexpected(current.error());
   if (current->empty()) return {};
   if (auto sound = check_manifest(*current); !sound) return sound;
+  if (auto whole = check_synced(); !whole) return whole;
   const auto found = logs();
   if (!found) return tl::unexpected(found.error());
   return check_log_tails(*found);

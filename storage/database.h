@@ -22,6 +22,8 @@
 
 namespace holdfast::storage {
 
+struct LogScan;
+
 inline std::string_view view(const leveldb::Slice& slice) {
   return {slice.data(), slice.size()};
 }
@@ -47,6 +49,8 @@ class ShortenedFilesEnv : public leveldb::EnvWrapper {
 
   bool any() const { return !ends_.empty(); }
 
+  bool is_shortened(const std::string& name) const { return ends_.contains(name); }
+
   leveldb::Status NewSequentialFile(const std::string& name,
                                     leveldb::SequentialFile** file) override;
   leveldb::Status NewRandomAccessFile(const std::string& name,
@@ -70,6 +74,9 @@ class Database {
   // Returns messages about what open() found that is not an error.
   const std::vector<std::string>& notes() const { return notes_; }
 
+  // Returns true if the last process that opened the database is known to have closed it.
+  bool was_closed() const { return was_closed_; }
+
  private:
   struct WrittenLog {
     std::string name;
@@ -85,8 +92,9 @@ class Database {
   StoreResult<void> check_tails();
   StoreResult<void> check_log_tails(const std::map<std::uint64_t, WrittenLog>& logs);
   StoreResult<void> check_manifest(const std::string& name);
+  StoreResult<void> check_synced();
   StoreResult<void> leave_out_unfinished(const std::string& name);
-  StoreResult<void> leave_out_unfinished(const std::string& name, std::string_view bytes);
+  StoreResult<void> leave_out_unfinished(const std::string& name, const LogScan& scan);
   leveldb::Status open_leveldb(const DatabaseOptions& options);
 
   // Returns the write-ahead logs in use, by file number.  A log that was created but never written
@@ -103,6 +111,7 @@ class Database {
   std::vector<std::string> notes_;
   // The number of the oldest write-ahead log in use, according to the MANIFEST.
   std::uint64_t oldest_log_ = 0;
+  bool was_closed_ = false;
   std::unique_ptr<leveldb::DB> db_;
 };
 

@@ -25,6 +25,11 @@ class DurableStore final : private OwnEnv, public LevelDbStore {
                const DurableOptions& durable)
       : OwnEnv(files, durable),
         LevelDbStore(env, path, options) {}
+
+  // Without the note, the next start only begins a scrub.
+  ~DurableStore() override {
+    if (is_sound()) maybe(file_env.note_clean_stop());
+  }
 };
 
 }  // namespace

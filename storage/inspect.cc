@@ -10,9 +10,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "storage/damage_note.h"
 #include "storage/database.h"
-#include "storage/files/log_file.h"
+#include "storage/files/file_checks.h"
 #include "storage/files/overlay_env.h"
+#include "storage/files/synced_file.h"
 #include "storage/key_format.h"
 #include "storage/learned_mark.h"
 #include "storage/start_scan.h"
@@ -52,8 +54,13 @@ class Inspector {
     if (!files_.FileExists(full("CURRENT"))) {
       find(Severity::kNote, full("CURRENT") + ": does not exist");
     }
+    noted_ = noted_damage(files_, path_);
+    synced_ = read_synced(files_, path_);
     check_logs();
     read_records();
+    if (noted_)
+      find(Severity::kNote,
+           full(kDamageName) + ": the member has found damage earlier: " + *noted_);
     // Somebody may have started while we read.
     held(locked, "; it started during this check, so the results may be wrong");
     return std::move(result_);
@@ -93,7 +100,7 @@ class Inspector {
 
   std::string current_manifest() {
     std::string current;
-    if (!read_file(files_, full("CURRENT"), current).ok()) return "";
+    if (!read_current(files_, path_, current).ok()) return "";
     if (current.ends_with('\n')) current.pop_back();
     return current;
   }
@@ -102,58 +109,79 @@ class Inspector {
   // reads, but stops at the first damage.
   void check_logs() {
     const std::string manifest = current_manifest();
-    std::string bytes;
-    std::uint64_t oldest = 0;
-    if (read_file(files_, full(manifest), bytes).ok()) {
-      check_log(manifest, bytes, Tail::kMayBeUnfinished);
-      oldest = oldest_log_in_use(bytes).value_or(0);
-    }
+    LogScan scan;
+    if (parse_file_name(manifest) && scan_manifest(files_, full(manifest), scan, in_use_).ok())
+      check_log(manifest, scan, Tail::kMayBeUnfinished);
     // Only the newest log can end in an unfinished write, and an empty one may follow it.
     std::string newest;
-    std::string newest_bytes;
+    LogScan newest_scan;
     const auto check_newest = [&](Tail tail) {
-      if (!newest.empty()) check_log(newest, newest_bytes, tail);
+      if (!newest.empty()) check_log(newest, newest_scan, tail);
       newest.clear();
     };
     for (const std::string& name : names_) {
       const auto file = parse_file_name(name);
-      if (!file || file->kind != FileKind::kLog || file->number < oldest) continue;
-      const leveldb::Status status = read_file(files_, full(name), bytes);
-      if (status.ok() && all_zeros(bytes)) continue;
+      if (!file || file->kind != FileKind::kLog || file->number < in_use_.oldest_log) continue;
+      const leveldb::Status status = scan_log_file(files_, full(name), scan);
+      if (status.ok() && scan.is_blank && synced_.bytes_of(file->number) == 0) continue;
       check_newest(Tail::kIsFinished);
       if (!status.ok()) {
         find(status.IsIOError() ? Severity::kUnreadable : Severity::kDamaged, status.ToString());
         continue;
       }
       newest = name;
-      newest_bytes.swap(bytes);
+      newest_scan = scan;
     }
     check_newest(Tail::kMayBeUnfinished);
+    for (const Synced::Log& log : synced_.logs) {
+      const std::string name = numbered_file(path_, log.number, ".log");
+      if (log.number >= in_use_.oldest_log && log.bytes > 0 && !files_.FileExists(name))
+        find(Severity::kDamaged, name + ": is missing, but the member had synced records to it");
+    }
   }
 
   enum class Tail : std::uint8_t { kMayBeUnfinished, kIsFinished };
 
-  void check_log(const std::string& name, std::string_view bytes, Tail tail) {
-    const LogScan scan = scan_log(bytes);
+  void check_log(const std::string& name, const LogScan& scan, Tail tail) {
+    const FileName file = *parse_file_name(name);
+    const leveldb::Status whole = check_synced_bytes(
+        full(name), scan, file.kind == FileKind::kLog ? synced_.bytes_of(file.number) : 0);
+    if (!whole.ok() && !(scan.damage && scan.damage->intact_behind))
+      return find(Severity::kDamaged, whole.ToString());
     if (!scan.damage) return;
     const std::string where =
         full(name) + " at byte " + std::to_string(scan.damage->offset) + ": " + scan.damage->text;
-    if (tail == Tail::kMayBeUnfinished && !scan.damage->intact_behind) {
+    // A running member knows better than SYNCED what it has synced.
+    const bool is_noted = noted_ && noted_->find("/" + name + " at byte") != std::string::npos;
+    if (tail == Tail::kMayBeUnfinished && !scan.damage->intact_behind && !is_noted) {
       find(Severity::kNote,
            where + "; nothing intact follows, so this is taken for an unfinished write (" +
-               std::to_string(bytes.size() - scan.intact_bytes) + " bytes are left out)");
+               std::to_string(scan.bytes - scan.intact_bytes) + " bytes are left out)");
       return;
     }
     find(Severity::kDamaged, where + "; records after it cannot be trusted");
   }
 
+  void check_table_ends() {
+    std::size_t budget = SIZE_MAX;
+    for (const auto& [number, size] : in_use_.tables) {
+      const leveldb::Status status =
+          check_table_end(files_, table_file(files_, path_, number), size, budget);
+      if (!status.ok()) find(store_error(status, path_, "checking its tables"));
+    }
+  }
+
   void read_records() {
     OverlayEnv overlay(&files_);
+    // A log that has lost its end is reported by now, and its other records can still be shown.
+    if (result_.worst() != Severity::kNote && files_.FileExists(full("CURRENT")))
+      maybe(overlay.RemoveFile(full(kSyncedName)).ok());
     auto database = Database::open(overlay, path_, DatabaseOptions{});
     if (!database) {
       find(std::move(database.error()));
       return;
     }
+    check_table_ends();
     RecordCursor cursor((*database)->db(), path_, codec_);
     while (true) {
       const auto record = cursor.next({.has_payloads = detail_ == Detail::kRecords});
@@ -203,6 +231,9 @@ class Inspector {
   const std::string path_;
   const Detail detail_;
   std::vector<std::string> names_;
+  std::optional<std::string> noted_;
+  Synced synced_;
+  Manifest in_use_;
   Codec codec_;
   Restorer restorer_;
 

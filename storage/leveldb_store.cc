@@ -1,7 +1,12 @@
 #include "storage/leveldb_store.h"
 
+#include <cerrno>
+#include <system_error>
 #include <utility>
 
+#include "storage/damage_note.h"
+#include "storage/file_scrub.h"
+#include "storage/inspect.h"
 #include "storage/key_format.h"
 #include "storage/note_keeper.h"
 #include "storage/run_packer.h"
@@ -29,6 +34,12 @@ Slice slice(std::string_view text) {
   return {text.data(), text.size()};
 }
 
+// A bad sector appears as EIO.
+bool is_failed_read(const StoreResult<void>& result) {
+  return !result && result.error().kind == StoreError::Kind::kIo &&
+         result.error().text.find(std::generic_category().message(EIO)) != std::string::npos;
+}
+
 }  // namespace
 
 struct LevelDbStore::Erasing {
@@ -43,7 +54,8 @@ struct LevelDbStore::Erasing {
 };
 
 LevelDbStore::LevelDbStore(leveldb::Env& env, std::string path, LevelDbOptions options)
-    : env_(env),
+    : device_(env),
+      env_(device_),
       path_(std::move(path)),
       options_(options) {}
 
@@ -58,10 +70,19 @@ StoreResult<void> LevelDbStore::alive() const {
   return tl::unexpected(std::move(error));
 }
 
+bool LevelDbStore::is_sound() const {
+  return database_ != nullptr && alive() && env_.failure().ok();
+}
+
 tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
-  const std::lock_guard<std::mutex> guard(mutex_);
-  if (!first_error_) first_error_ = error;
-  dead_.store(true, std::memory_order_release);
+  {
+    const std::lock_guard<std::mutex> guard(mutex_);
+    if (!first_error_) first_error_ = error;
+    dead_.store(true, std::memory_order_release);
+  }
+  // What keeps the database from opening does so again at the next start.
+  if (error.kind == StoreError::Kind::kCorrupt && database_ != nullptr)
+    maybe(note_damage(device_, path_, error.text));
   return tl::unexpected(std::move(error));
 }
 
@@ -75,8 +96,32 @@ leveldb::Status LevelDbStore::outcome(const leveldb::Status& said) const {
   return failure.ok() ? said : failure;
 }
 
+void LevelDbStore::bypass_cache(bool is_on) const {
+  if (options_.bypass_cache) options_.bypass_cache(is_on);
+}
+
+StoreResult<void> LevelDbStore::check_noted_damage() {
+  // Without CURRENT, the opening refuses the directory.
+  if (!noted_damage(device_, path_) || !device_.FileExists(path_ + "/CURRENT")) return {};
+  const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
+  bypass_cache(true);
+  const Inspection found = inspect(device_, path_, unlocked, Detail::kSummary);
+  bypass_cache(false);
+  const std::string note = path_ + "/" + kDamageName;
+  if (const Severity worst = found.worst(); worst != Severity::kNote) {
+    return tl::unexpected(StoreError{
+        worst == Severity::kUnreadable ? StoreError::Kind::kIo : StoreError::Kind::kCorrupt,
+        note + ": the member has found damage earlier, and the check at this start fails: " +
+            std::ranges::find(found.findings, worst, &Finding::severity)->text});
+  }
+  const leveldb::Status removed = device_.RemoveFile(note);
+  if (!removed.ok()) return tl::unexpected(store_error(removed, path_, "removing " + note));
+  return {};
+}
+
 StoreResult<Restored> LevelDbStore::open() {
   HOLDFAST_REQUIRE(database_ == nullptr);
+  if (auto sound = check_noted_damage(); !sound) return die(std::move(sound.error()));
   auto database = Database::open(env_, path_, options_.database);
   if (!database) return die(std::move(database.error()));
   database_ = std::move(*database);
@@ -108,6 +153,9 @@ StoreResult<Restored> LevelDbStore::scan() {
   packer_->restore(restored);
   keeper_ = std::make_unique<NoteKeeper>(*scanned, options_.summary_bytes);
   scrub_ = scanned->has_read_all ? verified : restorer.note().value_or(StoreNote()).scrub;
+  // The last process may have found damage that the disk did not let it note.
+  if (!scanned->has_read_all && !database_->was_closed() && !scrub_.rest)
+    scrub_ = {Interval{{}, restored.end.value_or(Position{})}, wall_ms(), scrub_.verified_ms};
   erase_from_ = scanned->lowest.value;
   bound_ = garbage_bound(restored.begin).value;
   status_ = restored.metadata.status;
@@ -192,7 +240,8 @@ ScrubPlace LevelDbStore::scrub_place() const {
   return scrub_;
 }
 
-StoreResult<void> LevelDbStore::scrub_on(ScrubPlace& place, std::size_t bytes_max) {
+// This reads every block of every table, also those whose records have been replaced.
+StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& budget) {
   RecordCursor records = cursor();
   // A round begins with the metadata.
   if (place.rest->first > Position{0}) records.seek(place.rest->first);
@@ -201,15 +250,28 @@ StoreResult<void> LevelDbStore::scrub_on(ScrubPlace& place, std::size_t bytes_ma
     if (!next) return tl::unexpected(next.error());
     if (*next != nullptr && !(*next)->has_positions()) continue;
     if (*next == nullptr || (*next)->positions.first > place.rest->last) {
-      place = {.verified_ms = place.began_ms};
+      budget -= std::min<std::uint64_t>(budget, records.bytes());
+      file_scrub_ = std::make_unique<FileScrub>(device_, path_);
       return {};
     }
     // The next call reads this record again, and so the notes behind it.
     const Position reached = (*next)->positions.first;
-    if (records.bytes() < bytes_max || reached <= place.rest->first) continue;
+    if (records.bytes() < budget || reached <= place.rest->first) continue;
     place.rest->first = reached;
     return {};
   }
+}
+
+StoreResult<void> LevelDbStore::scrub_on(ScrubPlace& place, std::size_t bytes_max) {
+  if (file_scrub_ == nullptr) {
+    if (auto checked = scrub_records(place, bytes_max); !checked || !file_scrub_) return checked;
+  }
+  if (const leveldb::Status status = file_scrub_->advance(bytes_max); !status.ok())
+    return tl::unexpected(store_error(status, path_, "checking its files"));
+  if (!file_scrub_->is_done()) return {};
+  file_scrub_.reset();
+  place = {.verified_ms = place.began_ms};
+  return {};
 }
 
 StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
@@ -218,10 +280,17 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
   ScrubPlace place = scrub_place();
   const std::uint64_t now_ms = wall_ms();
   if (bytes_max > 0) {
+    if (const leveldb::Status status = outcome({}); !status.ok())
+      return die(status, "writing in the background");
     if (!place.rest) place = {Interval{{}, end}, now_ms, place.verified_ms};
-    if (options_.bypass_cache) options_.bypass_cache(true);
-    const auto checked = scrub_on(place, bytes_max);
-    if (options_.bypass_cache) options_.bypass_cache(false);
+    bypass_cache(true);
+    auto checked = scrub_on(place, bytes_max);
+    if (is_failed_read(checked)) checked = scrub_on(place, bytes_max);
+    bypass_cache(false);
+    // A failed read of the newest table is hidden from LevelDB.
+    if (const leveldb::Status status = outcome({}); checked && !status.ok())
+      checked = tl::unexpected(store_error(status, path_, "checking its files"));
+    if (is_failed_read(checked)) maybe(note_damage(device_, path_, checked.error().text));
     if (!checked) return die(checked.error());
     const std::lock_guard<std::mutex> guard(mutex_);
     scrub_ = place;

@@ -18,10 +18,12 @@
 
 #include "storage/database.h"
 #include "storage/files/fail_stop_env.h"
+#include "storage/files/synced_lengths_env.h"
 #include "storage/learned_mark.h"
 
 namespace holdfast::storage {
 
+class FileScrub;
 class NoteKeeper;
 class RecordCursor;
 class RunPacker;
@@ -44,8 +46,8 @@ struct LevelDbOptions {
   bool verifies_at_start = false;
   // Returns the Unix time in milliseconds, for the age of the last scrub.  May be empty.
   std::function<std::uint64_t()> wall_ms{};
-  // Called with true before a scrub reads, and with false afterwards, on the same thread.  In
-  // between, reads should come from the device and not from a cache.  May be empty.
+  // Called with true before a scrub or a check reads, and with false afterwards, on the same
+  // thread.  In between, reads should come from the device and not from a cache.  May be empty.
   std::function<void(bool)> bypass_cache{};
 };
 
@@ -58,6 +60,9 @@ struct LevelDbOptions {
 //
 // Calls come from three lanes, which are queues of disk jobs that run concurrently: one for
 // writes, one for reads, and one for deletions.
+//
+// The store notes the damage that it finds (damage_note.h).  While that note exists, open() checks
+// the whole directory before it changes anything.
 class LevelDbStore : public ReplicaStore {
  public:
   // `env` must outlive the store.  In production and in the simulator it is a DirectorySyncingEnv
@@ -83,6 +88,10 @@ class LevelDbStore : public ReplicaStore {
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return database_->notes(); }
 
+ protected:
+  // Returns true if the store is open, and has had no error.
+  bool is_sound() const;
+
  private:
   struct Erasing;
 
@@ -93,10 +102,13 @@ class LevelDbStore : public ReplicaStore {
   leveldb::Status outcome(const leveldb::Status& said) const;
   tl::unexpected<StoreError> die(StoreError error);
   tl::unexpected<StoreError> die(const leveldb::Status& status, std::string_view doing);
+  StoreResult<void> check_noted_damage();
   StoreResult<Restored> scan();
+  void bypass_cache(bool is_on) const;
   RecordCursor cursor();
   ScrubPlace scrub_place() const;
   StoreResult<void> scrub_on(ScrubPlace& place, std::size_t bytes_max);
+  StoreResult<void> scrub_records(ScrubPlace& place, std::size_t& budget);
 
   std::uint64_t wall_ms() const { return options_.wall_ms ? options_.wall_ms() : 0; }
 
@@ -107,6 +119,8 @@ class LevelDbStore : public ReplicaStore {
   std::uint64_t table_bytes_below(Position bound) const;
   void compact_if_due(Position bound);
 
+  // The files as they are, also after an error.
+  SyncedLengthsEnv device_;
   FailStopEnv env_;
   const std::string path_;
   const LevelDbOptions options_;
@@ -133,6 +147,8 @@ class LevelDbStore : public ReplicaStore {
 
   // Used by the lane for reads.
   Codec read_codec_;
+  // Set from the end of a round's records to the end of the round.
+  std::unique_ptr<FileScrub> file_scrub_;
 
   // The following fields are used by the lane for deletions.
   std::uint64_t erased_since_compaction_ = 0;

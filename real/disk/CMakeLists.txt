@@ -1,7 +1,7 @@
 # The files of this machine, and protection against a full disk.
 holdfast_layer(real_disk
-  HEADERS ballast.h disk_watch.h machine_files.h sync_gaps.h
-  SOURCES ballast.cc disk_watch.cc machine_files.cc sync_gaps.cc
+  HEADERS ballast.h disk_watch.h machine_files.h periodic_sync.h sync_gaps.h
+  SOURCES ballast.cc disk_watch.cc machine_files.cc periodic_sync.cc sync_gaps.cc
   DEPS env real_config service
   LIBS leveldb::leveldb)
 

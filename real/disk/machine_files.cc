@@ -36,7 +36,11 @@ class MachineFile : public OpenFile {
  public:
   MachineFile(int descriptor, SyncGaps& gaps) : descriptor_(descriptor), gaps_(gaps) {}
 
-  ~MachineFile() override { ::close(descriptor_); }
+  ~MachineFile() override {
+    // The next file may get the same address.
+    if (dropped_file == this) dropped_file = nullptr;
+    ::close(descriptor_);
+  }
 
   MachineFile(const MachineFile&) = delete;
   MachineFile& operator=(const MachineFile&) = delete;

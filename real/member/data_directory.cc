@@ -1,10 +1,14 @@
 #include "real/member/data_directory.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <climits>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <iomanip>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -25,11 +29,14 @@
 #include "protocol/replica/member_lists.h"
 
 #include "real/disk/machine_files.h"
+#include "real/disk/periodic_sync.h"
+#include "real/member/noted_damage.h"
 #include "real/member/service_mark.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
 #include "storage/durable_store.h"
+#include "storage/files/synced_file.h"
 
 namespace holdfast::real {
 namespace {
@@ -173,6 +180,8 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::nullopt;
   if (fd < 0) return failed(errno);
+  // A scrub must read the device.
+  (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   auto content = read_to_end(fd, kIdentityBytesMax);
   ::close(fd);
   if (!content) return failed(content.error());
@@ -221,13 +230,66 @@ int write_file(const std::string& path, const std::string& bytes) {
   return code == 0 ? file->sync() : code;
 }
 
+// What `identity` must hold in each directory that this process has taken.  The event loop and the
+// threads of the store all use the file, and hold the mutex meanwhile.
+struct KnownIdentities {
+  std::mutex mutex;
+  std::map<std::string, std::optional<std::string>> by_directory;
+};
+
+KnownIdentities& known_identities() {
+  // A member may still run while the process ends.
+  static auto* const known = new KnownIdentities;
+  return *known;
+}
+
+// The file has no checksum, so a finding says what was right.
+constexpr std::string_view kIdentityChanged = "/identity: has changed; its lines were ";
+
+std::string quoted_lines(std::string lines) {
+  std::ranges::replace(lines, '\n', ';');
+  return '"' + lines + '"';
+}
+
+// Fails if `identity` is not what it was before a scrub found it changed.
+StoreResult<void> check_noted_identity(const std::string& path, const std::string& found) {
+  const std::string noted = damage_noted_in(path).value_or("");
+  if (noted.find(kIdentityChanged) == std::string::npos ||
+      noted.ends_with(std::string(kIdentityChanged) + quoted_lines(found))) {
+    return {};
+  }
+  return fail(StoreError::Kind::kCorrupt, "the member has found damage earlier: " + noted);
+}
+
+// Call this when the directory has been locked.
+StoreResult<void> learn_identity(const std::string& path) {
+  KnownIdentities& known = known_identities();
+  const std::lock_guard lock(known.mutex);
+  const auto found = read_file(path + "/identity");
+  if (!found) return tl::unexpected(found.error());
+  known.by_directory[path] = *found;
+  return *found ? check_noted_identity(path, **found) : StoreResult<void>();
+}
+
+// A missing file is no damage, because a start writes it.
+StoreResult<void> scrub_identity(const std::string& path) {
+  KnownIdentities& known = known_identities();
+  const std::lock_guard lock(known.mutex);
+  const std::optional<std::string>& expected = known.by_directory[path];
+  auto found = read_file(path + "/identity");
+  if (!found) found = read_file(path + "/identity");
+  if (!found) return tl::unexpected(found.error());
+  if (!*found || !expected || *found == expected) return {};
+  return fail(StoreError::Kind::kCorrupt,
+              path + std::string(kIdentityChanged) + quoted_lines(*expected));
+}
+
 // Replaces `identity` by what `edit` makes of its content, which is `fallback` if there is no file.
-// The event loop and the thread that writes the log both do so.
 StoreResult<void> edit_identity(const std::string& path,
                                 const std::string& fallback,
                                 const std::function<std::string(const std::string&)>& edit) {
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  KnownIdentities& known = known_identities();
+  const std::lock_guard lock(known.mutex);
   const std::string file = path + "/identity";
   const auto found = read_file(file);
   if (!found) return tl::unexpected(found.error());
@@ -235,6 +297,7 @@ StoreResult<void> edit_identity(const std::string& path,
   if (*found == wanted) return {};
   int code = write_file(file + ".new", wanted);
   if (code == 0) code = machine_files().rename(file + ".new", file);
+  if (code == 0) known.by_directory[path] = wanted;
   if (code == 0) code = machine_files().sync_directory(path);
   if (code != 0) return fail(code, file + ": cannot be written");
   return {};
@@ -253,13 +316,15 @@ bool has_format_3(const WriteBatch& batch) {
          });
 }
 
-// Raises the version in `identity` before the first batch of format 3.
-class VersionedStore final : public ReplicaStore {
+// The store of a data directory.  It raises the version in `identity` before the first batch of
+// format 3, adds that file to each round of the scrub, and syncs `log/SYNCED` once a second.
+class DirectoryStore final : public ReplicaStore {
  public:
-  VersionedStore(std::shared_ptr<ReplicaStore> store, std::string path, std::string identity)
+  DirectoryStore(std::shared_ptr<ReplicaStore> store, std::string path, std::string identity)
       : store_(std::move(store)),
         path_(std::move(path)),
-        identity_(std::move(identity)) {}
+        identity_(std::move(identity)),
+        synced_(path_ + "/log/" + storage::kSyncedName, Duration::seconds(1)) {}
 
   StoreResult<Restored> open() override { return store_->open(); }
 
@@ -272,7 +337,11 @@ class VersionedStore final : public ReplicaStore {
       if (auto raised = edit_identity(path_, identity_, as_version_3); !raised) return raised;
       is_raised_ = true;
     }
-    return store_->write(batch);
+    if (const int code = synced_.error(); code != 0)
+      return fail(code, synced_.path() + ": cannot be synced");
+    auto written = store_->write(batch);
+    synced_.note_change();
+    return written;
   }
 
   StoreResult<std::vector<Action>> read(Position from,
@@ -292,7 +361,9 @@ class VersionedStore final : public ReplicaStore {
   }
 
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
-    return store_->scrub(end, bytes_max);
+    auto scrubbed = store_->scrub(end, bytes_max);
+    if (!scrubbed || scrubbed->is_in_round || bytes_max == 0) return scrubbed;
+    return scrub_identity(path_).map([&] { return *scrubbed; });
   }
 
  private:
@@ -300,6 +371,7 @@ class VersionedStore final : public ReplicaStore {
   const std::string path_;
   const std::string identity_;
   bool is_raised_ = false;
+  PeriodicSync synced_;
 };
 
 }  // namespace
@@ -321,6 +393,7 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
     return fail(StoreError::Kind::kLocked,
                 path + ": in use by another process; stop it (fuser " + lock + " names it) first");
   }
+  if (auto learned = learn_identity(path); !learned) return tl::unexpected(learned.error());
   const auto before = check_identity(path, taken.identity_, config.node.newcomer);
   if (!before) return tl::unexpected(before.error());
   if (*before) {
@@ -343,6 +416,7 @@ StoreResult<void> verify_identity(const std::string& path,
   if (!read) return tl::unexpected(read.error());
   if (!*read) return {};
   const std::string& found = **read;
+  if (auto same = check_noted_identity(path, found); !same) return same;
   const auto damaged = [&file](const std::string& why) {
     return fail(StoreError::Kind::kCorrupt,
                 file + ": " + why +
@@ -480,7 +554,7 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
 std::uint64_t manifest_bytes(const Config& config) {
   const fs::path log = fs::path(config.self->data_directory) / "log";
   std::string name;
-  std::ifstream(log / "CURRENT") >> name;
+  std::ifstream(log / "CURRENT") >> std::setw(NAME_MAX) >> name;
   std::error_code error;
   const std::uint64_t bytes = fs::file_size(log / name, error);
   return error ? 0 : bytes;
@@ -494,11 +568,11 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
                                             .verifies_at_start = config.verifies_at_start,
                                             .wall_ms = wall_clock_ms,
                                             .bypass_cache = bypass_file_cache});
-  return std::make_shared<VersionedStore>(std::move(store), directory.path(), identity_of(config));
+  return std::make_shared<DirectoryStore>(std::move(store), directory.path(), identity_of(config));
 }
 
 std::vector<std::string> dropped_writes(const ReplicaStore& store) {
-  return dynamic_cast<const VersionedStore&>(store).notes();
+  return dynamic_cast<const DirectoryStore&>(store).notes();
 }
 
 StoreResult<void> initialise(const Config& config) {

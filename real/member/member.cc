@@ -13,6 +13,7 @@
 #include "real/member/event_text.h"
 #include "real/member/founders_inquiry.h"
 #include "real/member/frame_kind.h"
+#include "real/member/noted_damage.h"
 #include "real/member/overflow_line.h"
 #include "real/member/service_mark.h"
 #include "real/ports/connection.h"
@@ -265,6 +266,8 @@ ExitCode Member::end() {
     machine_.halt();
     node_.scheduler().shut_down();
     if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
+    // The store does not see all damage: only the replica misses an entry that a summary names.
+    if (outcome() == ExitCode::kDamaged) note_damage_in(directory_.path(), failure_->text);
     if (failure_ && outcome() != ExitCode::kService) say_failure();
     flight_.end(static_cast<int>(outcome()));
   }

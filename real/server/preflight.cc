@@ -15,6 +15,7 @@
 
 #include "real/member/data_directory.h"
 #include "real/member/member.h"
+#include "real/member/noted_damage.h"
 #include "real/member/service_mark.h"
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"
@@ -61,10 +62,11 @@ std::optional<Obstacle> look_at_store(const std::string& path) {
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const fs::path& file = at->path();
     const std::string name = file.filename();
+    const bool is_written = name == "LOCK" || name == "SYNCED";
     const bool is_used = name.ends_with(".ldb") || name.ends_with(".log") || name == "CURRENT" ||
-                         name == "LOCK" || name.starts_with("MANIFEST-");
+                         is_written || name.starts_with("MANIFEST-");
     if (!is_used) continue;
-    if (auto found = try_it(file, name == "LOCK" ? R_OK | W_OK : R_OK)) return found;
+    if (auto found = try_it(file, is_written ? R_OK | W_OK : R_OK)) return found;
   }
   return std::nullopt;
 }
@@ -136,6 +138,11 @@ Said look_at_directory(const Config& config) {
   }
   if (auto closed = look_at_store(path + "/log")) return tl::unexpected(std::move(*closed));
   const auto taken = DataDirectory::take(config);
+  // No obstacle: the check at the start may pass.
+  if (const auto noted = taken ? damage_noted_in(path) : std::nullopt) {
+    return path + " belongs to this member; warning: the member has found damage, and starts " +
+           "only if `holdfast check` passes: " + *noted;
+  }
   if (taken) return path + " belongs to this member";
   if (taken.error().kind != StoreError::Kind::kLocked) {
     return obstacle(exit_code_of(taken.error().kind), taken.error().text);

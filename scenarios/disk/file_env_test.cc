@@ -3,6 +3,7 @@
 #include "storage/files/file_env.h"
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,7 +29,7 @@ class FileEnvTest : public ::testing::Test {
  protected:
   std::unique_ptr<leveldb::WritableFile> open(const std::string& path) {
     leveldb::WritableFile* file = nullptr;
-    const leveldb::Status opened = env_.NewWritableFile(path, &file);
+    const leveldb::Status opened = env_->NewWritableFile(path, &file);
     EXPECT_TRUE(opened.ok()) << opened.ToString();
     return std::unique_ptr<leveldb::WritableFile>(file);
   }
@@ -36,9 +37,9 @@ class FileEnvTest : public ::testing::Test {
   // As LevelDB sees it.
   std::string read(const std::string& path) {
     std::string bytes;
-    EXPECT_TRUE(storage::read_file(env_, path, bytes).ok());
+    EXPECT_TRUE(storage::read_file(*env_, path, bytes).ok());
     std::uint64_t size = 0;
-    EXPECT_TRUE(env_.GetFileSize(path, &size).ok());
+    EXPECT_TRUE(env_->GetFileSize(path, &size).ok());
     EXPECT_EQ(size, bytes.size());
     return bytes;
   }
@@ -62,7 +63,8 @@ class FileEnvTest : public ::testing::Test {
   sim::DiskFaultCounts faults_;
   sim::FileSystem files_{sim::DirectoryModel::kStrictPosix};
   sim::SimFiles port_{files_, 42, faults_};
-  storage::FileEnv env_{port_};
+  // Each boot needs a new one.
+  std::optional<storage::FileEnv> env_{std::in_place, port_};
   std::string written_;
 };
 
@@ -111,7 +113,7 @@ TEST_F(FileEnvTest, ABatchIsWrittenWhole) {
   }
   EXPECT_EQ(port_.changes(), before);
   EXPECT_TRUE(log->Sync().ok());
-  EXPECT_EQ(port_.changes(), before + 3) << "the batch, zeros, the sync";
+  EXPECT_EQ(port_.changes(), before + 4) << "the batch, zeros, the sync, SYNCED";
 }
 
 // Zeros must begin where the written bytes end, not where the last zeros ended: a large batch among
@@ -141,6 +143,7 @@ TEST_F(FileEnvTest, WhatALogLosesReadsAsZeros) {
   for (const sim::UnsyncedData data :
        {sim::UnsyncedData::kLost, sim::UnsyncedData::kPrefix, sim::UnsyncedData::kTorn}) {
     files_.wipe();
+    env_.emplace(port_);
     written_.clear();
     const auto log = open(kLog);
     EXPECT_EQ(port_.sync_directory("/"), 0);
@@ -176,10 +179,10 @@ TEST_F(FileEnvTest, ALogIsWrittenOverAnOlderOne) {
   write(*open("/000003.log"), std::string(1'500'000, 'x'));
   const std::size_t size = files_.find("/000003.log")->bytes.size();
   write(*open("/000005.log"), "y");
-  ASSERT_TRUE(env_.RemoveFile("/000003.log").ok());
+  ASSERT_TRUE(env_->RemoveFile("/000003.log").ok());
   EXPECT_TRUE(files_.exists("/000003.dbtmp"));
-  ASSERT_TRUE(env_.GetChildren("", &names).ok());
-  EXPECT_THAT(names, testing::ElementsAre("000005.log")) << "LevelDB would remove it";
+  ASSERT_TRUE(env_->GetChildren("", &names).ok());
+  EXPECT_THAT(names, testing::ElementsAre("000005.log", "SYNCED")) << "LevelDB would remove it";
   written_.clear();
   const auto log = open("/000007.log");
   write(*log, "z");
@@ -192,11 +195,11 @@ TEST_F(FileEnvTest, ADatabaseKeepsTwoOldLogs) {
   for (const char* const name : {"/1.log", "/2.log", "/3.log"})
     write(*open(name), "x");
   files_.write(*files_.find("/3.log"), 0, "of another kind");
-  EXPECT_TRUE(env_.RemoveFile("/3.log").ok());
+  EXPECT_TRUE(env_->RemoveFile("/3.log").ok());
   EXPECT_FALSE(files_.exists("/3.dbtmp"));
   write(*open("/3.log"), "x");
   for (const char* const name : {"/1.log", "/2.log", "/3.log"})
-    EXPECT_TRUE(env_.RemoveFile(name).ok());
+    EXPECT_TRUE(env_->RemoveFile(name).ok());
   EXPECT_TRUE(files_.exists("/1.dbtmp") && files_.exists("/2.dbtmp"));
   EXPECT_FALSE(files_.exists("/3.log") || files_.exists("/3.dbtmp"));
 }
@@ -212,7 +215,7 @@ TEST_F(FileEnvTest, OtherFilesAreAsLong) {
   EXPECT_TRUE(table->Close().ok());
   EXPECT_EQ(read("/000004.ldb"), written);
   leveldb::WritableFile* more = nullptr;
-  EXPECT_TRUE(env_.NewAppendableFile("/000004.ldb", &more).ok());
+  EXPECT_TRUE(env_->NewAppendableFile("/000004.ldb", &more).ok());
   EXPECT_TRUE(more->Append("!").ok());
   delete more;
   EXPECT_EQ(read("/000004.ldb"), written + "!");
@@ -220,13 +223,16 @@ TEST_F(FileEnvTest, OtherFilesAreAsLong) {
 
 TEST_F(FileEnvTest, ErrorsNameTheFile) {
   leveldb::WritableFile* file = nullptr;
-  const leveldb::Status opened = env_.NewWritableFile("/none/000003.log", &file);
+  EXPECT_THAT(env_->NewWritableFile("/none/000003.log", &file).ToString(),
+              HasSubstr("/none/SYNCED"));
+  write(*open(kLog), "x");
+  const leveldb::Status opened = env_->NewWritableFile("/none/000003.log", &file);
   EXPECT_THAT(opened.ToString(), HasSubstr("/none/000003.log"));
   EXPECT_EQ(file, nullptr);
   std::uint64_t size = 0;
-  EXPECT_TRUE(env_.GetFileSize("/none", &size).IsNotFound());
+  EXPECT_TRUE(env_->GetFileSize("/none", &size).IsNotFound());
   port_.fail_nth(sim::DiskOperation::kDirectory, 1);
-  const leveldb::Status removed = env_.RemoveFile("/f");
+  const leveldb::Status removed = env_->RemoveFile("/f");
   EXPECT_TRUE(removed.IsIOError());
   EXPECT_THAT(removed.ToString(), HasSubstr("/f: Input/output error"));
 }

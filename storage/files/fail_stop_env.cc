@@ -44,23 +44,31 @@ class FailStopEnv::Writer final : public leveldb::WritableFile {
   const Bytes table_;
 };
 
-// Reads from memory as long as the table is there, or always if there is no file.
+// Reads from the file until the first error, so that a scrub sees what the device holds.  After it
+// the file may be incomplete or missing, and the copy in memory answers.
 class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
  public:
   // `file`: null if it could not be opened.
-  TableReader(std::unique_ptr<leveldb::RandomAccessFile> file, const Bytes& table)
-      : file_(std::move(file)),
+  TableReader(FailStopEnv& env, std::unique_ptr<leveldb::RandomAccessFile> file, const Bytes& table)
+      : env_(env),
+        file_(std::move(file)),
         table_(table),
         kept_(file_ == nullptr ? table : nullptr) {}
 
   Status Read(std::uint64_t at, std::size_t bytes, Slice* result, char* scratch) const override {
     const Bytes table = table_.lock();
     if (!table) return file_->Read(at, bytes, result, scratch);
+    // LevelDB must not see an error while it tries the table that it has just written.  As in a
+    // scrub, only a read that fails twice counts.
+    const auto read = [&] { return file_->Read(at, bytes, result, scratch); };
+    env_.change([&] { return read().ok() ? Status::OK() : read(); });
+    if (!env_.failed_) return Status::OK();
     *result = Slice(scratch, at < table->size() ? table->copy(scratch, bytes, at) : 0);
     return Status::OK();
   }
 
  private:
+  FailStopEnv& env_;
   const std::unique_ptr<leveldb::RandomAccessFile> file_;
   const std::weak_ptr<std::string> table_;
   const Bytes kept_;
@@ -118,7 +126,7 @@ Status FailStopEnv::NewRandomAccessFile(const std::string& name, leveldb::Random
   const Status status = target()->NewRandomAccessFile(name, file);
   if (!table) return status;
   change([&] { return status; });
-  *file = new TableReader(std::unique_ptr<leveldb::RandomAccessFile>(*file), table);
+  *file = new TableReader(*this, std::unique_ptr<leveldb::RandomAccessFile>(*file), table);
   return Status::OK();
 }
 

@@ -52,7 +52,7 @@ class FailStopEnv final : public leveldb::EnvWrapper {
   mutable std::mutex mutex_;
   leveldb::Status failure_;
   // In-memory copies of the most recently written table and of all tables written since the first
-  // error.  They are needed because LevelDB reads a table as soon as it has written it.
+  // error.  They are read only after an error, because LevelDB reads each table that it writes.
   std::map<std::string, Bytes> tables_;
 };
 

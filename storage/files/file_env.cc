@@ -13,6 +13,7 @@
 #include "storage/files/log_sectors.h"
 #include "storage/files/null_logger.h"
 #include "storage/files/paced_writes.h"
+#include "storage/files/watched_file.h"
 
 namespace holdfast::storage {
 
@@ -235,6 +236,8 @@ Status FileEnv::NewWritableFile(const std::string& path, leveldb::WritableFile**
     if (error == 0) *file = new Writer(std::move(opened), path, PlainContents(0));
     return status_of(error, path);
   }
+  if (const int error = synced_.begin_log(path); error != 0)
+    return status_of(error, synced_.path());
   std::optional<SpareLogs::Spare> log = spares_.take(path);
   if (!log) {
     log.emplace(SpareLogs::Spare{.file = nullptr, .bytes = kLogPageBytes, .generation = 1});
@@ -242,8 +245,9 @@ Status FileEnv::NewWritableFile(const std::string& path, leveldb::WritableFile**
     if (error == 0) error = begin_log(*log->file, log->generation);
     if (error != 0) return status_of(error, path);
   }
-  *file =
-      new Writer(std::move(log->file), path, LogContents(log->generation, log->bytes, log_zeros_));
+  *file = new WatchedFile(
+      new Writer(std::move(log->file), path, LogContents(log->generation, log->bytes, log_zeros_)),
+      [this](std::uint64_t bytes) { return status_of(synced_.on_synced(bytes), synced_.path()); });
   return Status::OK();
 }
 

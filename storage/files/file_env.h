@@ -15,7 +15,7 @@
 // the zeros would cost more than they save.  The log then simply grows with each write.
 //
 // Flush() does nothing, because LevelDB calls it after each piece of a batch and every batch is
-// synced anyway.
+// synced anyway.  After each sync of a log, its length goes into the file SYNCED (synced_file.h).
 
 #include <atomic>
 #include <cstddef>
@@ -28,6 +28,7 @@
 #include "protocol/env/files.h"
 
 #include "storage/files/spare_logs.h"
+#include "storage/files/synced_file.h"
 
 namespace holdfast::storage {
 
@@ -42,7 +43,12 @@ class FileEnv final : public leveldb::Env {
   explicit FileEnv(Files& files, std::size_t log_zeros = kLogZeros)
       : files_(files),
         log_zeros_(log_zeros),
-        spares_(files) {}
+        spares_(files),
+        synced_(files) {}
+
+  // Durably notes that the database ends without an error; returns false if that fails.  Requires:
+  // the database was opened, and gets no more writes.
+  bool note_clean_stop() { return synced_.close() == 0; }
 
   leveldb::Status NewSequentialFile(const std::string& path,
                                     leveldb::SequentialFile** file) override;
@@ -79,6 +85,8 @@ class FileEnv final : public leveldb::Env {
   Files& files_;
   const std::size_t log_zeros_;
   SpareLogs spares_;
+  // LevelDB lets only one thread at a time create or sync a log.
+  SyncedFile synced_;
   std::atomic<std::uint64_t> slept_ = 0;
 };
 

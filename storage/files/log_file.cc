@@ -31,15 +31,6 @@ constexpr std::array<std::uint32_t, 256> crc_table() {
 constexpr std::array<std::uint32_t, 256> kCrcTable = crc_table();
 static_assert(kCrcTable[1] == 0xf26b8303u);
 
-// CRC-32C as LevelDB stores it.
-std::uint32_t masked_crc(std::string_view bytes) {
-  std::uint32_t crc = 0xffffffffu;
-  for (const char c : bytes)
-    crc = kCrcTable[(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
-  crc ^= 0xffffffffu;
-  return (crc >> 15 | crc << 17) + 0xa282ead8u;
-}
-
 struct Header {
   std::uint32_t crc = 0;
   std::size_t length = 0;
@@ -105,144 +96,115 @@ std::string describe(std::string_view file, std::size_t offset) {
   return "checksum mismatch";
 }
 
-// Walks intact physical records and puts fragments together.
-class Scanner {
- public:
-  explicit Scanner(std::string_view file) : file_(file) {}
-
-  // Calls `batch(payload)` for each whole batch before any damage.
-  template <typename Batch>
-  LogScan run(Batch batch) {
-    std::size_t offset = 0;
-    while (offset < file_.size()) {
-      if (in_trailer(offset)) {
-        offset = block_end(file_, offset);
-        continue;
-      }
-      if (only_zeros_from(offset)) {
-        if (inside_) return damaged(start_, "a fragmented batch has no end", offset);
-        return scan_;
-      }
-      if (!intact(file_, offset)) return damaged(offset, describe(file_, offset), offset + 1);
-      const Header header = header_at(file_, offset);
-      const std::size_t end = offset + kHeaderBytes + header.length;
-      const auto type = static_cast<RecordType>(header.type);
-      const bool begins = type == RecordType::kFull || type == RecordType::kFirst;
-      if (begins == inside_) return misplaced(offset, begins);
-      if (begins) {
-        start_ = offset;
-        payload_.clear();
-      }
-      payload_.append(file_.substr(offset + kHeaderBytes, header.length));
-      inside_ = type == RecordType::kFirst || type == RecordType::kMiddle;
-      offset = end;
-      if (inside_) continue;
-      scan_.intact_bytes = end;
-      ++scan_.batches;
-      batch(std::string_view(payload_));
-    }
-    return scan_;
-  }
-
- private:
-  // Asked at the beginning of each record: of those that were written none begins with zeros.
-  bool only_zeros_from(std::size_t offset) const {
-    return all_zeros(file_.substr(offset, kHeaderBytes)) && all_zeros(file_.substr(offset));
-  }
-
-  LogScan misplaced(std::size_t offset, bool begins) {
-    if (begins) return damaged(start_, "a fragmented batch has no end", offset);
-    return damaged(offset, "a fragment has no beginning", offset + 1);
-  }
-
-  LogScan damaged(std::size_t offset, std::string text, std::size_t search_from) {
-    HOLDFAST_CHECK(
-        scan_.intact_bytes <= offset && offset < file_.size(), scan_.intact_bytes, offset);
-    scan_.damage = LogDamage{offset, std::move(text), batch_begins_behind(file_, search_from)};
-    return scan_;
-  }
-
-  std::string_view file_;
-  LogScan scan_;
-  bool inside_ = false;
-  std::size_t start_ = 0;
-  std::string payload_;
+// Of an edit in a MANIFEST: each field is a tag, so many varints, and so many strings.
+struct EditField {
+  std::uint64_t tag = 0;
+  std::size_t varints = 0;
+  std::size_t strings = 0;
 };
 
-// The fields of a VersionEdit, one after the other.
-class EditReader {
- public:
-  explicit EditReader(std::string_view bytes) : bytes_(bytes) {}
+constexpr std::uint64_t kLogNumberTag = 2;
+constexpr std::uint64_t kDeletedFileTag = 6;
+constexpr std::uint64_t kNewFileTag = 7;
 
-  std::optional<std::uint64_t> varint() {
-    std::uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64 && !bytes_.empty(); shift += 7) {
-      const auto byte = static_cast<std::uint8_t>(bytes_.front());
-      bytes_.remove_prefix(1);
-      value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-      if (byte < 0x80) return value;
-    }
-    return std::nullopt;
-  }
-
-  bool skip(int varints, int strings) {
-    for (; varints > 0; --varints)
-      if (!varint()) return false;
-    for (; strings > 0; --strings) {
-      const auto size = varint();
-      if (!size || *size > bytes_.size()) return false;
-      bytes_.remove_prefix(*size);
-    }
-    return true;
-  }
-
- private:
-  std::string_view bytes_;
+constexpr EditField kEditFields[] = {
+    {1, 0, 1},                // comparator
+    {kLogNumberTag, 1, 0},    // number
+    {3, 1, 0},                // next file
+    {4, 1, 0},                // last sequence
+    {5, 1, 1},                // compaction pointer: level, key
+    {kDeletedFileTag, 2, 0},  // level, number
+    {kNewFileTag, 3, 2},      // level, number, size, smallest key, largest key
+    {9, 1, 0},                // previous log
 };
 
-void read_log_number(std::string_view edit, std::optional<std::uint64_t>& log_number) {
-  EditReader reader(edit);
-  while (const auto tag = reader.varint()) {
-    bool understood = false;
-    switch (*tag) {
-      case 1:  // comparator
-        understood = reader.skip(0, 1);
-        break;
-      case 2:  // log number
-        if (const auto number = reader.varint()) {
-          log_number = number;
-          understood = true;
-        }
-        break;
-      case 3:  // next file
-      case 4:  // last sequence
-      case 9:  // previous log
-        understood = reader.skip(1, 0);
-        break;
-      case 5:  // compaction pointer: level, key
-        understood = reader.skip(1, 1);
-        break;
-      case 6:  // deleted file: level, number
-        understood = reader.skip(2, 0);
-        break;
-      case 7:  // new file: level, number, size, smallest, largest
-        understood = reader.skip(3, 2);
-        break;
-      default:
-        break;
-    }
-    if (!understood) return;
+// Removes the field that follows `tag` from `edit`, and returns its varints.
+std::optional<std::array<std::uint64_t, 3>> take_field(std::uint64_t tag, std::string_view& edit) {
+  const EditField* const field = std::ranges::find(kEditFields, tag, &EditField::tag);
+  if (field == std::end(kEditFields)) return std::nullopt;
+  std::array<std::uint64_t, 3> numbers{};
+  for (std::size_t i = 0; i < field->varints; ++i) {
+    const auto number = take_varint(edit);
+    if (!number) return std::nullopt;
+    numbers.at(i) = *number;
   }
+  for (std::size_t i = 0; i < field->strings; ++i) {
+    const auto size = take_varint(edit);
+    if (!size || *size > edit.size()) return std::nullopt;
+    edit.remove_prefix(*size);
+  }
+  return numbers;
 }
+
+constexpr const char* kNoEnd = "a fragmented batch has no end";
 
 }  // namespace
 
-LogScan scan_log(std::string_view file) {
-  return Scanner(file).run([](std::string_view) {});
+void LogScanner::add(std::string_view block) {
+  HOLDFAST_REQUIRE(scan_.bytes % kLogBlockBytes == 0 && block.size() <= kLogBlockBytes,
+                   scan_.bytes,
+                   block.size());
+  const std::size_t base = std::exchange(scan_.bytes, scan_.bytes + block.size());
+  if (all_zeros(block)) {
+    if (!zeros_from_ && !block.empty()) zeros_from_ = base;
+    return;
+  }
+  scan_.is_blank = false;
+  if (!scan_.damage && zeros_from_)
+    scan_.damage = LogDamage{*zeros_from_, "there is no record type 0"};
+  const std::size_t behind = scan_.damage ? 0 : walk(block, base);
+  if (scan_.damage && !scan_.damage->intact_behind)
+    scan_.damage->intact_behind = batch_begins_behind(block, behind);
 }
 
+std::size_t LogScanner::walk(std::string_view block, std::size_t base) {
+  std::size_t offset = 0;
+  while (offset < block.size() && !in_trailer(offset)) {
+    // No record that was written begins with zeros.
+    if (all_zeros(block.substr(offset))) {
+      zeros_from_ = base + offset;
+      break;
+    }
+    if (!intact(block, offset)) {
+      scan_.damage = LogDamage{base + offset, describe(block, offset)};
+      return offset + 1;
+    }
+    const Header header = header_at(block, offset);
+    const auto type = static_cast<RecordType>(header.type);
+    const bool begins = type == RecordType::kFull || type == RecordType::kFirst;
+    if (begins == unfinished_.has_value()) {
+      scan_.damage = unfinished_ ? LogDamage{*unfinished_, kNoEnd}
+                                 : LogDamage{base + offset, "a fragment has no beginning"};
+      return begins ? offset : offset + 1;
+    }
+    if (begins) unfinished_ = base + offset;
+    if (on_batch_) payload_.append(block.substr(offset + kHeaderBytes, header.length));
+    offset += kHeaderBytes + header.length;
+    if (type == RecordType::kFirst || type == RecordType::kMiddle) continue;
+    unfinished_.reset();
+    scan_.intact_bytes = base + offset;
+    ++scan_.batches;
+    if (on_batch_) on_batch_(std::exchange(payload_, {}));
+  }
+  return offset;
+}
+
+LogScan LogScanner::result() const {
+  LogScan scan = scan_;
+  if (!scan.damage && unfinished_ && zeros_from_) scan.damage = LogDamage{*unfinished_, kNoEnd};
+  return scan;
+}
+
+LogScan scan_log(std::string_view file, LogScanner::OnBatch on_batch) {
+  LogScanner scanner(std::move(on_batch));
+  for (std::size_t at = 0; at < file.size(); at += kLogBlockBytes)
+    scanner.add(file.substr(at, kLogBlockBytes));
+  return scanner.result();
+}
+
+// A comparison of the bytes with their neighbours is many times faster than a loop.
 bool all_zeros(std::string_view bytes) {
-  return bytes.find_first_not_of('\0') == std::string_view::npos;
+  return bytes.empty() || (bytes[0] == '\0' && bytes.starts_with(bytes.substr(1)));
 }
 
 bool lengths_add_up(std::string_view last_block) {
@@ -257,10 +219,41 @@ bool lengths_add_up(std::string_view last_block) {
   return true;
 }
 
-std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest) {
-  std::optional<std::uint64_t> number;
-  Scanner(manifest).run([&](std::string_view edit) { read_log_number(edit, number); });
-  return number;
+std::uint32_t masked_crc(std::string_view bytes) {
+  std::uint32_t crc = 0xffffffffu;
+  for (const char c : bytes)
+    crc = kCrcTable[(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
+  crc ^= 0xffffffffu;
+  return (crc >> 15 | crc << 17) + 0xa282ead8u;
+}
+
+std::uint64_t little_endian(std::string_view bytes) {
+  HOLDFAST_REQUIRE(bytes.size() <= 8, bytes.size());
+  std::uint64_t value = 0;
+  for (std::size_t i = bytes.size(); i-- > 0;)
+    value = value << 8 | static_cast<std::uint8_t>(bytes[i]);
+  return value;
+}
+
+std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
+    const auto byte = static_cast<std::uint8_t>(bytes.front());
+    bytes.remove_prefix(1);
+    value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
+    if (byte < 0x80) return value;
+  }
+  return std::nullopt;
+}
+
+void Manifest::apply(std::string_view edit) {
+  while (const auto tag = take_varint(edit)) {
+    const auto numbers = take_field(*tag, edit);
+    if (!numbers) return;
+    if (*tag == kLogNumberTag) oldest_log = (*numbers)[0];
+    if (*tag == kDeletedFileTag) tables.erase((*numbers)[1]);
+    if (*tag == kNewFileTag) tables[(*numbers)[1]] = (*numbers)[2];
+  }
 }
 
 }  // namespace holdfast::storage

@@ -15,9 +15,12 @@
 // damage.
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace holdfast::storage {
 
@@ -38,10 +41,40 @@ struct LogScan {
   // The first damage, if there is any.  A fragmented batch that is cut off at the very end of the
   // file, after an intact fragment, does not count as damage.
   std::optional<LogDamage> damage;
+  // How many bytes were scanned, and whether all of them are zeros.
+  std::size_t bytes = 0;
+  bool is_blank = true;
 };
 
-// Scans the contents of a whole file and verifies every checksum.
-LogScan scan_log(std::string_view file);
+// Scans a file block by block, so that its size does not matter, and verifies every checksum.
+class LogScanner {
+ public:
+  // Gets the data of each whole batch before any damage.  May be empty.
+  using OnBatch = std::function<void(std::string_view)>;
+
+  explicit LogScanner(OnBatch on_batch = {}) : on_batch_(std::move(on_batch)) {}
+
+  // Requires: all earlier blocks had kLogBlockBytes, and this one has no more.
+  void add(std::string_view block);
+
+  // Returns the result for a file that ends with the last block added.
+  LogScan result() const;
+
+ private:
+  // Returns the place in `block` from which an intact batch would be behind the damage, if any.
+  std::size_t walk(std::string_view block, std::size_t base);
+
+  OnBatch on_batch_;
+  LogScan scan_;
+  // The offset from which the file has only zeros so far.
+  std::optional<std::size_t> zeros_from_;
+  // The offset of a fragmented batch whose end has not come yet.
+  std::optional<std::size_t> unfinished_;
+  std::string payload_;
+};
+
+// Scans the contents of a whole file.
+LogScan scan_log(std::string_view file, LogScanner::OnBatch on_batch = {});
 
 // Follows the length fields from record to record through the last block of a file.  Returns true
 // if they lead exactly to the end of the block, or to a point after which the block has only zeros.
@@ -57,8 +90,23 @@ static_assert(last_block_start(kLogBlockBytes + 1) == kLogBlockBytes);
 
 bool all_zeros(std::string_view bytes);
 
-// Returns the number of the oldest write-ahead log in use according to the intact part of a
-// MANIFEST, or nullopt if that part names none.
-std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest);
+// CRC-32C as LevelDB stores it.
+std::uint32_t masked_crc(std::string_view bytes);
+
+// Returns the number that all of `bytes` hold, lowest byte first.  Requires: at most 8 bytes.
+std::uint64_t little_endian(std::string_view bytes);
+
+// Removes a varint from the front of `bytes`.  Returns nullopt if there is no complete one.
+std::optional<std::uint64_t> take_varint(std::string_view& bytes);
+
+// The files in use according to the batches of a MANIFEST.
+struct Manifest {
+  // The number of the oldest write-ahead log; 0 if no batch names one.
+  std::uint64_t oldest_log = 0;
+  // The size of each table, by its number.
+  std::map<std::uint64_t, std::uint64_t> tables;
+
+  void apply(std::string_view edit);
+};
 
 }  // namespace holdfast::storage

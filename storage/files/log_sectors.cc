@@ -45,10 +45,7 @@ std::string first_sector(Generation generation) {
 
 // Whose a sector is; 0: nobody's, it was damaged or never written.
 Generation stamped(std::string_view stamp, std::uint64_t sector) {
-  std::uint64_t value = 0;
-  for (std::size_t i = kStampBytes; i-- > 0;)
-    value = value << 8 | static_cast<std::uint8_t>(stamp[i]);
-  value *= inverse(kFactor);
+  const std::uint64_t value = little_endian(stamp.substr(0, kStampBytes)) * inverse(kFactor);
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
 }
 

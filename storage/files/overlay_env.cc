@@ -132,12 +132,18 @@ Status OverlayEnv::find(const std::string& name, std::shared_ptr<Data>& data) {
   return status;
 }
 
+bool OverlayEnv::is_below(const std::string& name) const {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  return below_ != nullptr && !files_.contains(name) && !removed_.contains(name);
+}
+
 Status OverlayEnv::open(const std::string& name, std::shared_ptr<Data>& data) {
   const std::lock_guard<std::mutex> guard(mutex_);
   return find(name, data);
 }
 
 Status OverlayEnv::NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) {
+  if (is_below(name)) return below_->NewSequentialFile(name, file);
   std::shared_ptr<Data> data;
   const Status status = open(name, data);
   *file = status.ok() ? new MemoryReader(std::move(data)) : nullptr;
@@ -145,6 +151,7 @@ Status OverlayEnv::NewSequentialFile(const std::string& name, leveldb::Sequentia
 }
 
 Status OverlayEnv::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
+  if (is_below(name)) return below_->NewRandomAccessFile(name, file);
   std::shared_ptr<Data> data;
   const Status status = open(name, data);
   *file = status.ok() ? new MemoryReader(std::move(data)) : nullptr;
@@ -219,6 +226,7 @@ Status OverlayEnv::RemoveDir(const std::string&) {
 }
 
 Status OverlayEnv::GetFileSize(const std::string& name, std::uint64_t* size) {
+  if (is_below(name)) return below_->GetFileSize(name, size);
   std::shared_ptr<Data> data;
   const Status status = open(name, data);
   *size = status.ok() ? data->bytes.size() : 0;

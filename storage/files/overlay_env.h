@@ -56,6 +56,8 @@ class OverlayEnv : public leveldb::EnvWrapper {
  private:
   struct Data;
 
+  // Returns true if only the underlying Env can have the file.  It is then read without a copy.
+  bool is_below(const std::string& name) const;
   // Finds the in-memory file `name`, first copying it from the underlying Env if necessary.
   leveldb::Status find(const std::string& name, std::shared_ptr<Data>& data);
   leveldb::Status open(const std::string& name, std::shared_ptr<Data>& data);

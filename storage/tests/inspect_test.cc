@@ -105,11 +105,13 @@ TEST(Inspect, ALockedDirectoryIsNotRead) {
 
 class UnreadableTables : public OverlayEnv {
  public:
-  leveldb::Status NewSequentialFile(const std::string& name,
-                                    leveldb::SequentialFile** file) override {
-    if (name.ends_with(".ldb")) return leveldb::Status::IOError(name, "Permission denied");
-    return OverlayEnv::NewSequentialFile(name, file);
+  leveldb::Status NewRandomAccessFile(const std::string& name,
+                                      leveldb::RandomAccessFile** file) override {
+    if (is_on && name.ends_with(".ldb")) return leveldb::Status::IOError(name, "Permission denied");
+    return OverlayEnv::NewRandomAccessFile(name, file);
   }
+
+  bool is_on = false;
 };
 
 TEST(Inspect, WhatCannotBeReadIsNeitherMissingNorDamaged) {
@@ -121,6 +123,7 @@ TEST(Inspect, WhatCannotBeReadIsNeitherMissingNorDamaged) {
     batch.actions = {learned({position}, Value::nop())};
     ASSERT_TRUE(store.write(batch).has_value());
   }
+  env.is_on = true;
   const Inspection inspection = inspect(env, "d", no_holder);
   EXPECT_EQ(exit_code(inspection), 10);
   EXPECT_THAT(to_text(inspection, Detail::kSummary), HasSubstr(".ldb: Permission denied"));

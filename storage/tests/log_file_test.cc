@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/files/file_checks.h"
 #include "storage/files/overlay_env.h"
 #include "storage/leveldb_store.h"
 #include "storage/test_records.h"
@@ -104,15 +105,15 @@ TEST_P(Flips, EveryOneIsFoundAndKnownFromAnUnfinishedWrite) {
   }
 }
 
-TEST(Manifest, SaysWhichLogIsInUse) {
+TEST(Manifest, SaysWhichFilesAreInUse) {
   const auto files = directory();
   for (const auto& [name, bytes] : files) {
     if (name.find("MANIFEST") == std::string::npos) continue;
-    const auto oldest = oldest_log_in_use(bytes);
-    ASSERT_TRUE(oldest.has_value());
-    char log[16];
-    std::snprintf(log, sizeof log, "d/%06u.log", static_cast<unsigned>(*oldest));
-    EXPECT_TRUE(files.contains(log)) << log;
+    Manifest in_use;
+    scan_log(bytes, [&](std::string_view edit) { in_use.apply(edit); });
+    EXPECT_TRUE(files.contains(numbered_file("d", in_use.oldest_log, ".log"))) << in_use.oldest_log;
+    for (const auto& [number, size] : in_use.tables)
+      EXPECT_EQ(files.at(numbered_file("d", number, ".ldb")).size(), size);
   }
 }
 

@@ -104,6 +104,8 @@ def dropped_write(site):
     newest = max((site.folder / "t-2/log").glob("*.log"))
     written = newest.read_bytes()
     newest.write_bytes(written[:written.rindex(b"entry2")].ljust(len(written), b"\0"))
+    site.fails(f"holdfastd --config {site.file(2)}", 3, "had synced")
+    site.must("rm t-2/log/SYNCED t-2/log/damage")
     site.up(2)
     site.until(f"grep 'write_dropped.*{newest.name}' 2.log")
 

@@ -162,6 +162,8 @@ def damage(site):
         table.write(b"damage")
     site.fails("holdfast check t-3", 3, "checksum mismatch")
     site.fails(f"holdfastd --config {site.file(3)} --verify", 3, "checksum mismatch")
+    site.fails(f"holdfastd --config {site.file(3)}", 3, "has found damage earlier")
+    site.must("rm t-3/log/damage")
     site.up(3)
     site.until(f"holdfast read --from 9000 --at {site.address(103)} >out")
     site.down(3)

@@ -1,0 +1,50 @@
+#include "real/disk/periodic_sync.h"
+
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <unistd.h>
+
+namespace holdfast::real {
+
+PeriodicSync::PeriodicSync(std::string path, Duration period) : path_(std::move(path)) {
+  // The program's signals must go to its own threads.
+  sigset_t all;
+  sigset_t before;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_BLOCK, &all, &before);
+  thread_ = std::thread([this, period] { run(period); });
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  ::pthread_setname_np(thread_.native_handle(), "hf-sync");
+}
+
+PeriodicSync::~PeriodicSync() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_ending_ = true;
+  }
+  ended_.notify_all();
+  thread_.join();
+}
+
+void PeriodicSync::run(Duration period) {
+  std::unique_lock lock(mutex_);
+  const std::chrono::nanoseconds pause(period.ns());
+  while (!ended_.wait_for(lock, pause, [this] { return is_ending_; })) {
+    if (has_changed_.exchange(false)) sync();
+  }
+}
+
+void PeriodicSync::sync() {
+  const int file = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
+  // The process may be short of descriptors for a while.
+  if (file < 0) return note_change();
+  if (::fdatasync(file) != 0) error_ = errno;
+  ::close(file);
+}
+
+}  // namespace holdfast::real

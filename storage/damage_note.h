@@ -1,0 +1,24 @@
+#pragma once
+
+// The file `damage` in a store's directory says that the member has found damage there.  A start
+// reads only the end of the log, and would otherwise go on as if nothing had happened.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <leveldb/env.h>
+
+namespace holdfast::storage {
+
+inline constexpr const char* kDamageName = "damage";
+
+// Writes and syncs the file, unless it has an earlier finding.  Returns false if the disk refuses.
+// `env` must make the file's name durable.
+bool note_damage(leveldb::Env& env, const std::string& directory, std::string_view finding);
+
+// Returns the finding as printable text, or nullopt if there is no file.  The text is empty if the
+// file cannot be read.
+std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& directory);
+
+}  // namespace holdfast::storage

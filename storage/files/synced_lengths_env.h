@@ -1,0 +1,48 @@
+#pragma once
+
+// A LevelDB Env (its interface to the file system) that remembers how much of the MANIFEST and of
+// each write-ahead log is durable.  With that, a scrub can verify these files while they grow.
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <leveldb/env.h>
+
+namespace holdfast::storage {
+
+// Serves a single database.  All methods may be called from any thread.
+class SyncedLengthsEnv final : public leveldb::EnvWrapper {
+ public:
+  struct Lengths {
+    // The path of the newest MANIFEST.
+    std::string manifest;
+    std::uint64_t manifest_bytes = 0;
+    // By path.
+    std::map<std::string, std::uint64_t> logs;
+  };
+
+  // `base` must outlive this object, and this object the files that it opens.
+  explicit SyncedLengthsEnv(leveldb::Env& base) : EnvWrapper(&base) {}
+
+  // Returns the present lengths.  From now until end_watch(), removed files are noted.
+  Lengths begin_watch();
+  void end_watch();
+
+  // Returns true if the removal of the file has begun since begin_watch().  The file of a removed
+  // log may already hold another log.
+  bool was_removed(const std::string& name) const;
+
+  leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
+  leveldb::Status RemoveFile(const std::string& name) override;
+
+ private:
+  mutable std::mutex mutex_;
+  Lengths lengths_;
+  std::optional<std::set<std::string>> removed_;
+};
+
+}  // namespace holdfast::storage
