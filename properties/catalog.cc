@@ -26,6 +26,7 @@
 #include "properties/safety/lists.h"
 #include "properties/safety/monotonic.h"
 #include "properties/safety/no_abort.h"
+#include "properties/safety/repaired.h"
 #include "properties/safety/truncation.h"
 #include "properties/safety/validity.h"
 #include "properties/safety/voting.h"
@@ -72,6 +73,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kFresh, make<ReportedJudge<kFresh>>},
     {&kBackups, make<ReportedJudge<kBackups>>},
     {&kStored, make<ReportedJudge<kStored>>},
+    {&kRepaired, make<ReportedJudge<kRepaired>>},
 });
 
 }  // namespace

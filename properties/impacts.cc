@@ -67,6 +67,7 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
      "a cluster that is restored or rescued can lack acknowledged entries, or delete entries that "
      "readers still need"},
     {"stored", "a member that restarts can forget votes or entries, or serve a damaged log"},
+    {"repaired", "a member with a damaged log can count as healthy until its copy is needed"},
 };
 
 }  // namespace

@@ -1,14 +1,107 @@
 #include "scenarios/backups/directory_audit.h"
 
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
 #include "protocol/env/hash.h"
 
 #include "sim/disk/sim_files.h"
 #include "storage/durable_store.h"
+#include "storage/files/file_checks.h"
+#include "storage/inspect.h"
+
+#include "properties/clients/reported.h"
+#include "properties/safety/durability.h"
+#include "properties/safety/repaired.h"
 
 namespace holdfast::scenarios {
 namespace {
 
 constexpr std::size_t kScrubBytes = 2 << 10;
+// The last bytes of a block of a MANIFEST may be unused.
+constexpr std::size_t kUsedManifestBytes = 32'000;
+
+// A machine with a copy of the files, as a killed process leaves them.
+class AuditedCopy {
+ public:
+  AuditedCopy(const sim::FileSystemImage& image, std::string directory)
+      : directory_(std::move(directory)) {
+    files_.restore(image);
+  }
+
+  ~AuditedCopy() { port_.drain(); }
+
+  AuditedCopy(const AuditedCopy&) = delete;
+  AuditedCopy& operator=(const AuditedCopy&) = delete;
+
+  StoreResult<Restored> open(const storage::LevelDbOptions& options = {}) {
+    store_ = storage::make_durable_store(port_, directory_, options, {.log_zeros = 0});
+    return store_->open();
+  }
+
+  bool passes_check() {
+    storage::FileEnv env(port_);
+    const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
+    return storage::inspect(env, directory_, unlocked, storage::Detail::kSummary).worst() ==
+           storage::Severity::kNote;
+  }
+
+  // The path of the file with the highest number among those whose name has `part`.
+  std::string newest(std::string_view part) const {
+    std::vector<std::string> names;
+    HOLDFAST_CHECK(files_.list(directory_, &names) == sim::FileError::kNone);
+    std::erase_if(names, [&](const auto& name) { return name.find(part) == std::string::npos; });
+    HOLDFAST_CHECK(!names.empty(), part);
+    return directory_ + "/" + names.back();
+  }
+
+  std::size_t intact_bytes(const std::string& log) {
+    storage::FileEnv env(port_);
+    storage::LogScan scan;
+    return storage::scan_log_file(env, log, scan).ok() ? scan.intact_bytes : 0;
+  }
+
+  // Changes of these bytes are changes on the device.
+  std::string& bytes(const std::string& path) { return files_.find(path)->bytes; }
+
+  void finish_compactions() { port_.drain(); }
+
+  sim::FileSystem& files() { return files_; }
+
+  ReplicaStore& store() { return *store_; }
+
+  const std::string& directory() const { return directory_; }
+
+ private:
+  const std::string directory_;
+  sim::FileSystem files_{sim::DirectoryModel::kStrictPosix};
+  sim::DiskFaultCounts no_faults_;
+  sim::SimFiles port_{files_, 0, no_faults_};
+  const sim::RunningFiles running_{port_};
+  std::shared_ptr<ReplicaStore> store_;
+};
+
+AuditFinding against_stored(std::string text) {
+  return {&properties::kStored, std::move(text)};
+}
+
+// Flips a bit that a checksum or the store's memory covers.  Returns the file, if there is one.
+std::optional<std::string> flip_used_bit(AuditedCopy& copy, std::uint64_t key) {
+  constexpr std::array<std::string_view, 6> kKinds = {
+      ".ldb", ".ldb", ".ldb", ".log", "MANIFEST", "CURRENT"};
+  const std::string_view kind = kKinds.at(mix(key, 2) % kKinds.size());
+  if (kind == ".ldb") return copy.files().flip_bit(kind, key);
+  const std::string path = copy.newest(kind);
+  std::string& bytes = copy.bytes(path);
+  const bool is_log = kind == ".log";
+  const std::size_t used = is_log ? std::min(copy.intact_bytes(path), storage::kSectorData)
+                                  : std::min(bytes.size(), kUsedManifestBytes);
+  char& byte = bytes.at((is_log ? storage::kLogSectorBytes : 0) + key / 8 % used);
+  byte = static_cast<char>(byte ^ 1 << key % 8);
+  return path;
+}
 
 // Returns false if the round finds damage.
 bool scrub_all(ReplicaStore& store, Position end) {
@@ -18,51 +111,76 @@ bool scrub_all(ReplicaStore& store, Position end) {
   }
 }
 
-std::string audit(ReplicaStore& store,
-                  sim::FileSystem& files,
-                  sim::SimFiles& port,
-                  std::uint64_t key) {
-  const auto restored = store.open();
-  if (!restored) return restored.error().text;
-  if (!restored->end) return "";
-  const Position bound = garbage_bound(restored->begin);
-  const auto read_all = [&] { return store.read({}, Position::max(), SIZE_MAX); };
-  const auto intact =
-      store.erase_below(bound, SIZE_MAX).and_then([&](std::size_t) { return read_all(); });
-  if (!intact) return intact.error().text;
-  IntervalSet learned;
-  for (const Action& action : *intact) {
-    if (action.position < bound)
-      return "position " + std::to_string(action.position.value) + " is deleted, but can be read";
-    if (action.learned && action.position >= restored->begin.position) learned.add(action.position);
-  }
-  if (learned != restored->learned) return "a start and a read disagree on the learned positions";
-  port.drain();
-  if (!files.flip_bit(".ldb", key)) return "";
-  const bool scrubs = mix(key, 1) % 2 == 0;
-  if (scrubs && !scrub_all(store, *restored->end)) return "";
-  const auto damaged = read_all();
-  if (!damaged) return scrubs ? "a scrub misses damage: " + damaged.error().text : "";
-  return *damaged == *intact
-             ? ""
-             : "after a bit of a table is flipped, a read returns other records, and no error";
+std::optional<AuditFinding> audit_scrub(AuditedCopy& copy,
+                                        const Restored& restored,
+                                        std::uint64_t key) {
+  // The start has left the write-ahead log empty.
+  const auto written = copy.store().write(
+      {.metadata = restored.metadata, .actions = {}, .count = restored.metadata.count});
+  if (!written) return against_stored(written.error().text);
+  copy.finish_compactions();
+  const auto path = flip_used_bit(copy, key);
+  if (!path) return std::nullopt;
+  if (scrub_all(copy.store(), *restored.end))
+    return against_stored("a scrub misses a flipped bit in " + *path);
+  if (!AuditedCopy(copy.files().snapshot(), copy.directory()).open()) return std::nullopt;
+  return AuditFinding{&properties::kRepaired,
+                      "a scrub has found a flipped bit in " + *path + ", but the next start works"};
 }
 
 }  // namespace
 
-std::string audit_directory(const sim::FileSystemImage& files,
-                            const std::string& directory,
-                            std::uint64_t key) {
-  sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
-  copy.restore(files);
-  sim::DiskFaultCounts no_faults;
-  sim::SimFiles port(copy, 0, no_faults);
-  const sim::RunningFiles running(port);
-  const auto store = storage::make_durable_store(
-      port, directory, {.database = {}, .verifies_at_start = true}, {.log_zeros = 0});
-  std::string wrong = audit(*store, copy, port, key);
-  port.drain();
-  return wrong;
+std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
+                                            const std::string& directory,
+                                            std::uint64_t key) {
+  AuditedCopy copy(files, directory);
+  const auto restored = copy.open({.database = {}, .verifies_at_start = true});
+  if (!restored) return against_stored(restored.error().text);
+  if (!restored->end) return std::nullopt;
+  const Position bound = garbage_bound(restored->begin);
+  const auto read_all = [&] { return copy.store().read({}, Position::max(), SIZE_MAX); };
+  const auto intact =
+      copy.store().erase_below(bound, SIZE_MAX).and_then([&](std::size_t) { return read_all(); });
+  if (!intact) return against_stored(intact.error().text);
+  IntervalSet learned;
+  for (const Action& action : *intact) {
+    if (action.position < bound) {
+      return against_stored("position " + std::to_string(action.position.value) +
+                            " is deleted, but can be read");
+    }
+    if (action.learned && action.position >= restored->begin.position) learned.add(action.position);
+  }
+  if (learned != restored->learned)
+    return against_stored("a start and a read disagree on the learned positions");
+  if (mix(key, 1) % 2 == 0) return audit_scrub(copy, *restored, key);
+  copy.finish_compactions();
+  if (!copy.files().flip_bit(".ldb", key)) return std::nullopt;
+  const auto damaged = read_all();
+  if (!damaged || *damaged == *intact) return std::nullopt;
+  return against_stored(
+      "after a bit of a table is flipped, a read returns other records, and no error");
+}
+
+std::optional<AuditFinding> audit_last_write(const sim::FileSystemImage& files,
+                                             const std::string& directory,
+                                             std::uint64_t key) {
+  AuditedCopy copy(files, directory);
+  const std::string log = copy.newest(".log");
+  const std::size_t written = copy.intact_bytes(log);
+  if (written == 0) return std::nullopt;
+  const std::size_t last = (1 + (written - 1) / storage::kSectorData) * storage::kLogSectorBytes;
+  std::string& bytes = copy.bytes(log);
+  const std::size_t size = bytes.size();
+  // The file is cut, or its end is overwritten with zeros or with other bytes.
+  bytes.resize(last - last % storage::kLogPageBytes);
+  if (key % 3 != 0) bytes.resize(size, key % 3 == 1 ? '\0' : 'x');
+  // The page may have held only zeros of a batch.
+  if (copy.intact_bytes(log) == written) return std::nullopt;
+  const bool checks = mix(key, 1) % 4 == 0;
+  if (checks ? !copy.passes_check() : !copy.open()) return std::nullopt;
+  return AuditFinding{&properties::kDurability,
+                      "the last page of " + log + " is destroyed, but " +
+                          (checks ? "a check" : "a start") + " misses the loss of synced writes"};
 }
 
 }  // namespace holdfast::scenarios

@@ -1,19 +1,33 @@
 #pragma once
 
-// Checks a copy of a member's directory for the judge `stored`.
+// Damages copies of a member's directory, and checks that the store notices.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "sim/disk/file_system.h"
 
+#include "properties/facts/judge.h"
+
 namespace holdfast::scenarios {
 
-// Opens the copy, deletes its truncated records, and reads it before and after a bit of a table is
-// flipped.  `key` chooses the bit.  Returns what is wrong, or an empty string.  Requires: no fault
-// has damaged the files.
-std::string audit_directory(const sim::FileSystemImage& files,
-                            const std::string& directory,
-                            std::uint64_t key);
+struct AuditFinding {
+  const properties::PropertyInfo* property = nullptr;
+  std::string text;
+};
+
+// For the judges `stored` and `repaired`.  Opens the copy, deletes its truncated records, reads it,
+// and flips a bit of a file.  Then it either reads again, or scrubs and restarts.  `key` makes the
+// choices.  Requires: no fault has damaged the files.
+std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
+                                            const std::string& directory,
+                                            std::uint64_t key);
+
+// For the judge `durability`.  Destroys the last written page of the newest write-ahead log, which
+// a start and a check must find.  Requires: the member that runs has finished all its writes.
+std::optional<AuditFinding> audit_last_write(const sim::FileSystemImage& files,
+                                             const std::string& directory,
+                                             std::uint64_t key);
 
 }  // namespace holdfast::scenarios

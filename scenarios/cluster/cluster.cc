@@ -589,10 +589,11 @@ void Cluster::audit(NodeId id) {
       !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault) {
     return;
   }
-  const std::string wrong =
-      audit_directory(disk.snapshot(), kDirectory, mix(mix(seed_, id.value), world_->events()));
-  if (!wrong.empty())
-    judge_set_.object(properties::kStored, id, "in a copy of its directory: " + wrong);
+  const sim::FileSystemImage files = disk.snapshot();
+  const std::uint64_t key = mix(mix(seed_, id.value), world_->events());
+  auto found = audit_directory(files, kDirectory, key);
+  if (!found && disk.idle()) found = audit_last_write(files, kDirectory, key);
+  if (found) judge_set_.object(*found->property, id, "in a copy of its directory: " + found->text);
 }
 
 void Cluster::judge_rescue(const Operation& operation) {

@@ -73,6 +73,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"reports", "reader coordinator members"},
     {"backups", "reader storage"},
     {"stored", "storage learner"},
+    {"repaired", "storage"},
 };
 
 // Lower is closer; none: it has nothing to do with any failure.
