@@ -6,6 +6,8 @@
 
 #include "protocol/env/check.h"
 
+#include "sim/disk/change_order.h"
+
 namespace holdfast::sim {
 namespace {
 
@@ -45,9 +47,34 @@ void list_directories(const Directory& directory,
                       std::vector<std::string>& out) {
   for (const auto& [name, entry] : directory.entries) {
     if (!entry.directory) continue;
-    out.push_back(path + '/' + name);
-    list_directories(*entry.directory, out.back(), out);
+    const std::string child = path + '/' + name;
+    out.push_back(child);
+    list_directories(*entry.directory, child, out);
   }
+}
+
+// At a sync, keeps only the writes whose earlier sync has failed.  The file's size and its
+// truncations are durable from now on, so undoing such a write must not touch them.
+void keep_forgotten_writes(File& file) {
+  std::vector<File::Change> kept;
+  std::string replaced;
+  std::uint64_t end = file.bytes.size();
+  for (std::size_t i = file.unsynced.size(); i-- > 0;) {
+    const File::Change& change = file.unsynced[i];
+    if (change.written == 0) end = std::min(end, change.at);
+    if (!change.forgotten || change.at >= end) continue;
+    const std::uint64_t written = std::min(change.written, end - change.at);
+    kept.push_back({.at = change.at,
+                    .written = written,
+                    .size_before = file.bytes.size(),
+                    .replaced_at = replaced.size(),
+                    .replaced = written,
+                    .forgotten = true});
+    replaced.append(file.replaced, change.replaced_at, change.replaced);
+    replaced.resize(kept.back().replaced_at + written);
+  }
+  file.unsynced.assign(kept.rbegin(), kept.rend());
+  file.replaced = replaced;
 }
 
 }  // namespace
@@ -253,8 +280,7 @@ std::uint64_t FileSystem::torn_end(const File& file, std::uint64_t at, std::uint
 }
 
 void FileSystem::sync(File& file) {
-  std::erase_if(file.unsynced, [](const File::Change& change) { return !change.forgotten; });
-  if (file.unsynced.empty()) file.replaced.clear();
+  keep_forgotten_writes(file);
   if (model_ == DirectoryModel::kJournaled) commit_all();
 }
 
@@ -270,13 +296,27 @@ FileError FileSystem::sync_directory(std::string_view path) {
     commit_all();
     return FileError::kNone;
   }
-  const auto touches = [&directory](const Change& change) {
-    return change.from == directory || change.to == directory;
+  // A rename also concerns another directory.  Earlier changes of the same file or name become
+  // durable with it: they would undo it if they came later.
+  const auto needs = [](const Change& later, const Change& earlier) {
+    const auto has = [&](const std::shared_ptr<Directory>& parent, const std::string& name) {
+      return parent && ((later.from == parent && later.from_name == name) ||
+                        (later.to == parent && later.to_name == name));
+    };
+    return cannot_survive_without(later, earlier) || has(earlier.from, earlier.from_name) ||
+           has(earlier.to, earlier.to_name);
   };
-  for (const Change& change : pending_) {
-    if (touches(change)) commit(change);
+  std::vector<Change> synced;
+  std::vector<Change> left;
+  for (std::size_t i = pending_.size(); i-- > 0;) {
+    Change& change = pending_[i];
+    const bool is_synced =
+        change.from == directory || change.to == directory ||
+        std::ranges::any_of(synced, [&](const Change& later) { return needs(later, change); });
+    (is_synced ? synced : left).push_back(std::move(change));
   }
-  std::erase_if(pending_, touches);
+  std::for_each(synced.rbegin(), synced.rend(), commit);
+  pending_.assign(left.rbegin(), left.rend());
   return FileError::kNone;
 }
 

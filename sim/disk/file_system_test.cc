@@ -203,6 +203,71 @@ std::string after_loss(UnsyncedData kind, std::uint64_t key) {
   return content_of(files, "/f");
 }
 
+TEST(FileSystem, AnUnsyncedHoleIsLost) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  files.write(*make_durable(files, "/f", "old"), 4096, "new");
+  files.lose_power(kLoseAll, 1);
+  EXPECT_EQ(content_of(files, "/f"), "old");
+}
+
+TEST(FileSystem, AWriteWhoseSyncHasFailedMayLieBeyondTheEnd) {
+  for (std::uint64_t key = 0; key < 8; ++key) {
+    FileSystem files(DirectoryModel::kStrictPosix);
+    const auto file = make_durable(files, "/f", "old");
+    files.write(*file, 3, "new");
+    files.truncate(*file, 1);
+    files.fail_sync(*file);
+    files.lose_power(kLoseAll, key);
+    EXPECT_EQ(content_of(files, "/f"), "o");
+  }
+}
+
+TEST(FileSystem, RepeatingAWriteWhoseSyncHasFailedEndangersNoSyncedBytes) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  const auto file = make_durable(files, "/f", "");
+  files.write(*file, 0, "bad");
+  files.fail_sync(*file);
+  files.write(*file, 3, "good");
+  files.sync(*file);
+  files.write(*file, 0, "bad");
+  files.lose_power(kLoseAll, 1);
+  EXPECT_THAT(content_of(files, "/f"), ::testing::EndsWith("good"));
+}
+
+TEST(FileSystem, ARenameBetweenDirectoriesIsDurableWhicheverIsSyncedFirst) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  ASSERT_EQ(files.make_directory("/d"), FileError::kNone);
+  ASSERT_EQ(files.sync_directory("/"), FileError::kNone);
+  make_file(files, "/d/f", "");
+  ASSERT_EQ(files.rename("/d/f", "/f"), FileError::kNone);
+  ASSERT_EQ(files.sync_directory("/"), FileError::kNone);
+  ASSERT_EQ(files.sync_directory("/d"), FileError::kNone);
+  files.lose_power(kLoseAll, 1);
+  EXPECT_THAT(names(files, "/"), ElementsAre("d", "f"));
+  EXPECT_THAT(names(files, "/d"), IsEmpty());
+}
+
+TEST(FileSystem, TwoDirectoriesNeverEndUpWithinEachOther) {
+  for (std::uint64_t key = 0; key < 64; ++key) {
+    FileSystem files(DirectoryModel::kStrictPosix);
+    for (const char* const path : {"/a", "/b"})
+      ASSERT_EQ(files.make_directory(path), FileError::kNone);
+    ASSERT_EQ(files.sync_directory("/"), FileError::kNone);
+    for (const auto& [from, to] : {std::pair("/a", "/b/c"), {"/b/c", "/d"}, {"/b", "/d/e"}})
+      ASSERT_EQ(files.rename(from, to), FileError::kNone);
+    files.lose_power({.entries = UnsyncedEntries::kSubset}, key);
+    EXPECT_EQ(files.snapshot().directories.size(), 2u) << key;
+  }
+}
+
+TEST(FileSystem, AnImageListsNestedDirectories) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  const std::vector<std::string> paths{"/a", "/a/b", "/a/c", "/a/d", "/a/e"};
+  for (const std::string& path : paths)
+    ASSERT_EQ(files.make_directory(path), FileError::kNone);
+  EXPECT_EQ(files.snapshot().directories, paths);
+}
+
 TEST(FileSystem, PowerLossNeverTouchesSyncedBytes) {
   for (const UnsyncedData kind : {UnsyncedData::kLost,
                                   UnsyncedData::kPrefix,

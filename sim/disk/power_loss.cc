@@ -10,6 +10,7 @@
 #include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
+#include "sim/disk/change_order.h"
 #include "sim/disk/file_system.h"
 
 namespace holdfast::sim {
@@ -64,9 +65,10 @@ void drop_forgotten(File& file, std::uint64_t key) {
     if (!change.forgotten || change.written == 0 || !coin(mix(key, change.at), Draw::kForgotten)) {
       continue;
     }
+    if (change.at >= file.bytes.size()) continue;
     std::string before = file.replaced.substr(change.replaced_at, change.replaced);
     before.resize(change.written);
-    const std::uint64_t left = file.bytes.size() - std::min(change.at, file.bytes.size());
+    const std::uint64_t left = file.bytes.size() - change.at;
     file.bytes.replace(change.at, std::min(change.written, left), before, 0, left);
   }
 }
@@ -77,8 +79,12 @@ std::vector<Undone> take_back(File& file) {
   for (std::size_t i = file.unsynced.size(); i-- > 0;) {
     const File::Change& change = file.unsynced[i];
     if (change.forgotten) continue;
-    undone.push_back({.at = change.at, .written = file.bytes.substr(change.at, change.written)});
+    // A truncation whose sync has failed is not undone, and may have removed all of a write.
+    if (change.written == 0) undone.push_back({.at = change.at, .written = {}});
+    if (change.written > 0 && change.at < file.bytes.size())
+      undone.push_back({.at = change.at, .written = file.bytes.substr(change.at, change.written)});
     file.bytes.resize(change.size_before);
+    if (change.replaced == 0) continue;
     file.bytes.replace(
         change.at, change.replaced, file.replaced, change.replaced_at, change.replaced);
   }
@@ -239,11 +245,10 @@ std::vector<bool> FileSystem::surviving_changes(UnsyncedEntries kind, std::uint6
     const std::uint64_t name = mix(hash_bytes(change.from_name), hash_bytes(change.to_name));
     const std::uint64_t occurrence = seen[name]++;
     survives[i] = coin(mix(mix(key, name), occurrence), Draw::kChange);
-    if (!survives[i]) continue;
-    // A file that durably moved or went away durably was there before.
-    for (std::size_t earlier = 0; earlier < i; ++earlier) {
-      if (pending_[earlier].entry == change.entry) survives[earlier] = true;
-    }
+  }
+  for (std::size_t i = pending_.size(); i-- > 0;) {
+    for (std::size_t earlier = 0; survives[i] && earlier < i; ++earlier)
+      if (cannot_survive_without(pending_[i], pending_[earlier])) survives[earlier] = true;
   }
   return survives;
 }
@@ -280,6 +285,9 @@ LossReport FileSystem::lose_power(const PowerLoss& loss, std::uint64_t key) {
       ++report.changes_lost;
     }
   }
+  // Lost directories may own each other through the names that they had.
+  for (const Change& change : pending_)
+    if (change.to) change.to->entries.clear();
   pending_.clear();
   used_bytes_ = 0;
   adopt_durable(*root_, "", loss, key, report);
