@@ -42,6 +42,9 @@ struct CallKind {
   To to = To::kAnyMember;
   // Performs the call.  It runs on a fiber of the member that received the call.
   std::function<void(StateMachine&, Call&)> body;
+  // Replaces `body` for a client of a service, which makes several requests.  It calls the function
+  // that it gets between two requests, where the model checker then lets anything else happen.
+  std::function<void(StateMachine&, Call&, const std::function<void()>& pause)> client = {};
 };
 
 // How much of the log an instance of the state machine (its object on one member) has applied, and

@@ -15,6 +15,7 @@
 #include "tools/testing/machines/explore/reports.h"
 #include "tools/testing/program/explore.h"
 #include "tools/testing/program/explore_report.h"
+#include "tools/testing/program/numbering.h"
 
 namespace holdfast::tools {
 namespace {
@@ -115,6 +116,8 @@ class MachineModel final : public ExploreModel {
     static_cast<explore::Model&>(*this) = checker::model_of(setup_);
     for (std::uint8_t kind = 0; kind < checker::kFirstCall + setup_.calls.size(); ++kind)
       operations.push_back(setup_.name_of(kind));
+    for (const std::uint8_t kind : setup_.resumes())
+      operations.push_back(setup_.name_of(kind));
     use_usual_names(settings, "budget");
     use_usual_names(settings, "where");
     if (std::string problem = apply_common_settings(settings, *this); !problem.empty()) {
@@ -128,6 +131,10 @@ class MachineModel final : public ExploreModel {
                          {"tears", std::to_string(setup_.tears)}};
     for (const char* const setting : {"after", "where", "seed", "trust-digest", "audit"})
       if (settings.has(setting)) schedule_settings[setting] = settings.get(setting);
+    if (definition_.service) schedule_settings["clients"] = setup_.slow_clients ? "slow" : "eager";
+    const auto numbering = apply_numbering(settings, *this, checker::kFirstCall);
+    if (!numbering) return numbering.error();
+    setup_.renumbered = *numbering;
     return check_budget();
   }
 
@@ -157,6 +164,10 @@ class MachineModel final : public ExploreModel {
     if (!setup_.slow_files && settings.get("files") != "eager") {
       return refusal("files", "'slow' or 'eager'");
     }
+    // A schedule without this setting has no events that resume clients.
+    const std::string clients = settings.get("clients", settings.is_replay ? "eager" : "slow");
+    if (clients != "slow" && clients != "eager") return refusal("clients", "'slow' or 'eager'");
+    setup_.slow_clients = clients == "slow" && definition_.service;
     setup_.seed = sim::parse_unsigned(settings.get("seed"));
     if (settings.has("seed") && !setup_.seed) return refusal("seed", "a number");
     setup_.trusts_digest = settings.has("trust-digest");
@@ -264,6 +275,11 @@ class ExplorableMachine final : public Explorable {
               "WORD",
               "slow (default): anything may happen while a job on files waits; eager: only a crash "
               "may, which leaves fewer states"},
+             {"clients",
+              "WORD",
+              "slow (default): anything may happen between two requests of a service's client; "
+              "eager: nothing may, which leaves fewer states and misses orders of requests"},
+             numbering_setting(),
              {"tears", "N", "cut each unsynced write at so many places (default 1, the middle)"},
              {"seed", "N", "for calls that draw numbers: search with this one sequence of draws"},
              {"trust-digest",
@@ -278,6 +294,10 @@ class ExplorableMachine final : public Explorable {
             call_names(definition_),
             default_budget(definition_),
             kDefaultMegabytes)};
+  }
+
+  std::vector<ModelSettings> searches(const ModelSettings& given) const override {
+    return searches_by_numbering(*this, given, checker::kFirstCall);
   }
 
   MadeModel model(const ModelSettings& settings) const override {

@@ -12,6 +12,7 @@
 #include "tools/holdfast-sim/explore/picture.h"
 #include "tools/holdfast-sim/picture/recorder.h"
 #include "tools/testing/program/explore.h"
+#include "tools/testing/program/numbering.h"
 #include "tools/testing/program/protocol_subject.h"
 #include "tools/testing/protocols/plans.h"
 #include "tools/testing/protocols/schedules.h"
@@ -87,9 +88,14 @@ class ExplorableProtocol final : public Explorable {
                       fmt::format("turn a switch on; this protocol has: {}{}",
                                   fmt::join(switches, ", "),
                                   switches.empty() ? "none" : "")},
+                     numbering_setting(),
                      {"out", "FOLDER", "where a schedule goes without --save (holdfast-failures)"}},
         .help = fmt::format("the actions are the protocol's requests; --states is {} by default\n",
                             kDefaultStates)};
+  }
+
+  std::vector<ModelSettings> searches(const ModelSettings& given) const override {
+    return searches_by_numbering(*this, given, protocol_.requests.size());
   }
 
   MadeModel model(const ModelSettings& settings) const override {
@@ -120,6 +126,9 @@ class ExplorableProtocol final : public Explorable {
     if (std::string problem = apply_common_settings(settings, *model); !problem.empty()) {
       return tl::unexpected(std::move(problem));
     }
+    const auto numbering = apply_numbering(settings, *model, protocol_.requests.size());
+    if (!numbering) return tl::unexpected(numbering.error());
+    model->code = user::model_of(variant, *numbering).code;
     // A schedule file still plays after the protocol's bounds have been lowered.
     if (settings.is_replay) {
       constexpr std::uint8_t kMost = 255;

@@ -38,6 +38,11 @@ Texts coverage_of(const checker::Setup& setup) {
   Texts all{start};
   all.emplace_back(
       "calls for the coordinator go to any member that has been coordinator since its boot");
+  if (setup.definition->service) {
+    all.emplace_back(setup.slow_clients
+                         ? "anything may happen between two requests of a client"
+                         : "a client never pauses, so some orders of requests are missing");
+  }
   all.emplace_back(setup.bounds.links == explore::Links::kConnections
                        ? "frames keep their order on each connection, which may stall forever"
                        : "any frame may overtake any other, or be lost");
@@ -130,7 +135,8 @@ Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
     text += fmt::format("  crash points reached: {}\n", fmt::join(reached.moments, ", "));
   }
   if (!explored.walked) {
-    text += list_text("covered", coverage_of(setup)) + list_text("assumed", assumptions_of(setup));
+    text +=
+        list_text("covered", coverage_of(setup)) + list_text("assumed", report.model.assumptions);
   }
   for (const std::string& name : in_vain) {
     text += fmt::format(

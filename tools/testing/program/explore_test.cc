@@ -21,6 +21,7 @@
 #include "tools/testing/definition/checks.h"
 #include "tools/testing/definition/simulation.h"
 #include "tools/testing/machines/explore/folder.h"
+#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {
@@ -131,8 +132,12 @@ class ExploreOwn : public ::testing::Test {
   ~ExploreOwn() override { std::filesystem::remove_all(folder_); }
 
   int explore(const Definition& definition, const std::string& arguments) {
+    return explore(explorable_state_machine(definition), arguments);
+  }
+
+  int explore(const std::shared_ptr<const Explorable>& subject, const std::string& arguments) {
     CLI::App app;
-    const auto run = add_explore(app, {explorable_state_machine(definition)}, "list_test");
+    const auto run = add_explore(app, {subject}, "list_test");
     return aloud([&] {
       try {
         app.parse("explore --save " + file_ + " " + arguments);
@@ -475,6 +480,149 @@ TEST_F(ExploreOwn, WhatIsNotModelledDoesNotPass) {
   EXPECT_EQ(explore(sleeps, arguments), 15) << said_;
   EXPECT_THAT(said_, HasSubstr("'act' never succeeded"));
   EXPECT_EQ(explore(sleeps, arguments + ",alarm=1"), 0) << said_;
+}
+
+using Orders = std::set<std::string>;
+
+// A service that remembers its commands.
+struct Commands {
+  std::string apply(const Command& command) { return all += command.bytes; }
+
+  std::string query(std::string_view) const { return all; }
+
+  void save(Sink& out) const { out.write(all); }
+
+  void restore(Source& in) { in.read(all); }
+
+  std::string all;
+};
+
+// The clients `a` and `b` submit their names, and then the capitals; `w` submits its number.
+testing::Simulation<Commands> commands_with(std::function<bool(const Commands&)> condition) {
+  testing::Simulation<Commands> simulation("commands");
+  for (const std::string letters : {"aA", "bB"}) {
+    simulation.client(letters.substr(0, 1), [letters](testing::Session& s) {
+      s.submit(letters.substr(0, 1));
+      s.submit(letters.substr(1));
+    });
+  }
+  simulation.client("w", [](testing::Session& s) { s.submit(std::to_string(s.number())); });
+  return simulation.always("condition", std::move(condition));
+}
+
+testing::Simulation<Commands> collecting(Orders& orders, std::size_t length) {
+  return commands_with([&orders, length](const Commands& state) {
+    if (state.all.size() == length) orders.insert(state.all);
+    return true;
+  });
+}
+
+TEST_F(ExploreOwn, ReachesEveryOrderOfAServicesRequests) {
+  const Orders all{"aAbB", "abAB", "abBA", "baAB", "baBA", "bBaA"};
+  Orders orders;
+  EXPECT_EQ(explore(collecting(orders, 4), "--budget a=1,b=1 --audit"), 0) << said_;
+  EXPECT_EQ(std::exchange(orders, {}), all);
+  EXPECT_EQ(explore(collecting(orders, 4), "--budget a=1,b=1 --members 1 --files eager"), 0);
+  EXPECT_EQ(std::exchange(orders, {}), all);
+  EXPECT_EQ(explore(collecting(orders, 6), "--after a --budget a=1,b=1 --members 2"), 0) << said_;
+  EXPECT_EQ(std::exchange(orders, {}).size(), 6u);
+  EXPECT_EQ(explore(collecting(orders, 4), "--budget a=1,b=1 --clients eager"), 0) << said_;
+  EXPECT_EQ(orders.size(), 4u);
+  EXPECT_THAT(said_, HasSubstr("some orders of requests are missing"));
+}
+
+TEST_F(ExploreOwn, BothEnginesPauseClientsAlike) {
+  const auto simulation = commands_with([](const Commands&) { return true; });
+  const std::string line = "--members 1 --budget a=1,b=1,crash=1";
+  EXPECT_EQ(certificate(simulation, line).at("states_sum"),
+            certificate(simulation, line + " --engine replay").at("states_sum"));
+}
+
+TEST_F(ExploreOwn, ReplaysSchedulesWithAndWithoutPauses) {
+  const auto never = [](const std::string& order) {
+    return commands_with([order](const Commands& state) { return state.all != order; });
+  };
+  EXPECT_EQ(explore(never("abBA"), "--budget a=1,b=1"), 12) << said_;
+  EXPECT_EQ(replay(never("abBA")), 12) << said_;
+  EXPECT_EQ(explore(never("aA"), "--budget a=1 --clients eager"), 12) << said_;
+  // As release 0.3.0 writes it.
+  std::string text = read_file(file_).value();
+  const std::string setting = "clients eager\n";
+  ASSERT_EQ(write_file(file_, text.erase(text.find(setting), setting.size())), "");
+  EXPECT_EQ(replay(never("aA")), 12) << said_;
+}
+
+TEST_F(ExploreOwn, MoreClientsThanItCanResumeDoNotPass) {
+  const auto simulation = commands_with([](const Commands&) { return true; });
+  const std::string line = "--members 1 --after w,b,snapshot,barrier --budget a=3";
+  EXPECT_EQ(explore(simulation, line), 14) << said_;
+  EXPECT_THAT(said_, HasSubstr("has 3 clients between two requests"));
+  EXPECT_EQ(explore(simulation, line + " --clients eager"), 0) << said_;
+}
+
+TEST_F(ExploreOwn, BeginsClientsOfOneKindInEveryOrderIfAsked) {
+  Orders orders;
+  EXPECT_EQ(explore(collecting(orders, 3), "--members 1 --after w --budget w=2"), 0) << said_;
+  EXPECT_THAT(orders, ElementsAre("123"));
+  EXPECT_THAT(said_, HasSubstr("--numbering all tries each order"));
+  EXPECT_EQ(explore(collecting(orders, 3), "--members 1 --after w --budget w=2 --numbering all"),
+            0);
+  EXPECT_THAT(orders, ElementsAre("123", "132"));
+  const auto rising = commands_with([](const Commands& state) { return state.all != "312"; });
+  EXPECT_EQ(explore(rising, "--members 1 --budget w=3 --numbering all"), 12) << said_;
+  EXPECT_EQ(replay(rising), 12) << said_;
+  for (const std::string wrong : {"w=2 --numbering w=1+1", "w=2 --numbering a=2+1"}) {
+    EXPECT_EQ(explore(rising, "--budget " + wrong), 2);
+    EXPECT_THAT(said_, HasSubstr("is no order of calls"));
+  }
+  EXPECT_EQ(explore(rising, "--budget w=7 --numbering all"), 2);
+  EXPECT_THAT(said_, HasSubstr("over 1000 orders"));
+}
+
+TEST_F(ExploreOwn, ReachesEveryOrderOfAStateMachinesCalls) {
+  Orders orders;
+  const Simulation simulation = list_simulation(nullptr, [&](List& l) {
+    if (l.text.size() == 12) orders.insert(l.text);
+  });
+  const std::string line = "--members 1 --budget append=2,append:b=2";
+  EXPECT_EQ(explore(simulation, line), 0) << said_;
+  EXPECT_EQ(orders.size(), 6u);
+  EXPECT_EQ(explore(simulation, line + " --numbering all"), 0) << said_;
+  EXPECT_EQ(orders.size(), 24u);
+}
+
+// A process that remembers the numbers of its calls.
+class Numbers final : public testing::ProtocolProcess {
+ public:
+  explicit Numbers(Orders& orders) : orders_(orders) {}
+
+  void start() override {}
+
+  void on_frame(const Frame&) override {}
+
+  void on_call(const Call& call) override {
+    all_ += std::to_string(call.number);
+    if (all_.size() == 4) orders_.insert(all_);
+  }
+
+  std::optional<std::string> digest() const override { return all_; }
+
+ private:
+  Orders& orders_;
+  std::string all_;
+};
+
+TEST_F(ExploreOwn, ReachesEveryOrderOfAProtocolsCalls) {
+  Orders orders;
+  const testing::Protocol protocol{
+      .name = "numbers",
+      .nodes = 1,
+      .make = [&](testing::NodeContext&) { return std::make_unique<Numbers>(orders); },
+      .calls = {{.name = "a", .explored = 2}, {.name = "b", .explored = 2}}};
+  EXPECT_EQ(explore(explorable_protocol(protocol), ""), 0) << said_;
+  EXPECT_EQ(orders.size(), 6u);
+  EXPECT_EQ(explore(explorable_protocol(protocol), "--numbering all"), 0) << said_;
+  EXPECT_EQ(orders.size(), 24u);
 }
 
 TEST_F(ExploreOwn, ALimitLeavesNoCertificate) {

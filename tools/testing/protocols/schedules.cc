@@ -22,8 +22,13 @@ constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries
 // One life of a node in the checker, whose disk is the bytes that were saved last.
 class Player final : public explore::Actor, private ProcessHost {
  public:
-  Player(const Variant& variant, NodeId id, const Ports& ports, const explore::Image& image)
+  Player(const Variant& variant,
+         const Renumbering& renumbered,
+         NodeId id,
+         const Ports& ports,
+         const explore::Image& image)
       : protocol_(variant.protocol),
+        renumbered_(renumbered),
         id_(id),
         tracer_(ports.tracer),
         image_(image),
@@ -55,7 +60,7 @@ class Player final : public explore::Actor, private ProcessHost {
       return process_adapter_.on_request(protocol_.requests[operation.kind].name,
                                          operation.serial + 1);
     const std::size_t kind = operation.kind - protocol_.requests.size();
-    const std::uint64_t number = operation.serial * protocol_.calls.size() + kind + 1;
+    const std::uint64_t number = renumbered_(operation).serial * protocol_.calls.size() + kind + 1;
     Call call = make_call(protocol_.calls[kind], number, protocol_.keys.front(), number);
     call.member = id_;
     tracer_.record(kCallState, {}, testing::to_text(History{call}));
@@ -102,6 +107,7 @@ class Player final : public explore::Actor, private ProcessHost {
   }
 
   const Protocol& protocol_;
+  const Renumbering& renumbered_;
   const NodeId id_;
   Tracer& tracer_;
   explore::Image image_;
@@ -113,7 +119,9 @@ class Player final : public explore::Actor, private ProcessHost {
 
 class ProtocolNodeFactory final : public explore::NodeFactory, public explore::Oracle {
  public:
-  explicit ProtocolNodeFactory(const Variant& variant) : variant_(variant) {}
+  ProtocolNodeFactory(const Variant& variant, Renumbering renumbered)
+      : variant_(variant),
+        renumbered_(std::move(renumbered)) {}
 
   explore::Node nodes() const override {
     return static_cast<explore::Node>(variant_.protocol.nodes);
@@ -125,7 +133,7 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
                                        std::uint32_t,
                                        const Ports& ports,
                                        const explore::Image& image) const override {
-    return std::make_unique<Player>(variant_, explore::id_of(node), ports, image);
+    return std::make_unique<Player>(variant_, renumbered_, explore::id_of(node), ports, image);
   }
 
   std::string name_of(std::uint8_t kind) const override {
@@ -163,6 +171,7 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
 
  private:
   const Variant variant_;
+  const Renumbering renumbered_;
 };
 
 explore::Bounds bounds_of(const Protocol& protocol) {
@@ -189,8 +198,8 @@ explore::Bounds bounds_of(const Protocol& protocol) {
 
 }  // namespace
 
-explore::Model model_of(const Variant& variant) {
-  const auto code = std::make_shared<ProtocolNodeFactory>(variant);
+explore::Model model_of(const Variant& variant, const Renumbering& renumbered) {
+  const auto code = std::make_shared<ProtocolNodeFactory>(variant, renumbered);
   return {.code = {code, code},
           .bounds = bounds_of(variant.protocol),
           .terms = kTerms,

@@ -3,6 +3,7 @@
 // Runs the model checker on a user's protocol.  It tries every order of network messages, durable
 // writes, client requests and faults within Protocol::bounds.
 
+#include <functional>
 #include <vector>
 
 #include "sim/explore/driver/exploration.h"
@@ -12,9 +13,13 @@
 
 namespace holdfast::testing::user {
 
+// Replaces the serial number of an operation, so that calls can begin in any order of their
+// numbers.
+using Renumbering = std::function<explore::Operation(explore::Operation)>;
+
 // Returns a model of the protocol, limited by Protocol::bounds.  The protocol must outlive the
 // model.  Requires: validate() reports no problem for the protocol.
-explore::Model model_of(const Variant& variant);
+explore::Model model_of(const Variant& variant, const Renumbering& renumbered = std::identity());
 
 // Takes the `events` of one execution of such a model, and passes them to the user's property
 // checkers (Protocol::judges).  Returns their verdict and a readable timeline, in which each event

@@ -19,6 +19,19 @@ Command command_of(const AppliedCommand& applied) {
   return {applied.bytes, applied.position, applied.time_ms, applied.client == 0};
 }
 
+Leader tick_of(ServiceObject& object, std::uint64_t time_ms) {
+  Leader leader(time_ms);
+  object.tick(leader);
+  return leader;
+}
+
+std::string submitted_text(const Leader& leader) {
+  std::string text;
+  for (const std::string& command : leader.commands())
+    text += (text.empty() ? "" : ", ") + in_quotes(command);
+  return text.empty() ? "nothing" : text;
+}
+
 }  // namespace
 
 std::string Tagged::encode() const {
@@ -79,9 +92,24 @@ bool CheckedService::differ(std::string_view property,
   return true;
 }
 
-std::uint64_t CheckedService::invented_time(bool is_from_tick) const {
-  const auto ticks = std::ranges::count(commands_, 0u, &AppliedCommand::client) + is_from_tick;
-  return kInventedStartMs + static_cast<std::uint64_t>(ticks) * kDayMs + commands_.size();
+std::uint64_t CheckedService::last_time() const {
+  return commands_.empty() ? kInventedStartMs - 1 : commands_.back().time_ms;
+}
+
+// A day later, everything is due.  But a command that is on its way may renew a lease, and wins
+// that race only against a tick at the lease's very end: the first time that submits as much.
+std::uint64_t CheckedService::invented_time_of_tick() const {
+  std::uint64_t early = last_time();
+  std::uint64_t due = early + kDayMs;
+  if (!observer_.has_open_command()) return due;
+  const auto count_at = [&](std::uint64_t ms) { return tick_of(*served_, ms).commands().size(); };
+  const std::size_t all = count_at(due);
+  if (count_at(early) >= all) return due;
+  while (early + 1 < due) {
+    const std::uint64_t middle = early + (due - early) / 2;
+    (count_at(middle) >= all ? due : early) = middle;
+  }
+  return due;
 }
 
 // A field that only conditions look at shows in no answer if save() leaves it out.
@@ -105,15 +133,18 @@ void CheckedService::check_conditions(const ServiceObject* restored) const {
 }
 
 std::string CheckedService::apply(const Command& command) {
-  const Tagged request = command.is_from_tick ? Tagged{.bytes = std::string(command.bytes)}
-                                              : Tagged::decode(command.bytes);
+  Tagged request = command.is_from_tick && !observer_.invents_time
+                       ? Tagged{.bytes = std::string(command.bytes)}
+                       : Tagged::decode(command.bytes);
   if (request.first == 0 && !command.is_from_tick) return Tagged{commands_.size()}.encode();
-  AppliedCommand applied{
-      request.bytes,
-      command.position,
-      observer_.invents_time ? invented_time(command.is_from_tick) : command.time_ms,
-      request.first,
-      request.second};
+  const std::uint64_t invented_ms = command.is_from_tick
+                                        ? std::max(last_time(), std::exchange(request.second, 0))
+                                        : last_time() + 1;
+  AppliedCommand applied{request.bytes,
+                         command.position,
+                         observer_.invents_time ? invented_ms : command.time_ms,
+                         request.first,
+                         request.second};
   observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
   const std::string after = "after " + in_quotes(applied.bytes);
   for (const AppliedCommand& earlier : commands_) {
@@ -178,17 +209,40 @@ std::string CheckedService::query(std::string_view question) const {
   return Tagged{commands_.size(), 0, answer}.encode();
 }
 
+// A field that only tick() reads shows in no answer if restore() does not rebuild it.
+void CheckedService::compare_ticks(const Leader& served) const {
+  const Leader expected = tick_of(*model_, served.time_ms());
+  const auto agrees = [&](std::string_view property, std::string_view other, const Leader& its) {
+    if (its.commands() == expected.commands()) return true;
+    observer_.object(property,
+                     fmt::format("tick() submits {} for an object, but {} for {}",
+                                 submitted_text(expected),
+                                 submitted_text(its),
+                                 other),
+                     Site::here());
+    return false;
+  };
+  constexpr std::string_view kRestored =
+      "one that was restored from it; look for an index or a field that restore() does not rebuild";
+  if (!(was_restored_ ? agrees(kRestores, kRestored, served)
+                      : agrees(kDeterministic, "another one that got the same commands", served)))
+    return;
+  if (const std::unique_ptr<ServiceObject> copy = copy_of_model())
+    agrees(kRestores, kRestored, tick_of(*copy, served.time_ms()));
+}
+
 void CheckedService::tick(Leader& leader) {
   observer_.serves(0, "tick()");
   const SavedValues before = saved_of(*served_);
-  Leader own(observer_.invents_time ? invented_time(true) : leader.time_ms());
-  served_->tick(own);
-  differ(kReadsOnly,
-         "before and after tick(), the calls of save()",
-         {"", before},
-         {"", saved_of(*served_)});
+  const Leader own =
+      tick_of(*served_, observer_.invents_time ? invented_time_of_tick() : leader.time_ms());
+  if (!differ(kReadsOnly,
+              "before and after tick(), the calls of save()",
+              {"", before},
+              {"", saved_of(*served_)}))
+    compare_ticks(own);
   for (const std::string& command : own.commands())
-    leader.submit(command);
+    leader.submit(observer_.invents_time ? Tagged{0, own.time_ms(), command}.encode() : command);
 }
 
 void CheckedService::save(Sink& out) const {

@@ -4,7 +4,8 @@
 // to three objects of the user's class, and compares them:
 //
 //   the served one   gets the calls of production;
-//   the model        gets every command from the first on, and is never restored or queried;
+//   the model        gets every command from the first on, and is never restored or queried; its
+//                    tick() says what the others must submit;
 //   a copy           is restored from the model before each call.
 //
 // Its snapshots include all commands, from which a restore builds the model again.
@@ -29,7 +30,8 @@ inline constexpr std::string_view kExpected = "clients_expect";
 
 // A request or an answer of a CheckedService: a user's bytes behind two numbers.  For a request
 // these are its client and its sequence number; one with the client 0 does not reach the user's
-// class.  For an answer, `first` is the number of commands that are applied.
+// class.  For an answer, `first` is the number of commands that are applied.  With invented times,
+// a command from tick() has the time of its tick in `second`.
 struct Tagged {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
@@ -47,8 +49,11 @@ class CheckedService final : public ServiceObject {
     std::function<void(const AppliedCommands& commands)> applied = {};
     // Called before each call of the user's class, with its client or 0, and the call in words.
     std::function<void(std::uint64_t client, const std::string& call)> serves = [](auto&&...) {};
-    // If true, a command's time does not come from the log.  Each tick then lets a day pass.
+    // If true, a command's time does not come from the log.  A client's command is then a
+    // millisecond later than the last command, and one from a tick has the time of that tick.
     bool invents_time = false;
+    // For the invented time of a tick: true while a client waits for a command at this machine.
+    std::function<bool()> has_open_command = [] { return false; };
   };
 
   // Both must outlive this object.
@@ -75,7 +80,9 @@ class CheckedService final : public ServiceObject {
               const Effect& one,
               const Effect& other) const;
   void check_conditions(const ServiceObject* restored) const;
-  std::uint64_t invented_time(bool is_from_tick) const;
+  void compare_ticks(const Leader& served) const;
+  std::uint64_t last_time() const;
+  std::uint64_t invented_time_of_tick() const;
 
   const ServiceDefinition& service_;
   const Observer& observer_;

@@ -1,5 +1,6 @@
 // A service for the model checker: a state machine whose calls are the user's clients.  A client
-// runs on the member that gets the call, so all its requests go to that member.
+// runs on the member that gets the call, so all its requests go to that member.  It pauses between
+// two requests, so that each of them is an event of its own.
 
 #include <exception>
 #include <memory>
@@ -29,7 +30,9 @@ class ExploredService final : public StateMachine {
   ExploredService(Host& host, std::shared_ptr<const ServiceDefinition> service)
       : host_(host),
         service_(std::move(service)),
-        observer_{.object = std::bind_front(&ExploredService::object, this), .invents_time = true},
+        observer_{.object = std::bind_front(&ExploredService::object, this),
+                  .invents_time = true,
+                  .has_open_command = [this] { return open_commands_ > 0; }},
         replicator_(host, checked_type(*service_, observer_), {.is_automatic = false}, nullptr) {}
 
   void run() override { replicator_.run(); }
@@ -39,6 +42,14 @@ class ExploredService final : public StateMachine {
   Host& host() { return host_; }
 
   Replicator& replicator() { return replicator_; }
+
+  Replicator::Submitted submit(const protocol_service::ServiceRecord& command, Instant deadline) {
+    Log::Writer writer = host_.log().current_writer();
+    ++open_commands_;
+    Replicator::Submitted submitted = replicator_.submit(writer, command, {}, deadline);
+    --open_commands_;
+    return submitted;
+  }
 
   void object(std::string_view property, const std::string& text, Site) {
     if (violation_.empty()) violation_ = fmt::format("{}: {}", property, text);
@@ -71,20 +82,22 @@ class ExploredService final : public StateMachine {
   const std::shared_ptr<const ServiceDefinition> service_;
   const CheckedService::Observer observer_;
   std::string violation_;
+  // Replicator::digest() covers this number.
+  std::size_t open_commands_ = 0;
   Replicator replicator_;
 };
 
 class ExploredSession final : public Session {
  public:
-  ExploredSession(ExploredService& service, Call& call) : service_(service), call_(call) {}
+  ExploredSession(ExploredService& service, Call& call, const std::function<void()>& pause)
+      : service_(service),
+        call_(call),
+        pause_(pause) {}
 
   std::string submit(std::string command) override {
     const std::string request = Tagged{number(), ++sequence_, command}.encode();
-    Log::Writer writer = service_.host().log().current_writer();
-    const auto submitted = service_.replicator().submit(
-        writer,
+    const auto submitted = service_.submit(
         {protocol_service::ServiceRecord::Kind::kCommand, request, {number(), sequence_}},
-        {},
         begin_request());
     if (!submitted.result || submitted.result->kind != CommandResult::Kind::kAnswered)
       throw ClientEnd{};
@@ -138,6 +151,7 @@ class ExploredSession final : public Session {
   // Returns the deadline.
   Instant begin_request() {
     if (++requests_ > kExploredRequestsMax) throw ClientEnd{};
+    if (requests_ > 1) pause_();
     return service_.host().scheduler().now() + kExploredTimeout;
   }
 
@@ -164,6 +178,7 @@ class ExploredSession final : public Session {
 
   ExploredService& service_;
   Call& call_;
+  const std::function<void()>& pause_;
   std::uint64_t sequence_ = 0;
   std::uint64_t requests_ = 0;
   std::uint64_t draws_ = 0;
@@ -172,16 +187,18 @@ class ExploredSession final : public Session {
 };
 
 CallKind call_of(std::string name, Role role, To to, std::function<void(ExploredSession&)> body) {
-  return {std::move(name), role, to, [body](StateMachine& machine, Call& call) {
-            auto& service = static_cast<ExploredService&>(machine);
-            ExploredSession session(service, call);
-            call.input.clear();
-            const std::optional<std::string> error = run_client([&] {
-              body(session);
-              session.finish();
-            });
-            if (error) service.object(kExpected, *error, {});
-          }};
+  const auto client = [body](
+                          StateMachine& machine, Call& call, const std::function<void()>& pause) {
+    auto& service = static_cast<ExploredService&>(machine);
+    ExploredSession session(service, call, pause);
+    call.input.clear();
+    const std::optional<std::string> error = run_client([&] {
+      body(session);
+      session.finish();
+    });
+    if (error) service.object(kExpected, *error, {});
+  };
+  return {std::move(name), role, to, nullptr, client};
 }
 
 CallKind work_of(std::string_view name, bool (Replicator::*work)()) {

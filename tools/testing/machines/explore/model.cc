@@ -17,15 +17,19 @@ explore::Code code_of(const Setup& setup, bool narrates) {
   return {node_factory, std::make_shared<Oracle>(setup, *node_factory)};
 }
 
-// Until no frame is in flight and no job waits.  False: that does not come about.
-bool come_to_rest(ClusterSpace& space, explore::Node nodes) {
+// Until no frame is in flight, and no job or client waits.  False: that does not come about.
+bool come_to_rest(ClusterSpace& space, const Setup& setup) {
   constexpr unsigned kRoundsMax = 200;
+  std::vector<std::uint8_t> kinds = setup.resumes();
+  kinds.insert(kinds.begin(), kJob);
   for (unsigned round = 0; round < kRoundsMax; ++round) {
     space.start_after({{.what = Command::What::kSettle}});
     bool any = false;
-    for (explore::Node node = 0; node < nodes; ++node) {
-      const Command job{.what = Command::What::kPerform, .node = node, .operation = kJob};
-      any = space.start_after({job}).empty() || any;
+    for (const std::uint8_t kind : kinds) {
+      for (explore::Node node = 0; node < setup.members && (kind == kJob || !any); ++node) {
+        const Command work{.what = Command::What::kPerform, .node = node, .operation = kind};
+        any = space.start_after({work}).empty() || any;
+      }
     }
     if (!any) return true;
   }
@@ -38,13 +42,13 @@ std::string play_script(const Setup& setup, ClusterSpace& space) {
     space.start_after({{.what = Command::What::kBoot, .node = node}});
   std::vector<std::uint8_t> kinds = setup.script;
   kinds.insert(kinds.begin(), kElect);
-  bool rests = come_to_rest(space, setup.members);
+  bool rests = come_to_rest(space, setup);
   for (const std::uint8_t kind : kinds) {
     const Command command{.what = Command::What::kPerform, .node = 0, .operation = kind};
     if (!space.start_after({command}).empty()) {
       return fmt::format("member 1 cannot take '{}' before the search", setup.name_of(kind));
     }
-    rests = rests && come_to_rest(space, setup.members);
+    rests = rests && come_to_rest(space, setup);
   }
   // Ends the script, which a line that is not possible does not.
   space.start_after({});

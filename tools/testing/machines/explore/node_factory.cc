@@ -11,6 +11,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/fiber/event.h"
 #include "protocol/fiber/stack_note.h"
 
 #include "sim/network/sim_non_voter_network.h"
@@ -144,6 +145,8 @@ class NodeFactory::Member final : public explore::Actor,
     begin([operation](explore::NodeProcess& life) { life.perform(operation); });
     step([&] {
       if (operation.kind == kJob) return port_gate_.release();
+      const auto resume = std::ranges::find(resumes_, operation.kind);
+      if (resume != resumes_.end()) return node_.act([&] { wake(resume - resumes_.begin()); });
       node_.act([&] { operation.kind == kElect ? spawn_election() : spawn_call(operation); });
     });
   }
@@ -162,6 +165,8 @@ class NodeFactory::Member final : public explore::Actor,
       files_.add_state(hash);
       lines_.add_state(hash);
       hash.add(std::uint64_t{is_electing_});
+      for (const auto& [number, turn] : paused_)
+        hash.add(number);
       // Without an elector the node's own name leaves it out, but a machine may ask for it.
       hash.add(node_.coordinator());
       trails_.on_surroundings([&] { return view(object); });
@@ -194,6 +199,8 @@ class NodeFactory::Member final : public explore::Actor,
     const bool votes = node_.image().metadata().status == Status::kVoting;
     if (votes && !is_electing_) kinds |= explore::kinds_of(kElect);
     if (terms_ > 0) kinds |= explore::kinds_of(kRetry);
+    for (std::size_t i = 0; i < std::min(paused_.size(), resumes_.size()); ++i)
+      kinds |= explore::kinds_of(resumes_[i]);
     for (std::size_t place = 0; place < setup_.calls.size(); ++place) {
       if (terms_ > 0 || setup_.kind_of(place).to == testing::To::kAnyMember)
         kinds |= explore::kinds_of(static_cast<std::uint8_t>(kFirstCall + place));
@@ -266,6 +273,7 @@ class NodeFactory::Member final : public explore::Actor,
 
   void on_stopped(const StoreError& error) {
     has_stopped_ = true;
+    paused_.clear();
     port_gate_.drop_held();
     if (!files_.unmodelled().empty()) return unmodelled(files_.unmodelled());
     if (files_.has_failed()) return;
@@ -298,11 +306,35 @@ class NodeFactory::Member final : public explore::Actor,
     call.member = node_.options().self;
     call.is_retry = attempt != 0;
     open->told = call.input;
-    setup_.kind_of(setup_.place_of(number)).body(*host_.machine(), call);
+    const testing::CallKind& kind = setup_.kind_of(setup_.place_of(number));
+    kind.client ? kind.client(*host_.machine(), call, [&] { pause(number); })
+                : kind.body(*host_.machine(), call);
     tell_calls();
     const auto outcome = static_cast<std::uint64_t>(call.outcome);
     port_gate_.record(EventKind::kAnswered, {number, attempt, outcome}, call.output);
     calls_.erase(open);
+  }
+
+  // The fiber's trail stands for its stack.
+  void pause(std::uint64_t number) {
+    if (!setup_.slow_clients) return;
+    Event turn(node_.scheduler());
+    paused_[number] = &turn;
+    if (paused_.size() > resumes_.size()) {
+      unmodelled(fmt::format(
+          "has {} clients between two requests, which with {} kinds of calls is more than {}; "
+          "search in parts, or give --clients eager, which leaves out some orders of requests",
+          paused_.size(),
+          setup_.calls.size(),
+          kCallKindsMax));
+    }
+    const StackNote note(node_.scheduler(), "client", [&](StateHash& hash) { hash.add(number); });
+    const NotedWait wait(node_.scheduler(), "for its turn");
+    turn.wait();
+  }
+
+  void wake(std::ptrdiff_t place) {
+    paused_.extract(std::next(paused_.begin(), place)).mapped()->notify_all();
   }
 
   // What the bodies of calls have done to them.
@@ -457,6 +489,9 @@ class NodeFactory::Member final : public explore::Actor,
   std::optional<testing::Applied> told_applied_;
   StateName told_instance_;
   std::list<OpenCall> calls_;
+  const std::vector<std::uint8_t> resumes_ = setup_.resumes();
+  // The clients that are between two requests, by number, and what they wait for.
+  std::map<std::uint64_t, Event*> paused_;
   PortGate port_gate_;
   sim::SimNonVoterNetwork lines_;
   std::shared_ptr<scenarios::CheckedStore> store_;

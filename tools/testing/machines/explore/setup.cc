@@ -6,9 +6,18 @@
 
 namespace holdfast::testing::checker {
 
+std::vector<std::uint8_t> Setup::resumes() const {
+  std::vector<std::uint8_t> kinds;
+  for (std::size_t place = calls.size(); slow_clients && place < kCallKindsMax; ++place)
+    kinds.push_back(static_cast<std::uint8_t>(kFirstCall + place));
+  return kinds;
+}
+
 explore::Bounds Setup::whole_bounds() const {
   explore::Bounds whole = bounds;
   whole.budget.operations[kJob] = explore::kUnlimited;
+  for (const std::uint8_t kind : resumes())
+    whole.budget.operations[kind] = explore::kUnlimited;
   ++whole.budget.operations[kElect];
   for (const std::uint8_t kind : script)
     ++whole.budget.operations[kind];
@@ -22,7 +31,7 @@ std::uint64_t Setup::number_of(explore::Operation operation) const {
     return all[operation.serial % all.size()];
   }
   const explore::Budget budget = whole_bounds().budget;
-  std::uint64_t number = 1 + operation.serial;
+  std::uint64_t number = 1 + renumbered(operation).serial;
   for (std::uint8_t kind = kFirstCall; kind < operation.kind; ++kind)
     number += budget.operations[kind];
   return number;
@@ -68,8 +77,11 @@ std::string Setup::name_of(std::uint8_t kind) const {
     case kJob:
       return "job";
     default:
-      return calls.at(kind - kFirstCall).name;
+      break;
   }
+  const std::size_t place = kind - kFirstCall;
+  if (place < calls.size()) return calls[place].name;
+  return "resume:" + std::to_string(place - calls.size() + 1);
 }
 
 }  // namespace holdfast::testing::checker

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,7 +17,8 @@
 namespace holdfast::testing::checker {
 
 // The kinds of operations that the checker can perform on a member.  kElect starts an election, and
-// kFirstCall + i stands for Setup::calls[i].
+// kFirstCall + i stands for Setup::calls[i].  The kinds after these resume clients
+// (Setup::resumes).
 constexpr std::uint8_t kElect = 0;
 // Retries a write.  The n-th retry repeats the n-th write, wrapping around after the last write.
 // The retry may reach a member before the original attempt does.
@@ -54,6 +56,11 @@ struct Setup {
   // disk operations on the state machine's files, and the reads and deletions of the log.  If
   // false, a bulk job completes within the event that submits it, as the log's writes always do.
   bool slow_files = true;
+  // If true, the clients of a service pause between two requests (CallKind::client).
+  bool slow_clients = false;
+  // Replaces the serial number of an operation, so that calls can begin in any order of their
+  // numbers.
+  std::function<explore::Operation(explore::Operation)> renumbered = std::identity();
   // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
   // Simulation::digest() is the user's function that returns the state of the state machine.  If
@@ -67,8 +74,12 @@ struct Setup {
   // really lead to the same behaviour.
   bool audit = false;
 
+  // Returns the kinds of operations that no call needs, if clients pause.  The i-th of them resumes
+  // the i-th of the clients that have paused at a member, in the order of their numbers.
+  std::vector<std::uint8_t> resumes() const;
+
   // Returns `bounds` plus the budget for the first election and the script, and an unlimited budget
-  // for kJob.
+  // for kJob and resumes().
   explore::Bounds whole_bounds() const;
 
   // Returns the number of the call that `operation` performs.  All calls that the budget allows are
