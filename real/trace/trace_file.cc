@@ -249,7 +249,8 @@ tl::expected<std::unique_ptr<TraceReader>, std::string> TraceReader::open(const 
   }
   const int code = S_ISDIR(status.st_mode) ? EISDIR : errno;
   ::close(file);
-  if (is_short) return tl::unexpected(path + ": is too short for a trace");
+  if (is_short)
+    return tl::unexpected(path + ": is too short for a trace; give a file of holdfastd --trace");
   if (!foreign.empty()) return tl::unexpected(path + ": " + foreign);
   if (bytes == MAP_FAILED) return tl::unexpected(path + ": cannot be read: " + system_text(code));
   std::unique_ptr<TraceReader> reader(new TraceReader(

@@ -34,8 +34,7 @@ def play(program: pathlib.Path, release: pathlib.Path, folder: pathlib.Path) -> 
     understand(program, (PASSED, NOT_DETERMINISTIC), "replay", folder / "recording")
     understand(program, (PASSED,), "flight", folder / "flight")
     understand(program, (PASSED,), "flight", folder / "trace")
-    # Nobody noted what clients asked for.
-    understand(program, (SAFETY,), "judge", folder / "trace")
+    understand(program, (PASSED,), "judge", folder / "trace")
     if (folder / "shards").exists():
         understand(program, (SAFETY,), "merge", folder / "shards")
     return len(files) + len(list(folder.iterdir()))

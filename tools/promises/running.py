@@ -140,9 +140,10 @@ def _of_what_is_left(cluster: Cluster, offer: Offer) -> None:
     damaged = _say(cluster, "holdfast", "check", cluster.data(2) / "log", "--json", code=DAMAGED)
     shape_of("holdfast check --json", damaged, offer)
     traces = [cluster.folder / f"trace{member}" for member in ALL]
-    # Without notes of clients nobody has asked for what is in the log.
+    # By these notes nobody has asked for what is in the log.
+    (notes := cluster.folder / "notes").write_text("1 100 append_called 1 1 0 0\n")
     judged = _say(cluster, "holdfast-sim", "judge", *traces, "--members", MEMBERS, "--json",
-                  code=_VIOLATED)
+                  "--notes", notes, code=_VIOLATED)
     shape_of("holdfast-sim judge --json", judged, offer, ("kinds",))
     lines = [line for line in cluster.log(3).read_text().splitlines() if '"ready"' in line]
     shape_of('a line with log.format = "json"', lines[0], offer)

@@ -49,6 +49,7 @@ def test_judges(world, notes, deeds):
     everything = [*notes, deeds]
     result = chaos.judge(world, everything)
     check(result.returncode == DONE, "the judges have nothing to object to", result)
+    check(not json.loads(result.stdout)["missing"], "the judges lack no input", result)
     kinds = json.loads(result.stdout)["kinds"]
     enough = kinds["append_returned"] > 100 and kinds["read_entry"] > 100 and kinds["booted"] > 3
     check(enough, "there is enough to judge", result)

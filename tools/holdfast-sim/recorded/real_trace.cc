@@ -10,11 +10,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <string.h>
 
@@ -133,6 +135,22 @@ class NoteSource final : public Source {
   }
 
   bool next(Happening& happening) override {
+    std::string line;
+    while (line.find_first_not_of(" \t\r") == std::string::npos)
+      if (!read_line(line)) return false;
+    const std::int64_t before = happening_at_;
+    std::string wrong = parse(line, happening);
+    happening_at_ = happening.at;
+    if (wrong.empty() && happening.at < before) wrong = "is earlier than the line before";
+    if (wrong.empty()) return true;
+    error_ = fmt::format("{}:{}: {}", path_, line_, wrong);
+    return false;
+  }
+
+  std::string error() const override { return error_; }
+
+ private:
+  bool read_line(std::string& line) {
     if (!error_.empty()) return false;
     ++line_;
     if (!in_.getline(buffer_.data(), static_cast<std::streamsize>(buffer_.size()))) {
@@ -148,20 +166,12 @@ class NoteSource final : public Source {
       return false;
     }
     // The count includes the newline.
-    const std::string line(buffer_.data(),
-                           static_cast<std::size_t>(in_.gcount()) - (in_.eof() ? 0 : 1));
-    const std::int64_t before = happening_at_;
-    std::string wrong = parse(line, happening);
-    happening_at_ = happening.at;
-    if (wrong.empty() && happening.at < before) wrong = "is earlier than the line before";
-    if (wrong.empty()) return true;
-    error_ = fmt::format("{}:{}: {}", path_, line_, wrong);
-    return false;
+    line.assign(buffer_.data(), static_cast<std::size_t>(in_.gcount()) - (in_.eof() ? 0 : 1));
+    constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+    if (line_ == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
+    return true;
   }
 
-  std::string error() const override { return error_; }
-
- private:
   static std::string parse(const std::string& line, Happening& happening) {
     std::istringstream words(line);
     unsigned node = 0;
@@ -236,11 +246,29 @@ properties::Members members_of(unsigned count) {
   return members;
 }
 
+enum class Input : std::uint8_t { kComplete, kIncomplete };
+
+// The judges that compare the log with what clients asked for and were told.
+constexpr std::string_view kJudgesOfNotes[] = {"durability",
+                                               "election_completeness",
+                                               "validity",
+                                               "exactly_once",
+                                               "once_per_key",
+                                               "real_time_order",
+                                               "history",
+                                               "times"};
+
 // Lives are told apart by their first event; whoever boots again has died before, if nobody said
 // so.
 class TraceJudges {
  public:
-  explicit TraceJudges(unsigned members) : judge_set_(members_of(members)) {}
+  // `traced` are the nodes of which there is a trace.
+  TraceJudges(unsigned members, std::set<NodeId> traced)
+      : judge_set_(members_of(members)),
+        traced_(std::move(traced)) {
+    for (const NodeId id : members_of(members).ids)
+      if (!traced_.contains(id)) untraced_.push_back(id.value);
+  }
 
   // What is wrong with it as an event; empty: nothing.
   std::string hear(const Happening& happening) {
@@ -263,6 +291,7 @@ class TraceJudges {
       judge_set_.on_boot(node);
     }
     if (happening.kind == EventKind::kStopped) judge_set_.on_storage_fault(node);
+    has_clients_ = has_clients_ || !traced_.contains(node);
     ++counts_[happening.kind];
     judge_set_.on_event({.seq = ++seq_,
                          .time_ns = happening.at,
@@ -273,20 +302,33 @@ class TraceJudges {
     return "";
   }
 
-  void finish() { judge_set_.finish(); }
+  // The last checks ask what was chosen, which only the votes of all members show.
+  void finish() {
+    if (untraced_.empty()) judge_set_.finish();
+  }
+
+  std::vector<std::string> missing_inputs() const {
+    std::vector<std::string> all;
+    all.reserve(untraced_.size() + 1);
+    for (const unsigned id : untraced_)
+      all.push_back(fmt::format("a trace of member {}; give it, or correct --members", id));
+    if (!has_clients_) all.emplace_back("what clients saw; give their notes with --notes FILE");
+    return all;
+  }
 
   // Whether the judge of it can tell anything here.  Reads are the clients', who have no replica
   // (what they saw is judged by `history`); nobody says when all is healed, nor how often
   // coordinators may change.
-  static bool counts(std::string_view property) {
+  static bool applies(std::string_view property) {
     return property != "no_holes" && property != "refusals" && property != "progress" &&
            property != "steady";
   }
 
   std::vector<const properties::Violation*> violations() const {
+    const std::vector<std::string> judged = properties(Input::kComplete);
     std::vector<const properties::Violation*> found;
     for (const properties::Violation& violation : judge_set_.verdict().violations())
-      if (counts(violation.property)) found.push_back(&violation);
+      if (std::ranges::count(judged, violation.property) != 0) found.push_back(&violation);
     return found;
   }
 
@@ -294,14 +336,21 @@ class TraceJudges {
 
   const std::map<EventKind, std::uint64_t>& event_counts() const { return counts_; }
 
-  std::vector<std::string> properties() const {
+  // The properties that apply, and whose judges have such input.
+  std::vector<std::string> properties(Input input) const {
     std::vector<std::string> names;
     for (const properties::PropertyInfo* info : judge_set_.active_properties())
-      if (counts(info->name)) names.emplace_back(info->name);
+      if (applies(info->name) && input_of(*info) == input) names.emplace_back(info->name);
     return names;
   }
 
  private:
+  Input input_of(const properties::PropertyInfo& info) const {
+    const bool lacks_notes = !has_clients_ && std::ranges::count(kJudgesOfNotes, info.name) != 0;
+    const bool lacks_traces = !untraced_.empty() && info.order != properties::Order::kPerNode;
+    return lacks_notes || lacks_traces ? Input::kIncomplete : Input::kComplete;
+  }
+
   void do_deed(NodeId node, Deed deed) {
     switch (deed) {
       case Deed::kCrash:
@@ -317,6 +366,9 @@ class TraceJudges {
   }
 
   properties::JudgeSet judge_set_;
+  const std::set<NodeId> traced_;
+  std::vector<unsigned> untraced_;
+  bool has_clients_ = false;
   std::array<bool, 256> alive_{};
   std::uint64_t seq_ = 0;
   std::map<EventKind, std::uint64_t> counts_;
@@ -336,7 +388,9 @@ void print_verdict(const TraceJudges& trace_judges, bool json) {
     nlohmann::ordered_json out;
     out["verdict"] = violations.empty() ? "clean" : "violated";
     out["events"] = trace_judges.events();
-    out["properties"] = trace_judges.properties();
+    out["properties"] = trace_judges.properties(Input::kComplete);
+    out["missing"] = trace_judges.missing_inputs();
+    out["judges_off"] = trace_judges.properties(Input::kIncomplete);
     for (const auto& [kind, count] : trace_judges.event_counts())
       out["kinds"][std::string(event_name(kind))] = count;
     out["violations"] = nlohmann::ordered_json::array();
@@ -350,7 +404,11 @@ void print_verdict(const TraceJudges& trace_judges, bool json) {
   print_text("{}: {} events, judged by {} properties\n",
              violations.empty() ? "clean" : "violated",
              grouped(trace_judges.events()),
-             trace_judges.properties().size());
+             trace_judges.properties(Input::kComplete).size());
+  for (const std::string& input : trace_judges.missing_inputs())
+    print_text("missing: {}\n", input);
+  if (const auto off = trace_judges.properties(Input::kIncomplete); !off.empty())
+    print_text("judges that are off for lack of input: {}\n", fmt::join(off, ", "));
   for (const auto& [kind, count] : trace_judges.event_counts())
     print_text("  {:<20} {:>12}\n", event_name(kind), grouped(count));
 }
@@ -390,12 +448,14 @@ int judge_command(const JudgeCommand& command) {
   // Notes first: what was done to a member lies between its lives.
   for (const std::string& path : command.notes)
     merged.add(std::make_unique<NoteSource>(path));
+  std::set<NodeId> traced;
   for (const std::string& path : command.traces) {
     auto reader = TraceReader::open(path);
     if (!reader) return refuse_traces(reader.error());
+    traced.insert((*reader)->head().member);
     merged.add(std::make_unique<TraceSource>(std::move(*reader)));
   }
-  TraceJudges trace_judges(command.members);
+  TraceJudges trace_judges(command.members, std::move(traced));
   for (Happening happening; merged.next(happening);)
     if (const std::string wrong = trace_judges.hear(happening); !wrong.empty())
       return refuse_traces(wrong);
