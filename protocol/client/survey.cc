@@ -56,7 +56,7 @@ std::string change_text(const ListOfMembers& list) {
 
 Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Duration patience) {
   const Instant asked = client.dialer().now();
-  Survey::Row row{member, client.status(member.id, patience)};
+  Survey::Row row{member, status_with_retries(client, member.id, patience)};
   if (!row.status || row.status->clock_ms == 0) return row;
   const std::int64_t half_ms = (client.dialer().now() - asked).ns() / 2 / kNsPerMs;
   // Far beyond any date, and far from an overflow.
@@ -352,6 +352,20 @@ std::uint64_t percent_learned(const Survey& found, std::uint64_t lag) {
   const std::uint64_t all = found.next.value - found.begin.value;
   if (lag == 0) return 100;
   return lag >= all ? 0 : 100 * (all - lag) / all;
+}
+
+ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
+                                               NodeId member,
+                                               Duration patience) {
+  Dialer& dialer = client.dialer();
+  const Instant deadline = dialer.now() + patience;
+  while (true) {
+    auto status = client.status(member, deadline - dialer.now());
+    if (status || !status.error().text.ends_with(verdict_text(Verdict::kFull))) return status;
+    const Instant next = dialer.now() + drawn_pause(dialer.random(), client.options().pause);
+    if (next >= deadline) return status;
+    dialer.sleep_until(next);
+  }
 }
 
 }  // namespace holdfast::protocol_client

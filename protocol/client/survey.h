@@ -81,4 +81,10 @@ Survey survey_with_holds(ClusterClient& client, Duration patience);
 // Returns the percentage of the log, from 0 to 100, that a machine with this `lag` has learned.
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag);
 
+// Asks a member for its status, as survey() does.  A member without room for another connection is
+// running, and writers get in by retrying.  So this retries as well, until `patience` is over.
+ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
+                                               NodeId member,
+                                               Duration patience);
+
 }  // namespace holdfast::protocol_client

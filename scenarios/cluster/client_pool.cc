@@ -10,6 +10,7 @@
 #include "protocol/client/append_queue.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
+#include "protocol/client/survey.h"
 
 #include "scenarios/cluster/bad_requests.h"
 #include "scenarios/cluster/client_events.h"
@@ -195,8 +196,9 @@ void ClientPool::probe() {
     const bool acknowledged = append(first, calls_.new_entry(), forward);
     std::vector<ClientResult<protocol_client::MemberStatus>> all;
     for_each_node(calls_.host().listed(), [&](NodeId id) {
-      all.push_back(calls_.connect(id, Certificate::kWriter)
-                        .status(id, options_.clients.bound / kConnectParts));
+      SimClient client = calls_.connect(id, Certificate::kWriter);
+      all.push_back(
+          protocol_client::status_with_retries(client, id, options_.clients.bound / kConnectParts));
     });
     host_.probed(acknowledged, protocol_client::health_of(all).appends_work());
     scheduler_.sleep_for(options_.clients.bound / kConnectParts);

@@ -9,6 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "protocol/client/survey.h"
+
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/cluster.h"
@@ -93,6 +95,42 @@ class ClientScenarios : public testing::Test {
   RunPlan plan;
   Tally tally;
 };
+
+// Reaches a member that refuses its first three connections as full, and the next for good.
+class CrowdedDialer final : public protocol_client::Dialer, private Random {
+ public:
+  Instant now() const override { return now_; }
+
+  void sleep_until(Instant then) override { now_ = then; }
+
+  Random& random() override { return *this; }
+
+  protocol_client::ClientResult<std::unique_ptr<protocol_client::Channel>> open(
+      const protocol_client::Address&, const protocol_link::Hello&, Instant) override {
+    using protocol_link::Verdict;
+    const Verdict verdict = ++calls_ <= 3 ? Verdict::kFull : Verdict::kCluster;
+    return tl::unexpected(protocol_client::Failed{.kind = protocol_client::ErrorKind::kRefused,
+                                                  .text = std::string(verdict_text(verdict))});
+  }
+
+ private:
+  std::uint64_t draw(RandomStream) override { return 0; }
+
+  Instant now_;
+  int calls_ = 0;
+};
+
+TEST(StatusOfAFullMember, IsAskedForAgainUntilTheTimeIsUp) {
+  using protocol_link::Verdict;
+  for (const auto& [patience, last] :
+       {std::pair(ms(1000), Verdict::kCluster), {ms(60), Verdict::kFull}}) {
+    protocol_client::ClientOptions options;
+    options.members.push_back({.id = NodeId{1}});
+    protocol_client::ClusterClient client(options, std::make_unique<CrowdedDialer>());
+    EXPECT_EQ(status_with_retries(client, NodeId{1}, patience).error().text, verdict_text(last));
+    EXPECT_LT(client.dialer().now(), Instant() + std::min(patience, ms(400)));
+  }
+}
 
 TEST_F(ClientScenarios, WritersGetInWhileReadersClientPoolEveryMember) {
   for (const std::uint8_t node : {1, 2, 3})
