@@ -8,6 +8,7 @@
 
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/text.h"
+#include "sim/time_watch.h"
 
 #include "properties/facts/progress_report.h"
 #include "scenarios/cluster/cluster.h"
@@ -191,8 +192,21 @@ class Run {
     if (cluster_.clients()) heal(all_members() | NodeSet::of(cluster_.clients()->machine()));
     state_machines_->begin_last_calls(core_);
     const auto over = [&] { return state_machines_->last_calls_are_over(); };
-    if (!run_until(over, plan_.events_max))
-      undecided("the run reached the limit on events during its final calls");
+    if (!run_until(over, plan_.events_max)) end_at_limit("during its final calls");
+  }
+
+  // A long run is undecided, but one whose time stands still fails, in every profile.
+  bool end_at_limit(const std::string& when) {
+    if (const std::string text = time_watch_.standstill(); !text.empty() && !is_cut_short()) {
+      const properties::JudgeContext judges = cluster_.judge_set().context();
+      judges.verdict.add({.property = properties::kProgress.name,
+                          .failure = properties::kProgress.failure,
+                          .seq = judges.facts.seq(),
+                          .time_ns = world_.now().ns(),
+                          .text = text,
+                          .where = properties::CheckSite::current()});
+    }
+    return undecided("the run reached the limit on events " + when);
   }
 
   // Runs events until `done` or so many more; false: they ran out, or somebody ended the run.
@@ -217,6 +231,7 @@ class Run {
       const std::uint64_t before = world_.events();
       const sim::RunEnd end = world_.run_until(done, some);
       events -= std::min(events, world_.events() - before);
+      time_watch_.look(world_);
       if (end == sim::RunEnd::kQuiet && !violated() && !reached()) return false;
       if (hooks_.interrupted && hooks_.interrupted()) return undecided("interrupted");
     }
@@ -271,7 +286,7 @@ class Run {
     bool over = false;
     world_.at(end, [&] { over = true; });
     if (run_until([&] { return over; }, plan_.events_max)) return true;
-    return undecided("the run reached the limit on events in its first phase");
+    return end_at_limit("in its first phase");
   }
 
   // A random set of members, a quorum of which vote; all members if too few vote.
@@ -702,6 +717,7 @@ class Run {
   const std::unique_ptr<Rollout> rollout_;
   Cluster cluster_;
   sim::World& world_;
+  sim::TimeWatch time_watch_;
   NodeSet core_;
   // Of the core: the members.
   NodeSet must_vote_;

@@ -1,7 +1,7 @@
 # A world in one thread: machines, links, virtual time, and what goes wrong.
 holdfast_layer(sim
   HEADERS node_factory.h determinism.h event_queue.h event_record.h fault_budget.h fingerprint.h observer.h requests.h
-    sim_clock.h sim_node.h toy_node_factory.h unaccounted_bench.h world.h world_counters.h
+    sim_clock.h sim_node.h time_watch.h toy_node_factory.h unaccounted_bench.h world.h world_counters.h
     event_recorder.h fault_injector.h world_machine.h world_queue.h
   SOURCES determinism.cc event_record.cc fault_budget.cc observer.cc sim_clock.cc sim_node.cc world.cc
     event_recorder.cc fault_injector.cc world_counters.cc world_machine.cc

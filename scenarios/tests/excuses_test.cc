@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/run.h"
 
@@ -10,6 +11,28 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr sim::NodeSet kThree = sim::NodeSet::first(3);
+
+void repeat_event(sim::World& world, Duration pause) {
+  world.at(world.now() + pause, [&world, pause] { repeat_event(world, pause); });
+}
+
+TEST(Excuses, the_limit_on_events_excuses_no_run_whose_time_stands_still) {
+  StackPool stacks;
+  RunPlan plan;
+  plan.events_max = 250'000;
+  const auto run_with = [&](Duration pause) {
+    return run(plan, stacks, {.at_start = [&](Cluster& cluster) {
+                 repeat_event(cluster.world(), pause);
+               }});
+  };
+  for (const sim::Profile profile : {sim::Profile::kDefault, sim::Profile::kBeyond}) {
+    plan.world.profile = profile;
+    const RunResult stuck = run_with(Duration::nanoseconds(1));
+    ASSERT_EQ(stuck.exit_code, 11);
+    EXPECT_TRUE(stuck.violations.front().text.starts_with("time stands still"));
+    EXPECT_EQ(run_with(Duration::microseconds(10)).outcome, RunOutcome::kUndecided);
+  }
+}
 
 TEST(Excuses, a_member_counts_for_a_quorum_unless_its_disk_was_lost) {
   MembershipTracker tracker({.members = kThree, .quorum = 2});

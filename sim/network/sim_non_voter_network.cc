@@ -80,11 +80,17 @@ bool SimNonVoterNetwork::is_over(const Frame& frame) const {
   return head.caller == self_.value && find({head.caller}, head.number) == ends_.end();
 }
 
+// Nobody hears that a caller has hung up, so a caller that keeps trying leaves thousands of ends
+// here.  Those in use are among the newest or the oldest.
 std::map<ConnectionId, SimNonVoterNetwork::End>::const_iterator SimNonVoterNetwork::find(
     NodeId caller, std::uint64_t number) const {
-  return std::ranges::find_if(ends_, [&](const auto& entry) {
-    return entry.second.caller == caller && entry.second.number == number;
-  });
+  const auto is_it = [&](const End& end) { return end.caller == caller && end.number == number; };
+  for (auto oldest = ends_.begin(), newest = ends_.end(); oldest != newest; ++oldest) {
+    if (is_it(oldest->second)) return oldest;
+    if (--newest == oldest) break;
+    if (is_it(newest->second)) return newest;
+  }
+  return ends_.end();
 }
 
 std::optional<SimNonVoterNetwork::Heard> SimNonVoterNetwork::hear(const Frame& frame) {

@@ -110,6 +110,11 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
          .reference = kReference,
          .impact = "clients wait although no fault is left"});
   }
+  properties_.push_back({.name = user::kTimePasses,
+                         .failure = properties::FailureClass::kLiveness,
+                         .statement = "events do not go on forever while time stands still",
+                         .reference = kReference,
+                         .impact = "a process uses a whole processor, and may serve nobody"});
   properties_.push_back({.name = user::kNoException,
                          .failure = properties::FailureClass::kCrash,
                          .statement = "no process and no judge throws an exception",

@@ -30,6 +30,7 @@ class Keeper final : public ProtocolProcess {
 
   void on_timer(const std::string& name) override {
     if (name != "beat") throw std::logic_error(name);
+    if (context_.has("spins")) return context_.set_timer(name, Duration::nanoseconds(1));
     context_.send(kKeeper, context_.has("counts") ? std::to_string(++beats_) : "beat");
     context_.set_timer(name, Duration::milliseconds(20));
   }
@@ -69,7 +70,7 @@ Protocol keeper() {
   return {.name = "keeper",
           .nodes = 2,
           .make = [](NodeContext& context) { return std::make_unique<Keeper>(context); },
-          .switches = {"early", "doubles", "stops", "counts", "between"},
+          .switches = {"early", "doubles", "stops", "counts", "between", "spins"},
           .settle = Duration::seconds(10),
           .calls = {{.name = "add", .role = Role::kWrite, .repeats = true}, {"get", Role::kRead}},
           .keys = {"a"},
@@ -100,6 +101,13 @@ TEST(ProtocolCalls, EachCheckFindsItsBug) {
   const RunSummary stuck = search({keeper(), {"stops"}}, 1);
   EXPECT_EQ(stuck.violation.value().judge, kCallsSucceed);
   EXPECT_THAT(stuck.note, ::testing::StartsWith("node 1: has"));
+}
+
+TEST(ProtocolCalls, ARunWhoseTimeStandsStillFails) {
+  scenarios::RunPlan quiet;
+  quiet.world.nodes = 2;
+  EXPECT_EQ(play({keeper(), {"spins"}}, quiet, Telling::kNothing).violation.value().judge,
+            kTimePasses);
 }
 
 TEST(ProtocolCalls, TheCheckerAppliesTheChecks) {

@@ -18,6 +18,8 @@ namespace holdfast::testing::user {
 inline constexpr std::string_view kNoException = "no_exception";
 // The property that each kind of call succeeds again after the faults have ended.
 inline constexpr std::string_view kCallsSucceed = "calls_succeed";
+// Fails a run that reaches its limit on events while virtual time stands still.
+inline constexpr std::string_view kTimePasses = "time_passes";
 
 // Returns true if `text` is not empty and has only letters, digits, '-' and '_'.
 bool is_word(std::string_view text);

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/time_watch.h"
 #include "sim/world.h"
 
 #include "tools/testing/protocols/callers.h"
@@ -268,8 +269,16 @@ class Run final : private sim::NodeFactory {
 
   void run_until(const std::function<bool()>& done) {
     const std::uint64_t last = hooks_.until_event != 0 ? hooks_.until_event : kEventsMax;
-    while (!done() && world_.events() < last && !(hooks_.interrupted && hooks_.interrupted()))
+    sim::TimeWatch time_watch;
+    while (!done() && world_.events() < last && !(hooks_.interrupted && hooks_.interrupted())) {
       world_.run_until(done, std::min(kEventsPerLook, last - world_.events()));
+      time_watch.look(world_);
+    }
+    const std::string text = time_watch.standstill();
+    if (done() || world_.events() < kEventsMax || text.empty()) return;
+    run_recorder_.object(
+        {.judge = std::string(kTimePasses), .text = text, .at = world_.now(), .at_end = true},
+        "ended");
   }
 
   void request(Instant at, NodeId id, const std::string& name) {
