@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
+#include "sim/plan/text.h"
 
 #include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/catalog/close_calls.h"
@@ -14,6 +16,7 @@
 #include "scenarios/catalog/listener_scenarios.h"
 #include "scenarios/catalog/member_scenarios.h"
 #include "scenarios/catalog/mesos_scenarios.h"
+#include "scenarios/catalog/overrides.h"
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/catalog/recovery_scenarios.h"
 #include "scenarios/catalog/shares.h"
@@ -333,6 +336,44 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
 
 // --- the swarm
 
+RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
+  RunPlan plan;
+  plan.scenario = "swarm";
+  plan.world = sim::draw_world_options(seed, profile);
+  plan.cluster = draw_cluster_options(seed);
+  if (const auto key = key_of(seed, "copies"); sim::chance(key.draw(0), 300'000)) {
+    const Duration length = plan.world.length;
+    plan.cluster.witness_deadline = sim::log_uniform(key.draw(1), ms(200), ms(2000));
+    plan.world.schedule.copies_every = sim::log_uniform(key.draw(2), length / 20, length / 2);
+  }
+  overrides.apply(plan);
+  plan.faults = sim::draw_faults(plan.world);
+  WorkloadOptions workload = draw_workload(seed, plan.world.length);
+  if (plan.cluster.elections == Elections::kByElector) {
+    // No shorter than an answer can take: such a member would never hear one in time.
+    const sim::NetworkOptions& network = plan.world.network;
+    const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
+    plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
+    // Elections that nobody needs are for the other seeds; here one is an operator's, now and then.
+    const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
+    workload.elections_every = never ? Duration() : plan.world.length;
+  }
+  plan.operations = draw_operations(plan.world, workload);
+  const bool changes = sim::chance(key_of(seed, "members").draw(), 200'000);
+  // In a larger world, the changes are among the first nodes.
+  const std::int64_t nodes = plan.world.nodes;
+  plan.world.nodes = std::min<std::int64_t>(nodes, 7);
+  if (changes && nodes > 1) let_members_change(plan, 6);
+  plan.world.nodes = nodes;
+  return plan;
+}
+
+RunPlan draw_members_only_scenario(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_members_only(seed, profile);
+  plan.scenario = "members_only";
+  return plan;
+}
+
 constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
                                   {OperationKind::kFollow, 30, 4, 32},
                                   {OperationKind::kCopyAtOnce, 30, 4, 1},
@@ -370,7 +411,8 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   std::ranges::stable_sort(plan.faults, {}, &Fault::at);
 }
 
-RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
+std::optional<RunPlan> draw_with_clients_or_scripted(std::uint64_t seed, sim::Profile profile) {
+  if (sim::chance(key_of(seed, "clients").draw(), 200'000)) return draw_clients(seed, profile);
   if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "recent").draw(), 10'000))
     return draw_recent_copy(seed, profile);
   if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "stand_in").draw(), 5'000))
@@ -380,17 +422,31 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed, sim::Profile profile) {
     return sim::chance(key.draw(1), 500'000) ? draw_late_run(seed, profile)
                                              : draw_truncated_run(seed, profile);
   }
-  const bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
-  RunPlan plan = loses_disks ? draw_wipes(seed, profile) : draw_members_only(seed, profile);
+  return std::nullopt;
+}
+
+RunPlan draw_swarm_without_clients(std::uint64_t seed,
+                                   sim::Profile profile,
+                                   const Overrides& overrides) {
+  bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
+  RunPlan plan = loses_disks ? draw_wipes(seed, profile) : RunPlan();
+  loses_disks = loses_disks && overrides.suit(plan);
+  if (!loses_disks) plan = draw_ordinary(seed, profile, overrides);
   if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
     plan.cluster.first_format = kFormat3;
     plan.cluster.copies_run = sim::chance(key.draw(1), 500'000) ? 1 : 0;
   }
   add_shares(plan.operations, kSwarmShares, plan, key_of(seed, "shares"));
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
-  if (const auto key = key_of(seed, "load"); !loses_disks && sim::chance(key.draw(0), 80'000))
-    add_steady_load(plan, key);
-  return plan;
+  const auto key = key_of(seed, "load");
+  if (loses_disks || !sim::chance(key.draw(0), 80'000)) return plan;
+  // The load needs the sizes of answers that it chooses.
+  RunPlan loaded = plan;
+  overrides.apply(loaded);
+  add_steady_load(loaded, key);
+  RunPlan overridden = loaded;
+  overrides.apply(overridden);
+  return overridden == loaded ? loaded : plan;
 }
 
 // Lives that were lost before they voted: it takes many lost disks.
@@ -407,13 +463,16 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 49> kScenarios{{
+constexpr std::array<Scenario, 50> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
      draw_wipes,
      false,
      kOfLostDisks},
+    {"members_only",
+     "the swarm's ordinary runs in format 2: no clients, steady load, rescues or scrubs",
+     draw_members_only_scenario},
     {"change_members",
      "the member list changes arbitrarily, while disks are lost and the log is truncated",
      draw_change_members,
@@ -560,39 +619,35 @@ const Scenario* find_scenario(std::string_view name) {
 }
 
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
-  const bool has_clients = sim::chance(key_of(seed, "clients").draw(), 200'000);
-  RunPlan plan =
-      has_clients ? draw_clients(seed, profile) : draw_swarm_without_clients(seed, profile);
+  return draw_swarm_with(seed, profile, {});
+}
+
+bool suits_every_run(std::string_view name, std::string_view value) {
+  constexpr std::string_view kFree[] = {"store", "canary", "compat.", "disk.directories", "log."};
+  constexpr std::string_view kTied[] = {"log.newcomers",
+                                        "log.auto_initialise",
+                                        "log.elector",
+                                        "log.comparisons",
+                                        "log.preferred",
+                                        "log.first_position"};
+  const auto is_of = [&](std::string_view prefix) { return name.starts_with(prefix); };
+  const bool is_time = !sim::parse_integer(value) && sim::parse_duration(value);
+  return (is_of("service.") && name != "service.on") ||
+         (std::ranges::any_of(kFree, is_of) && std::ranges::none_of(kTied, is_of) && !is_time);
+}
+
+RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
+  const std::optional<RunPlan> special = draw_with_clients_or_scripted(seed, profile);
+  RunPlan plan = special && overrides.suit(*special)
+                     ? *special
+                     : draw_swarm_without_clients(seed, profile, overrides);
   draw_long_log_options(seed, plan.cluster);
   plan.scenario = "swarm";
   return plan;
 }
 
 RunPlan draw_members_only(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan;
-  plan.scenario = "swarm";
-  plan.world = sim::draw_world_options(seed, profile);
-  plan.cluster = draw_cluster_options(seed);
-  if (const auto key = key_of(seed, "copies"); sim::chance(key.draw(0), 300'000)) {
-    const Duration length = plan.world.length;
-    plan.cluster.witness_deadline = sim::log_uniform(key.draw(1), ms(200), ms(2000));
-    plan.world.schedule.copies_every = sim::log_uniform(key.draw(2), length / 20, length / 2);
-  }
-  plan.faults = sim::draw_faults(plan.world);
-  WorkloadOptions workload = draw_workload(seed, plan.world.length);
-  if (plan.cluster.elections == Elections::kByElector) {
-    // No shorter than an answer can take: such a member would never hear one in time.
-    const sim::NetworkOptions& network = plan.world.network;
-    const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
-    plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
-    // Elections that nobody needs are for the other seeds; here one is an operator's, now and then.
-    const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
-    workload.elections_every = never ? Duration() : plan.world.length;
-  }
-  plan.operations = draw_operations(plan.world, workload);
-  const bool changes = sim::chance(key_of(seed, "members").draw(), 200'000);
-  if (changes && plan.world.nodes > 1) let_members_change(plan, 6);
-  return plan;
+  return draw_ordinary(seed, profile, {});
 }
 
 }  // namespace holdfast::scenarios

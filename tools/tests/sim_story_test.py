@@ -14,7 +14,8 @@ import sim_testing
 from sim_testing import call, check, expect_exit, play
 
 # The canary's bug in the long runs of the swarm.
-CANARY = ("--set", "canary=1")
+CANARY = ("--scenario", "members_only", "--set", "canary=1")
+RUN_CANARY = ("run", *CANARY[1:])
 
 
 def items_of(path):
@@ -24,7 +25,7 @@ def items_of(path):
 
 def shrink(folder):
     """From `run` to a short story that fails in the same way, however many workers there are."""
-    found = call("run", *CANARY, "--seed", 132, "--shrink", "--verbose", "--jobs", 2, "--json", "run.json",
+    found = call(*RUN_CANARY, "--seed", 132, "--shrink", "--verbose", "--jobs", 2, "--json", "run.json",
                  "--summary-markdown", "summary.md", cwd=folder)
     expect_exit(found, 12)
     failure = json.loads((folder / "run.json").read_text())["failures"][0]
@@ -59,7 +60,7 @@ def shrink(folder):
     passing = call("shrink", 1, cwd=folder)
     expect_exit(passing, 2)
     check("nothing to shrink" in passing.stderr, "a run that passes is refused", passing)
-    quiet = call("run", *CANARY, "--seed", 132, "--no-shrink", cwd=folder)
+    quiet = call(*RUN_CANARY, "--seed", 132, "--no-shrink", cwd=folder)
     check("FAILED" in quiet.stdout and "shrunk:" not in quiet.stdout, "--no-shrink shrinks nothing", quiet)
 
 

@@ -1,10 +1,12 @@
 #include "tools/holdfast-sim/base/choice.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "sim/plan/knobs.h"
 #include "sim/plan/text.h"
 
+#include "scenarios/catalog/overrides.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
@@ -26,16 +28,40 @@ std::string apply(RunPlan& plan, const std::string& name, const std::string& val
   return scenarios::set_option(plan.world, plan.cluster, name, value);
 }
 
-// In a run with clients one node is no member, and the judges in their seat rely on the timeouts
-// and delays that were drawn.  Settings that were written for the swarm know of neither.  The other
-// additions of the swarm cannot be drawn again for another length.
+// Writes the settings of `choice` into `plan`.  Returns what is wrong with them, or nothing.
+std::string apply_all(const Choice& choice, RunPlan& plan) {
+  for (const auto& [name, value] : choice.settings) {
+    const std::string problem = apply(plan, name, value);
+    if (!problem.empty()) return "--set " + name + "=" + value + ": " + problem;
+  }
+  if (choice.sim_time) plan.world.length = *choice.sim_time;
+  if (is_set(choice, "nodes") && !is_set(choice, "quorum")) {
+    plan.world.quorum = plan.world.nodes / 2 + 1;
+  }
+  const std::string problem = sim::validate(plan.world);
+  return problem.empty() ? "" : "the settings are not valid: " + problem;
+}
+
+bool suits(const Choice& choice, const RunPlan& drawn) {
+  // Only the faults and operations of a run with clients can be drawn for another length.
+  if (choice.sim_time && drawn.cluster.clients.on == 0) return false;
+  RunPlan plan = drawn;
+  for (const auto& [name, value] : choice.settings)
+    if (!scenarios::suits_every_run(name, value)) apply(plan, name, value);
+  if (plan != drawn) return false;
+  // Otherwise plan_of() reports the error, if an ordinary run has it too.
+  return apply_all(choice, plan).empty() && validate(plan.cluster).empty();
+}
+
 RunPlan draw(const Choice& choice, std::uint64_t seed) {
-  RunPlan plan = choice.subject->draw(*choice.scenario, seed, choice.profile);
-  const bool is_changed =
-      !choice.settings.empty() || (choice.sim_time && plan.cluster.clients.on == 0);
-  if (choice.scenario->draw == scenarios::draw_swarm && is_changed)
-    return scenarios::draw_members_only(seed, choice.profile);
-  return plan;
+  if (choice.scenario->draw != scenarios::draw_swarm ||
+      (choice.settings.empty() && !choice.sim_time))
+    return choice.subject->draw(*choice.scenario, seed, choice.profile);
+  const auto apply_if_valid = [&](RunPlan& plan) {
+    if (RunPlan changed = plan; apply_all(choice, changed).empty()) plan = std::move(changed);
+  };
+  return scenarios::draw_swarm_with(
+      seed, choice.profile, {apply_if_valid, std::bind_front(suits, std::cref(choice))});
 }
 
 }  // namespace
@@ -54,17 +80,7 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   plan.switches.assign(choice.switches.begin(), choice.switches.end());
   if (!choice.subject->has_user_code() && choice.settings.empty() && !choice.sim_time) return plan;
   const RunPlan drawn = plan;
-  for (const auto& [name, value] : choice.settings) {
-    const std::string problem = apply(plan, name, value);
-    if (!problem.empty()) return Error("--set " + name + "=" + value + ": " + problem);
-  }
-  if (choice.sim_time) plan.world.length = *choice.sim_time;
-  if (is_set(choice, "nodes") && !is_set(choice, "quorum")) {
-    plan.world.quorum = plan.world.nodes / 2 + 1;
-  }
-  if (const std::string problem = sim::validate(plan.world); !problem.empty()) {
-    return Error("the settings are not valid: " + problem);
-  }
+  if (const std::string problem = apply_all(choice, plan); !problem.empty()) return Error(problem);
   const bool has_clients = plan.cluster.clients.on != 0;
   std::int64_t& newcomers = plan.cluster.newcomers;
   // The drawn listeners give way to three members and the clients' machine.

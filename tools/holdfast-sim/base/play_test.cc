@@ -86,7 +86,40 @@ TEST(Choice, DrawsAgainWhatWasDrawnFromSettings) {
   EXPECT_EQ(story->operations, plan_of(choice, 3)->operations);
 }
 
-TEST(Choice, WithSettingsTheSwarmHasNoClients) {
+TEST(Choice, ASettingChangesNothingElseInTheSwarm) {
+  const Choice plain{.scenario = scenarios::find_scenario("swarm")};
+  Choice choice = plain;
+  choice.settings = {{"log.erase_records_max", "7"}};
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    scenarios::RunPlan expected = plan_of(plain, seed).value();
+    expected.cluster.erase_records_max = 7;
+    EXPECT_TRUE(plan_of(choice, seed).value() == expected) << seed;
+  }
+}
+
+TEST(Choice, TheSwarmKeepsItsFeaturesWithAnotherSizeOrLength) {
+  Choice sized{.scenario = scenarios::find_scenario("swarm")};
+  Choice timed = sized;
+  sized.settings = {{"nodes", "5"}};
+  timed.sim_time = Duration::seconds(1);
+  for (const Choice& choice : {sized, timed}) {
+    std::set<std::string> features;
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+      const scenarios::RunPlan plan = plan_of(choice, seed).value();
+      const scenarios::ClusterOptions& cluster = plan.cluster;
+      if (cluster.clients.on != 0) features.insert("clients");
+      if (cluster.clients.on != 0) continue;
+      if (cluster.first_format == kFormat3) features.insert("format 3");
+      if (cluster.free_bytes != 0) features.insert("freeing");
+      if (cluster.steady_load != Duration()) features.insert("load");
+      for (const scenarios::Operation& operation : plan.operations)
+        if (operation.kind == scenarios::OperationKind::kRescue) features.insert("rescue");
+    }
+    EXPECT_THAT(features, testing::ElementsAre("clients", "format 3", "freeing", "load", "rescue"));
+  }
+}
+
+TEST(Choice, ARunWithClientsGivesWayToAnotherSize) {
   Choice choice;
   choice.scenario = scenarios::find_scenario("swarm");
   ASSERT_EQ(plan_of(choice, 3).value().cluster.clients.on, 1);

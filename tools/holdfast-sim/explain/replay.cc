@@ -16,6 +16,7 @@
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
@@ -292,7 +293,10 @@ int replay_command(const ReplayCommand& command) {
   const std::string divergence = whole ? divergence_from(*file, command.what, *record) : "";
   if (!divergence.empty()) record->divergence += divergence + "\n";
   const int code = record->exit_code();
-  if (!quiet) print_result(*record, subject_of(file->plan));
+  if (!quiet) {
+    print_result(*record, subject_of(file->plan));
+    print_text("{}", judges_off_line(subject_of(file->plan), name_of(file->plan.world.profile)));
+  }
   if (!quiet && whole && file->recording) {
     print_text("{}{}", compared_with(*file->recording, *record), record->telling);
   }

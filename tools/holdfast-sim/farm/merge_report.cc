@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/story.h"
@@ -117,7 +118,8 @@ std::string summary_text(const Merged& merged, std::string_view program) {
     text += class_text(merged, what, count.seeds, program);
   for (const Notes& notes : notes_of(merged))
     text += fmt::format("{}:\n", notes.title) + bulleted(notes.lines, "  ");
-  return text + "summary\n" + to_text(rows_of(merged)) + whole_text(merged.account, kRealTime);
+  return text + "summary\n" + to_text(rows_of(merged)) + whole_text(merged.account, kRealTime) +
+         judges_off_line(*merged.subject, merged.sweep.profile);
 }
 
 Report report_of(const Merged& merged, std::string_view program) {

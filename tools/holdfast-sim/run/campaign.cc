@@ -13,6 +13,7 @@
 
 #include "sim/fingerprint.h"
 
+#include "scenarios/catalog/overrides.h"
 #include "tools/common/build.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/progress_line.h"
@@ -356,6 +357,15 @@ void print_banner(const Campaign& campaign, std::string_view seeds) {
              campaign.jobs == 1 ? "" : "s");
   if (campaign.choice.is_first_of_several)
     print_text("only the first simulation is played; `list --names` names the others\n");
+  if (const Choice& choice = campaign.choice; choice.scenario->draw == scenarios::draw_swarm) {
+    for (const auto& [name, value] : choice.settings) {
+      if (scenarios::suits_every_run(name, value)) continue;
+      print_text("runs with clients, of `wipes` or scripted are left out unless they draw {}={}\n",
+                 name,
+                 value);
+    }
+    if (choice.sim_time) print_text("with --sim-time, runs of `wipes` or scripted are left out\n");
+  }
   std::fflush(stdout);
 }
 

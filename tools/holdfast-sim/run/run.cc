@@ -12,6 +12,7 @@
 
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/plan_runner.h"
@@ -378,6 +379,7 @@ class Session {
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     print_text("{}", summary_text(account, command_.detail));
+    print_text("{}", judges_off_line(*choice.subject, name_of(choice.profile)));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
     if (command_.gate_features && command_.detail == Detail::kWhole)
       print_text("{}", features_.counts_text());

@@ -1,8 +1,10 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "protocol/model/points.h"
 
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
@@ -108,6 +110,7 @@ Json json_of(const RunResult& result) {
           {"scenario", campaign.choice.scenario->name},
           {"planted", campaign.choice.scenario->planted},
           {"profile", name_of(campaign.choice.profile)},
+          {"judges_off", judges_off(*campaign.choice.subject, name_of(campaign.choice.profile))},
           {"arguments", arguments_of(campaign.choice)},
           {"first_seed", std::to_string(campaign.seeds.first)},
           {"seeds_asked", campaign.seeds.count},
@@ -167,6 +170,9 @@ Rows rows_of(const RunResult& result) {
                          grouped(account.failed),
                          grouped(account.quarantined),
                          grouped(account.undecided))}};
+  if (const auto off = judges_off(*campaign.choice.subject, name_of(campaign.choice.profile));
+      !off.empty())
+    rows.emplace_back("judges that are off", fmt::format("{}", fmt::join(off, ", ")));
   for (auto& row : call_rows(account))
     rows.push_back(std::move(row));
   if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());

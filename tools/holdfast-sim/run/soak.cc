@@ -16,6 +16,7 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/holdfast-sim/base/input.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"
@@ -119,8 +120,9 @@ class Soak {
       result.account = *first_half_ += result.account;
       result.account.fingerprint = fingerprint;
     }
-    print_text("{}this source hash, {}, profile {}, in all: {}\n",
+    print_text("{}{}this source hash, {}, profile {}, in all: {}\n",
                summary_text(result.account, Detail::kWhole),
+               judges_off_line(*campaign_.choice.subject, range_.profile),
                range_.scenario,
                range_.profile,
                to_string(total));

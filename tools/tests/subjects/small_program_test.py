@@ -13,7 +13,8 @@ def commands(folder):
     """The commands that it prints work as typed, and for the others it names holdfast-sim."""
     lines = []
     for flags in (("canary", "--no-shrink"), ("canary",),
-                  ("--set", "canary=1", "--seed", 132, "--shrink-budget", "50ms", "--shrink")):
+                  ("members_only", "--set", "canary=1", "--seed", 132, "--shrink-budget", "50ms",
+                   "--shrink")):
         expect_exit(found := call("run", *flags, cwd=folder), 12)
         lines += re.findall(r"^ *(?:replay|or): +(.*)", found.stdout, re.M)
     check(len(lines) == 4, "it prints how to replay the file, the seed and the small files", found)
