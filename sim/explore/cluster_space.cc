@@ -356,6 +356,8 @@ void ClusterSpace::add_down(
 }
 
 std::uint32_t ClusterSpace::ruled(std::uint32_t ruling, Observation seen) {
+  // A script goes on after a violation, and its later events must not hide the violation.
+  if (scripted_ && !rulings_[ruling].violation.empty()) return ruling;
   const std::uint64_t key = std::uint64_t{ruling} << 32 | seen;
   const auto [place, fresh] = known_rulings_.try_emplace(key, 0);
   if (fresh) {

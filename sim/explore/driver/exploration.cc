@@ -108,6 +108,7 @@ class Exploration {
   Explored run() && {
     explored_.bounds = model_.whole_bounds();
     explored_.unreachable = play_script();
+    if (fails_in_script()) return std::move(explored_);
     if (!explored_.unreachable.empty()) {
       explored_.result.ending = Ending::kStopped;
       return std::move(explored_);
@@ -154,6 +155,20 @@ class Exploration {
     activity_.last_step = [&] { return last_step(); };
     enter_code(activity_);
     return model_.script ? model_.script(space_) : space_.start_after({});
+  }
+
+  // A violation during the script is the result, also if the rest of the script was not possible.
+  bool fails_in_script() {
+    Transitions start;
+    space_.initial(start);
+    const std::string violation = space_.violation(start.next(0));
+    if (violation.empty() || !members_.problem().empty()) return false;
+    explored_.unreachable.clear();
+    explored_.result.ending = Ending::kViolation;
+    explored_.result.violation.text = violation;
+    explored_.script_events = space_.start_events().size();
+    confirm(after_script({}));
+    return true;
   }
 
   // `walk` is given the function that says whether to go on, and stores its violation.

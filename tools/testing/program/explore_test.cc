@@ -552,6 +552,14 @@ TEST_F(ExploreOwn, ReplaysSchedulesWithAndWithoutPauses) {
   EXPECT_EQ(replay(never("aA")), 12) << said_;
 }
 
+TEST_F(ExploreOwn, ReportsAViolationThatIsOverWhenTheSearchBegins) {
+  const auto simulation = commands_with([](const Commands& state) { return state.all != "a"; });
+  for (const std::string engine : {"", " --engine replay", " --walks 1"}) {
+    EXPECT_EQ(explore(simulation, "--members 1 --after a --budget b=1" + engine), 12) << said_;
+    EXPECT_EQ(replay(simulation), 12) << said_;
+  }
+}
+
 TEST_F(ExploreOwn, MoreClientsThanItCanResumeDoNotPass) {
   const auto simulation = commands_with([](const Commands&) { return true; });
   const std::string line = "--members 1 --after w,b,snapshot,barrier --budget a=3";
