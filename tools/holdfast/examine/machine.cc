@@ -16,6 +16,7 @@
 
 #include "real/config/descriptors.h"
 #include "real/member/member.h"
+#include "real/member/noted_damage.h"
 #include "real/server/preflight.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
@@ -104,6 +105,13 @@ Finding examine_start(const real::Config& config) {
   }
   const auto said = real::check_before_start(config);
   if (!said) return {kProblem, "start", said.error().text, "The member cannot start until then."};
+  if (real::damage_noted_in(config.self->data_directory)) {
+    return {kProblem,
+            "start",
+            *said,
+            "Run `holdfast check` on the directory. If it fails, keep a copy, and replace the "
+            "member's disk."};
+  }
   if (said->find("warning: ") == std::string::npos) return {kFine, "start", *said};
   return {kWarning, "start", *said, "Give the machine that address, or correct the file."};
 }

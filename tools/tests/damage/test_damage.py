@@ -1,6 +1,7 @@
 """A real member finds damage in each of its files, and remembers it."""
 
 import os
+import re
 import resource
 import subprocess
 
@@ -33,11 +34,17 @@ class Single:
     def newest(self, pattern):
         return max(self.data.glob(pattern))
 
+    def run(self, program, *arguments, **options):
+        return subprocess.run([self.cluster.programs / program, *arguments], text=True, timeout=120,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
+                              **options)
+
+    def check(self, **options):
+        return self.run("holdfast", "check", self.data, **options)
+
     def daemon(self, *flags, **options):
         """Runs a start that ends by itself."""
-        line = [self.cluster.programs / "holdfastd", "--config", self.cluster.config(1), *flags]
-        return subprocess.run(line, text=True, timeout=120, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, check=False, **options)
+        return self.run("holdfastd", "--config", self.cluster.config(1), *flags, **options)
 
 
 @pytest.fixture
@@ -91,18 +98,20 @@ def test_a_scrub_finds_a_changed_byte_and_a_start_knows_it(member, pattern, text
     assert member.cluster.stop(1) == DAMAGED
     finding = (member.data / "log/damage").read_text().strip()
     assert finding
-    done = member.daemon()
-    assert done.returncode == DAMAGED and "has found damage" in done.stdout, done.stdout
+    for done in (member.daemon(), member.check()):
+        assert done.returncode == DAMAGED and "has found damage" in done.stdout, done.stdout
     assert "has found damage" in member.daemon("--check").stdout
     assert (member.data / "log/damage").read_text().strip() == finding
 
 
-def test_a_start_that_finds_the_files_intact_forgets_the_damage(member):
+def test_only_a_start_that_finds_the_files_intact_forgets_the_damage(member):
     table = member.newest("log/*.ldb")
     sound = table.read_bytes()
     flip(table, b"entry 50")
     wait_until(member.cluster.ended, "the member stops", member.cluster)
     assert member.cluster.stop(1) == DAMAGED
+    examined = member.run("holdfast", "doctor", "--config", member.cluster.config(1)).stdout
+    assert re.search(r"problem +start .*-> Run `holdfast check`", examined, re.S), examined
     table.write_bytes(sound)
     member.start()
     assert not (member.data / "log/damage").exists()
@@ -112,13 +121,16 @@ def test_a_start_that_finds_the_files_intact_forgets_the_damage(member):
 @pytest.mark.parametrize("end", ["stop", "kill"])
 def test_damage_in_the_last_write_is_no_unfinished_write(member, end):
     getattr(member.cluster, end)(1)
+    assert member.check().returncode == DONE
     log = member.newest("log/*.log")
     os.truncate(log, log.read_bytes().rindex(b"PREC"))
-    done = member.daemon()
-    assert done.returncode == DAMAGED and "had synced" in done.stdout, done.stdout
+    rescue = member.run("holdfast", "rescue", "read", member.data, "--output",
+                        member.data.parent / "rescued")
+    for done in (member.check(), rescue, member.daemon()):
+        assert done.returncode == DAMAGED and "had synced" in done.stdout, done.stdout
 
 
-@pytest.mark.parametrize("pattern", ["CURRENT", "MANIFEST-*", "*.ldb"])
+@pytest.mark.parametrize("pattern", ["CURRENT", "MANIFEST-*", "*.log", "*.ldb"])
 def test_a_huge_file_is_not_read_into_memory(member, pattern):
     def limit_memory():
         resource.setrlimit(resource.RLIMIT_DATA, (MEMORY, MEMORY))
@@ -131,5 +143,5 @@ def test_a_huge_file_is_not_read_into_memory(member, pattern):
     for file in (member.data / "log/damage", member.newest("log/" + pattern)):
         os.truncate(file, 0)
         os.truncate(file, HUGE)
-    done = member.daemon(preexec_fn=limit_memory)
-    assert done.returncode == DAMAGED, done.stdout
+    for done in (member.check(preexec_fn=limit_memory), member.daemon(preexec_fn=limit_memory)):
+        assert done.returncode == DAMAGED, done.stdout
