@@ -133,12 +133,12 @@ void Replicator::note_setback(const Setback& setback, const Saved& saved) {
   failed_ = {.count = failed_.count + 1,
              .needed_bytes = lacks_room ? kSnapshotCopies * saved.snapshot.sum.size : 0,
              .why = lacks_room ? "" : setback.why};
-  Journal::Fields fields{{"why", setback.why}};
-  if (lacks_room) fields.push_back({"missing_bytes", std::to_string(setback.missing_bytes)});
-  fields.push_back({"next",
-                    std::string(lacks_room ? "free that much space on this disk; " : "") +
-                        "the log grows until a later attempt succeeds"});
-  say(Level::kWarning, "snapshot_failed", fields);
+  const std::string remedy = lacks_room ? "free that much space on this disk; " : "";
+  say(Level::kWarning,
+      "snapshot_failed",
+      {{"why", setback.why},
+       {"missing_bytes", std::to_string(setback.missing_bytes)},
+       {"next", remedy + "the log grows until a later attempt succeeds"}});
 }
 
 // One piece is in flight at a time, so commands keep their share.

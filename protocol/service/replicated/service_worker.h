@@ -43,7 +43,7 @@ class ServiceCall {
   static constexpr std::string_view kTick = "tick()";
   static constexpr std::string_view kSpool = "the temporary file";
 
-  // `name` is one of the above.
+  // `name` must outlive this object.
   explicit ServiceCall(std::string_view name) : name_(name) {}
 
   std::string_view name() const { return name_; }
@@ -103,6 +103,12 @@ class ServiceWorker {
                     })
               .has_value());
     return std::move(**result);
+  }
+
+  // Runs a job that the caller neither watches nor withdraws.
+  template <typename Job>
+  auto run(Job job) {
+    return run(std::make_shared<ServiceCall>("a job"), std::move(job));
   }
 
   bool has_queue() const { return queue_ != nullptr; }
