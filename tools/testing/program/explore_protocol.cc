@@ -65,8 +65,9 @@ struct ProtocolModel final : ExploreModel {
     return page_of(picture);
   }
 
-  // The oracle's violation is the name of the judge that objects.
+  // The oracle's violation is the name of the judge that objects, unless a check cannot decide.
   int exit_code_of(const std::string& violation) const override {
+    if (violation.starts_with(user::kUndecidedPrefix)) return kExitUnfinished;
     return violation == user::kNoException ? kExitCrash : kExitSafety;
   }
 

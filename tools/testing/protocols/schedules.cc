@@ -163,6 +163,8 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
       calls.update(parse_history(seen.bytes).value().front(), Instant());
       std::string undecided;
       violation = calls.check(variant_.protocol, undecided);
+      if (!violation && !undecided.empty())
+        return {.memory = {}, .violation = std::string(kUndecidedPrefix) + undecided};
       history = testing::to_text(calls.history());
     }
     if (violation) return {.memory = {}, .violation = violation->judge};

@@ -4,6 +4,7 @@
 // writes, client requests and faults within Protocol::bounds.
 
 #include <functional>
+#include <string_view>
 #include <vector>
 
 #include "sim/explore/driver/exploration.h"
@@ -12,6 +13,9 @@
 #include "tools/testing/protocols/run_recorder.h"
 
 namespace holdfast::testing::user {
+
+// A violation that begins with this prefix is not a bug: a check could not decide.
+inline constexpr std::string_view kUndecidedPrefix = "undecided: ";
 
 // Replaces the serial number of an operation, so that calls can begin in any order of their
 // numbers.

@@ -96,12 +96,13 @@ class ExploredSession final : public Session {
 
   std::string submit(std::string command) override {
     const std::string request = Tagged{number(), ++sequence_, command}.encode();
-    const auto submitted = service_.submit(
-        {protocol_service::ServiceRecord::Kind::kCommand, request, {number(), sequence_}},
-        begin_request());
+    const protocol_service::ServiceRecord record{
+        protocol_service::ServiceRecord::Kind::kCommand, request, {number(), sequence_}};
+    check_size("the entry of a command", *encode_service_record(record));
+    const auto submitted = service_.submit(record, begin_request());
     if (!submitted.result || submitted.result->kind != CommandResult::Kind::kAnswered)
       throw ClientEnd{};
-    const Tagged answer = Tagged::decode(*submitted.result->answer);
+    const Tagged answer = decode_answer(*submitted.result->answer);
     saw(answer.first - 1);
     saw(answer.first);
     note("submit", command, answer);
@@ -148,6 +149,23 @@ class ExploredSession final : public Session {
     throw ClientEnd{};
   }
 
+  // A search bypasses the server, which enforces this limit in production.
+  void check_size(std::string_view what, const std::string& bytes) {
+    const std::size_t most = service_.host().node().options().entry_bytes_max;
+    if (bytes.size() <= most) return;
+    service_.object(
+        kExpected,
+        fmt::format("{} has {} bytes, and entry_bytes_max allows {}", what, bytes.size(), most),
+        {});
+    throw ClientEnd{};
+  }
+
+  Tagged decode_answer(const std::string& encoded) {
+    Tagged answer = Tagged::decode(encoded);
+    check_size("an answer", answer.bytes);
+    return answer;
+  }
+
   // Returns the deadline.
   Instant begin_request() {
     if (++requests_ > kExploredRequestsMax) throw ClientEnd{};
@@ -159,7 +177,7 @@ class ExploredSession final : public Session {
     if (call_.is_retry) throw ClientEnd{};
     const auto answered =
         service_.replicator().query({Tagged{client, 0, question}.encode(), how}, begin_request());
-    if (answered) return Tagged::decode(answered->answer);
+    if (answered) return decode_answer(answered->answer);
     if (answered.error().kind == protocol_client::ErrorKind::kBadRequest)
       service_.object(kExpected, answered.error().text, {});
     throw ClientEnd{};
