@@ -147,6 +147,11 @@ def refusals(folder):
     check(list(folder.iterdir()) == [kept], "no file was made or removed")
     check(kept.stat().st_ctime_ns == before.st_ctime_ns, "the file is unchanged")
     run("replay 1", folder, 10, "mmap", "locking_mode", r"misdeeds\.cc:\d+", DEED="mapping")
+    # A protocol may make most of these calls.
+    for deed in ("memfd_create", "fcntl", "rename", "futex", "tgkill cancel", "bind", "setsockopt",
+                 "epoll_ctl"):
+        run("replay 1", folder, 10, rf"The system call {deed.split()[0]}\b.* was refused",
+            DEED=deed, PATH="")
     print(f"{len(deeds)} calls were refused by name, in a program and in a protocol")
 
 
@@ -160,6 +165,9 @@ def crashes(folder):
                               ("deadlock", 11, "waiting threads"),
                               ("one_call_hangs", 11, "has not returned")):
         run("replay 1", folder, code, words, r"misdeeds\.cc:\d+", DEED=deed)
+    run("replay 1", folder, 10, "the store reports an error: cannot open", RUNS_AS="store", PATH="")
+    if " rdrand" in pathlib.Path("/proc/cpuinfo").read_text():
+        run("run --seed 10 --seeds 3 --no-shrink", folder, 13, "a second run", DEED="rdrand")
 
 
 def exits(folder):

@@ -1,5 +1,5 @@
 // Code that crashes, or makes calls that are not modelled.  $DEED names what it does, and $RUNS_AS
-// is `program`, `protocol` or `list`.  The calls aim only at this process, at the working
+// is `program`, `protocol`, `store` or `list`.  The calls aim only at this process, at the working
 // directory, and at the test's own port on loopback, $PORT.
 
 #undef NDEBUG
@@ -10,12 +10,15 @@
 #include <fstream>
 #include <map>
 #include <mutex>
+#include <thread>
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <holdfast/testing/program.h>
 #include <holdfast/testing/protocol.h>
 #include <linux/openat2.h>
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -101,9 +104,46 @@ const Deeds kRefused{
     {"llistxattr", [] { return ::llistxattr(kKept, nullptr, 0); }},
     {"getitimer", [] { return by_instruction(SYS_getitimer, nullptr, room); }},
     {"munlockall", []() -> long { return ::munlockall(); }},
+    {"shmget", [] { return ::syscall(SYS_shmget, 0, 0, 0); }},
+    {"preadv", [] { return ::syscall(SYS_preadv, -1, nullptr, 0, 0, 0); }},
+    {"sync", [] { return by_instruction(SYS_sync, nullptr, nullptr); }},
 };
 
 // clang-format on
+
+long listen_twice() {
+  sockaddr_in own{AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+  auto* const address = reinterpret_cast<sockaddr*>(&own);
+  socklen_t size = sizeof own;
+  for (const int socket : {::socket(AF_INET, SOCK_STREAM, 0), ::socket(AF_INET, SOCK_STREAM, 0)}) {
+    ::setsockopt(socket, SOL_SOCKET, SO_REUSEPORT, &size, sizeof size);
+    if (::bind(socket, address, size) != 0 || ::listen(socket, 1) != 0) return -1;
+    ::getsockname(socket, address, &size);
+  }
+  return 0;
+}
+
+long inherit_priority() {
+  pthread_mutexattr_t attributes;
+  ::pthread_mutexattr_init(&attributes);
+  ::pthread_mutexattr_setprotocol(&attributes, PTHREAD_PRIO_INHERIT);
+  pthread_mutex_t mutex;
+  return ::pthread_mutex_init(&mutex, &attributes);
+}
+
+long cancel_thread() {
+  std::thread waiting(::pause);
+  ::sleep(1);
+  const int result = ::pthread_cancel(waiting.native_handle());
+  waiting.join();
+  return result;
+}
+
+long sleep_by_rdrand() {
+  unsigned number = 0;
+  asm volatile("rdrand %0" : "=r"(number) : : "cc");
+  return ::usleep(number % 1000);
+}
 
 long recurse(long depth) {
   volatile long frame[100] = {depth};
@@ -123,6 +163,20 @@ const Deeds kOthers{
     {"modelled", stay_inside},
     {"mapping", [] {
        return long(::mmap(nullptr, 1, PROT_WRITE, MAP_SHARED, ::creat("made", 0600), 0)); }},
+    {"memfd_create", []() -> long { return ::memfd_create("made", 0); }},
+    {"fcntl", []() -> long { return ::fcntl(::creat("made", 0600), F_OFD_SETLK, room); }},
+    {"rename", []() -> long {
+       return ::mkdir("kept", 0700) + ::mkdir("made", 0700) + ::rename("kept", "made"); }},
+    {"futex", inherit_priority},
+    {"tgkill cancel", cancel_thread},
+    {"bind", listen_twice},
+    {"setsockopt", []() -> long {
+       const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
+       return ::setsockopt(socket, SOL_TCP, TCP_USER_TIMEOUT, room, sizeof(int)); }},
+    {"epoll_ctl", [] {
+       const int inner = ::epoll_create(1);
+       return ::syscall(SYS_epoll_ctl, ::epoll_create(1), EPOLL_CTL_ADD, inner, room); }},
+    {"rdrand", sleep_by_rdrand},
     {"assert", [] { assert(room[0] == 1); return 0L; }},
     {"bad_address", [] { return *reinterpret_cast<volatile long*>(room[0]); }},
     {"exception", []() -> long { throw std::runtime_error("no \x1b[2J funds"); }},
@@ -185,6 +239,12 @@ int main(int argc, char** argv) {
          .calls = {{"act"}},
          .checks = {silent},
          .must_occur = must_occur});
+  }
+  if (variable("RUNS_AS") == "store") {
+    const auto open = [](ProgramContext&) -> std::unique_ptr<DurableStore> {
+      throw std::runtime_error("cannot open");
+    };
+    return program_main(argc, argv, {durability_test("store", open)});
   }
   // exit() destroys the description first.  Other threads take calls while this function sleeps.
   std::atexit([] {

@@ -1,9 +1,12 @@
 holdfast_schedule_tests()
 
 # Built as users build theirs.
-add_executable(users_program program.cc)
-target_link_libraries(users_program PRIVATE holdfast::testing holdfast_warnings)
-set_target_properties(users_program PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+foreach(source program.cc mistakes.cc)
+  cmake_path(GET source STEM name)
+  add_executable(users_${name} ${source})
+  target_link_libraries(users_${name} PRIVATE holdfast::testing holdfast_warnings)
+  set_target_properties(users_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
+endforeach()
 
 # users_code_tests(<script> <program> <label> <case>...)
 function(users_code_tests script program label)

@@ -1,0 +1,240 @@
+// A service, a state machine and a protocol with the mistakes that the pages in docs/test/ promise
+// to report.  $RUNS_AS is `service`, `machine` or `protocol`, and $MISTAKE names the mistake.
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <fstream>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <random>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include <holdfast/testing/protocol.h>
+#include <holdfast/testing/simulation.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+namespace {
+
+using holdfast::Duration;
+using holdfast::Outcome;
+using namespace holdfast::testing;
+
+constexpr std::size_t kTooManyBytes = (1 << 20) + 1;
+
+bool is_set(const char* variable, std::string_view value) {
+  const char* const text = std::getenv(variable);
+  return text != nullptr && text == value;
+}
+
+bool makes(std::string_view mistake) {
+  return is_set("MISTAKE", mistake);
+}
+
+void throw_at(std::string_view mistake) {
+  if (makes(mistake)) throw std::runtime_error(std::string(mistake));
+}
+
+// The result differs between two objects, and between two runs of one seed.
+std::int64_t next_static_number() {
+  static std::int64_t count = 0;
+  return ++count;
+}
+
+void leave_the_simulation() {
+  using std::chrono::milliseconds;
+  if (makes("abort")) std::abort();
+  if (makes("exit")) std::exit(0);
+  if (makes("clock") || makes("allowed_clock")) std::chrono::steady_clock::now();
+  if (makes("random")) std::random_device()();
+  if (makes("thread")) std::thread([] {}).join();
+  if (makes("socket")) ::socket(AF_UNIX, SOCK_STREAM, 0);
+  if (makes("writes_file")) std::ofstream("made") << 1;
+  if (makes("reads_file")) std::ifstream("/proc/self/comm").get();
+  if (makes("other_call")) ::setsid();
+  if (makes("sleep")) std::this_thread::sleep_for(milliseconds(1));
+  if (makes("long_sleep")) std::this_thread::sleep_for(milliseconds(600'000));
+  if (makes("future")) std::promise<void>().get_future().wait();
+}
+
+class Counter {
+ public:
+  std::string apply(const holdfast::Command& command) {
+    leave_the_simulation();
+    is_due_ = !command.is_from_tick;
+    count_ += makes("static_state") ? next_static_number() : 1;
+    return std::string(makes("large_answer") ? kTooManyBytes : 1, 'a');
+  }
+
+  std::string query(std::string_view /*question*/) const {
+    throw_at("query_throws");
+    return makes("large_query_answer") ? std::string(kTooManyBytes, 'a') : std::to_string(count_);
+  }
+
+  void tick(holdfast::Leader& leader) const {
+    throw_at("tick_throws");
+    if (!is_due_ || makes("idle_tick")) return;
+    leader.submit(std::to_string(makes("static_tick") ? next_static_number() : 0));
+  }
+
+  void save(holdfast::Sink& out) const {
+    if (count_ > 0) throw_at("save_throws");
+    out.write(count_, is_due_);
+  }
+
+  void restore(holdfast::Source& in) {
+    throw_at("restore_throws");
+    in.read(count_, is_due_);
+  }
+
+ private:
+  std::int64_t count_ = 0;
+  bool is_due_ = false;
+};
+
+int run_service(int argc, char** argv) {
+  Simulation<Counter> counter("counter");
+  counter.client("add", [](Session& s) {
+    s.submit(std::string(makes("large_command") ? kTooManyBytes : 1, 'c'));
+    s.query("");
+    throw_at("client_throws");
+    if (makes("endless_client")) s.sleep_for(Duration::seconds(3600));
+  });
+  if (makes("allowed_clock")) counter.allow_real_clock();
+  return main_of(argc, argv, {counter});
+}
+
+struct Machine final : holdfast::StateMachine {
+  explicit Machine(holdfast::Host& its_host) : host(its_host) {}
+
+  void run() override {}
+
+  holdfast::Host& host;
+};
+
+int write_in_the_middle(holdfast::Files& files, const std::string& folder) {
+  std::unique_ptr<holdfast::OpenFile> file;
+  return files.make_directory(folder) ||
+         files.open(folder + "/file", holdfast::Opening::kEmpty, &file) || file->write(0, "abc") ||
+         file->write(1, "x");
+}
+
+void put(Machine& machine, Call& call) {
+  leave_the_simulation();
+  if (makes("stops")) machine.host.stop("for no reason");
+  if (makes("middle_write") && !machine.host.files().run("write", write_in_the_middle)) return;
+  if (makes("unshared_mutex")) {
+    std::mutex mutex;
+    const std::lock_guard lock(mutex);
+    machine.host.scheduler().sleep_for(Duration::milliseconds(1));
+  }
+  call.outcome = makes("refuses_writes") ? Outcome::kFailed : Outcome::kOk;
+}
+
+// The process then behaves as on a kernel without seccomp.
+bool hide_seccomp() {
+  std::array<sock_filter, 4> filter{{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+                                     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_seccomp, 0, 1),
+                                     BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+                                     BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)}};
+  const sock_fprog program{filter.size(), filter.data()};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+int run_machine(int argc, char** argv) {
+  if (is_set("SECCOMP", "no") && !hide_seccomp()) return 1;
+  Simulation<Machine> machine("machine");
+  machine.write("put", put).digest([](const Machine& /*machine*/) { return ""; });
+  machine.standbys_agree([](const Machine& /*machine*/) { return Applied{}; });
+  return main_of(argc, argv, {machine});
+}
+
+// Keeps one list on its disk.
+class ListKeeper final : public ProtocolProcess {
+ public:
+  explicit ListKeeper(NodeContext& context) : context_(context), list_(context.saved()) {}
+
+  void start() override {
+    if (!makes("no_role") && !makes("silent")) context_.role("keeper");
+    if (makes("busy")) on_timer("");
+  }
+
+  void on_timer(const std::string& name) override {
+    context_.set_timer(name, Duration::microseconds(3));
+  }
+
+  void on_frame(const holdfast::Frame& /*frame*/) override {}
+
+  void on_request(std::string_view /*name*/, std::int64_t /*number*/) override {
+    leave_the_simulation();
+  }
+
+  void on_call(const Call& asked) override {
+    leave_the_simulation();
+    Call call = asked;
+    call.returns(call.role == Role::kRead ? list_ : "");
+    if (makes("static_state")) call.output += std::to_string(next_static_number());
+    if (makes("changes_input")) call.input += "!";
+    if (call.role == Role::kWrite && makes("refuses_writes")) {
+      call.outcome = Outcome::kFailed;
+    } else if (call.role == Role::kWrite && !makes("forgets")) {
+      context_.save_and_wait(list_ += call.input);
+    }
+    context_.answer(call);
+  }
+
+  std::optional<std::string> digest() const override { return list_; }
+
+ private:
+  NodeContext& context_;
+  std::string list_;
+};
+
+std::optional<Objection> find_own(const History& history) {
+  if (makes("undecided")) return Objection::undecided("the history is too long");
+  if (makes("own_check") && history.size() > 1) return Objection{"there is a second call"};
+  return std::nullopt;
+}
+
+std::string judge_disks(JudgeMemory& /*memory*/, const Observation& seen) {
+  return seen.what == "wiped" ? "a disk is gone" : "";
+}
+
+int run_protocol(int argc, char** argv) {
+  Protocol protocol{
+      .name = "list",
+      .nodes = 1,
+      .make = [](NodeContext& context) { return std::make_unique<ListKeeper>(context); },
+      .judges = {{.name = "disks", .check = judge_disks}}};
+  protocol.wipes = makes("wiped") ? 1 : 0;
+  protocol.may_read_real_clock = makes("allowed_clock");
+  // A description with neither `timeout` nor `calls` may sleep for a short time.
+  if (!makes("long_sleep")) protocol.timeout = Duration::milliseconds(100);
+  if (makes("long_sleep") || makes("silent")) {
+    protocol.requests = {{.name = "act"}};
+    return protocol_main(argc, argv, protocol);
+  }
+  protocol.calls = {{"add", Role::kWrite}, {"get", Role::kRead}};
+  protocol.keys = {"a"};
+  protocol.checks = {nothing_lost(), {"own", "the mistake is not made", find_own}};
+  protocol.roles = {"keeper"};
+  return protocol_main(argc, argv, protocol);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (is_set("RUNS_AS", "service")) return run_service(argc, argv);
+  return is_set("RUNS_AS", "machine") ? run_machine(argc, argv) : run_protocol(argc, argv);
+}

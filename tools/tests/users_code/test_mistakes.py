@@ -1,0 +1,112 @@
+"""Each mistake of mistakes.cc ends a test as the pages in docs/test/ say."""
+
+import dataclasses
+import re
+
+import pytest
+
+ESCAPES = {"abort": "has aborted", "future": "waits for a (lock|mutex)", "random": "draws a",
+           "thread": "a thread", "socket": "a (real )?socket", "writes_file": "a (real )?file",
+           "exit": "ends the process", "sleep": "sleeps", "other_call": "setsid was refused"}
+# The mistakes of a service that both `run` and `explore` find.
+OF_SERVICE = {"static_state": "deterministic.*save", "static_tick": r"deterministic.*tick\(\)",
+              "restore_throws": "restore_undoes_save.*restore_throws",
+              "client_throws": "clients_expect.*client_throws",
+              "query_throws": "clients_expect.*query_throws",
+              "large_command": "clients_expect.*bytes", "large_answer": "clients_expect.*bytes",
+              "large_query_answer": "clients_expect.*bytes"}
+ONE_SEED = "replay 1"
+SHORT_SEED = "replay 1 --sim-time 500ms"
+SEEDS = "run --seed 1 --seeds 20 --no-shrink --jobs 1"
+SEARCH = "explore --members 1 --budget add=1,tick=1"
+
+
+@pytest.fixture
+def expect(simulator, programs, monkeypatch):
+    """Runs a command with a mistake, and demands its exit code and a pattern in its output."""
+    program = dataclasses.replace(simulator, program=programs.parent / "test" / "users_mistakes")
+    # Without a path there is no addr2line, which would take most of the time.
+    monkeypatch.setenv("PATH", "")
+
+    def run(subject, mistake, command, exit_code, pattern=""):
+        print(subject, mistake)
+        monkeypatch.setenv("RUNS_AS", subject)
+        monkeypatch.setenv("MISTAKE", mistake)
+        done = program(*command.split(), exit_code=exit_code)
+        assert re.search(pattern, done.stdout + done.stderr, re.S), done.stdout + done.stderr
+
+    return run
+
+
+@pytest.mark.parametrize("subject", ["service", "machine", "protocol"])
+def test_code_that_leaves_the_simulation_fails(expect, subject, tmp_path):
+    expect(subject, "none", ONE_SEED, 0)
+    for mistake, words in ESCAPES.items():
+        expect(subject, mistake, ONE_SEED, 10, words + r".* in program\+0x")
+    assert not (tmp_path / "made").exists()
+    expect(subject, "clock", ONE_SEED, 10, "reads the real clock")
+    if subject != "machine":
+        expect(subject, "allowed_clock", ONE_SEED, 0)
+    expect(subject, "reads_file", ONE_SEED, 0)
+
+
+def test_seeds_of_a_service(expect):
+    for mistake, words in OF_SERVICE.items():
+        expect("service", mistake, SHORT_SEED, 12, words)
+    for mistake in ("save_throws", "tick_throws"):
+        expect("service", mistake, ONE_SEED, 12, f"keeps_running.*{mistake}")
+
+
+def test_search_of_a_service(expect):
+    expect("service", "none", SEARCH, 0, "exhausted")
+    for mistake, words in OF_SERVICE.items():
+        # A static variable also keeps the checker from repeating the schedule.
+        expect("service", mistake, SEARCH, 13 if "static" in mistake else 12, words)
+    for mistake in ("save_throws", "tick_throws"):
+        expect("service", mistake, SEARCH, 12, f"no_stop.*{mistake}")
+    expect("service", "abort", SEARCH, 10, "no_abort")
+    expect("service", "exit", SEARCH, 10, "no_abort")
+
+
+@pytest.mark.parametrize(("mistake", "call"), [("idle_tick", "tick"), ("endless_client", "add")])
+def test_a_service_that_was_hardly_tested_fails(expect, mistake, call):
+    expect("service", mistake, SEEDS + " --sim-time 1s", 15, f"'{call}' never succeeded")
+
+
+def test_a_state_machine(expect, monkeypatch):
+    expect("machine", "stops", ONE_SEED, 12, "keeps_running.*for no reason")
+    expect("machine", "refuses_writes", ONE_SEED, 11, "recovers.*put a has not succeeded")
+    expect("machine", "middle_write", "explore --members 1 --budget put=1", 14, "at its end")
+    expect("machine", "unshared_mutex", ONE_SEED, 0)
+    monkeypatch.setenv("SECCOMP", "no")
+    expect("machine", "sleep", ONE_SEED, 0, "seccomp: .* are not noticed")
+
+
+def test_a_protocol(expect):
+    for mistake, code, words in (
+            ("none", 0, "20 passed"),
+            ("forgets", 12, "nothing_lost"),
+            ("own_check", 12, "there is a second call"),
+            ("wiped", 12, "a disk is gone"),
+            ("changes_input", 10, "another `input`"),
+            ("refuses_writes", 11, "calls_succeed.*It never has"),
+            ("static_state", 13, "a second run in the same process"),
+            ("undecided", 14, "could not decide"),
+            ("no_role", 15, "no node reported keeper"),
+            ("silent", 15, "no node reported anything")):
+        expect("protocol", mistake, SEEDS, code, words)
+    expect("protocol", "busy", "run --seed 1 --seeds 1 --sim-time 60s", 14, "its events ran out")
+    expect("protocol", "long_sleep", ONE_SEED, 10, "A step is blocked")
+
+
+def test_search_of_a_protocol(expect):
+    expect("protocol", "none", "explore", 0, "exhausted")
+    expect("protocol", "forgets", "explore", 12, "nothing_lost")
+    expect("protocol", "undecided", "explore", 14, "could not decide")
+
+
+def test_a_plan_file_without_its_last_line_is_refused(expect, tmp_path):
+    expect("protocol", "forgets", SEEDS, 12)
+    plan = next(tmp_path.glob("holdfast-failures/*.plan"))
+    plan.write_text(plan.read_text().removesuffix("# end\n"))
+    expect("protocol", "forgets", f"replay {plan.relative_to(tmp_path)}", 2, "is truncated")
