@@ -256,13 +256,16 @@ std::string describe(const PowerLoss& loss) {
 }
 
 TEST(CrashMatrix, DefaultLossesTakeNothingAcknowledged) {
+  int synced_in_flight = 0;
   for (const PowerLoss& loss : default_losses()) {
     const Tally tally = crash_everywhere({.loss = loss});
     EXPECT_EQ(tally.lost + tally.unopened, 0) << describe(loss) << ": " << print(tally);
     if (loss.data == UnsyncedData::kLost) {
-      EXPECT_EQ(tally.with_more, 0) << print(tally);
+      // Each write has one crash point at which it is synced but not answered: its note in SYNCED.
+      EXPECT_LE(tally.with_more, kWrites) << print(tally);
+      synced_in_flight = tally.with_more;
     } else {
-      EXPECT_GT(tally.with_more, 0) << print(tally);
+      EXPECT_GT(tally.with_more, synced_in_flight) << print(tally);
     }
   }
 }
