@@ -13,12 +13,12 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// The longest pause for a member that is overloaded, in pauses of the options.
+// The pause after an overload grows to at most this multiple of ClientOptions::pause.
 constexpr int kPausesMax = 32;
-// Many times what a member works on for one connection.  Further appends would only wait in the
-// socket, until their `after` is too old.
+// At most this many appends are in flight, which is many times what a member processes at once for
+// one connection.  Further appends would only wait in the socket until their `after` is too old.
 constexpr std::uint64_t kSentMax = 4096;
-// The ids of appends begin at 1.
+// The status request can use the id 0, because the ids of appends begin at 1.
 constexpr std::uint64_t kStatusId = 0;
 
 }  // namespace
@@ -62,7 +62,8 @@ std::string AppendQueue::ask_status(Instant now) {
   return encode(Request{.id = kStatusId, .body = StatusRequest{}}, version_);
 }
 
-// A member that refuses this request says the same of the appends, which handle that.
+// A refused status request needs no handling: the member will refuse the appends too, and refused()
+// handles that.
 void AppendQueue::take_status(const Response& response, Instant now) {
   awaits_status_ = false;
   const auto* const status = std::get_if<MemberStatus>(&response.body);
@@ -112,7 +113,8 @@ std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
   return version_ >= kAgesVersion ? std::optional(chosen_.get()) : std::nullopt;
 }
 
-// The appends that are queued behind the first one go with it, as far as they surely fit.
+// Packs the appends that are queued behind `first` into its request, as long as they are sure to
+// fit into a frame.
 decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first) {
   if (first->second.answer)
     return SubmitRequest{first->second.entry, first->second.key, first->second.after};
@@ -183,11 +185,11 @@ void AppendQueue::take(const Response& response, Instant now) {
   const std::vector<AppendOutcome> outcomes =
       answered != nullptr ? std::vector{AppendOutcome{answered->position}}
                           : outcomes_of(response, count ? count.mapped() : 1);
-  // An error may end the connection, so all that is certain comes first.
+  // Successes are handled before errors, because handling an error may end the connection.
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const auto& [position, failed] = outcomes[i];
     const auto at = pending_.find(response.id + i);
-    // Its time was up.
+    // The append has already timed out.
     if (at == pending_.end()) continue;
     if (failed && failed->kind == ErrorKind::kNotCoordinator) at->second.sent = false;
     if (failed) continue;
@@ -206,7 +208,8 @@ void AppendQueue::take(const Response& response, Instant now) {
 
 void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.kind == ErrorKind::kOverloaded) return hold_back(id, failed, now);
-  // A service has no answer to give, and a repeat cannot change that.
+  // A service sends no position if it has no answer to the command, and a repeat cannot change
+  // that.
   if (failed.is_too_old && !failed.position) return fail(id, failed);
   if (failed.is_too_old) {
     chosen_.note(failed.position, now);
@@ -215,27 +218,28 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
     next_to_send_ = std::min(next_to_send_, id);
     return;
   }
-  // A member that refuses one append for now will refuse the others too.
+  // A member that refuses one append temporarily will refuse the other appends too.
   if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown)
     return disconnect(failed, now);
   pending_.at(id).sent = false;
   fail(id, failed);
 }
 
-// The connection stays, and what else is under way on it: sent again to another member, all of it
-// would come back to this one as more load.
+// The queue keeps the connection and the other appends in flight.  If it sent them to another
+// member, they would be redirected to the overloaded one as more load.
 void AppendQueue::hold_back(std::uint64_t id, const Failed& failed, Instant now) {
   Pending& pending = pending_.at(id);
   pending.sent = false;
   pending.refusal = std::make_shared<const Failed>(failed);
   next_to_send_ = std::min(next_to_send_, id);
-  // Others are refused with it.
+  // One overload refuses many appends, and only the first refusal starts a pause.
   if (now < resume_at_) return;
   resume_at_ = now + drawn_pause(random_, overload_pause_);
   overload_pause_ = std::min(overload_pause_ * 2, route_.options().pause * kPausesMax);
 }
 
-// A refusal says nothing about what was sent before it.
+// An append that may have reached a member fails with kUnknown, because the last error says nothing
+// about earlier attempts.
 void AppendQueue::fail(std::uint64_t id, Failed failed) {
   const Pending& pending = pending_.at(id);
   if (pending.sent || pending.sent_before) {
@@ -255,7 +259,7 @@ void AppendQueue::finish(std::uint64_t id, const ClientResult<Position>& result)
   done(result);
 }
 
-// Deadlines rise with the ids.
+// Only the first append needs checking, because deadlines rise with the ids.
 void AppendQueue::expire(Instant now) {
   while (!pending_.empty() && pending_.begin()->second.deadline <= now) {
     const auto& [id, pending] = *pending_.begin();
@@ -268,7 +272,8 @@ void AppendQueue::expire(Instant now) {
   }
 }
 
-// What it was asked may have arrived: with the same keys it is in the log once all the same.
+// The appends may have reached the silent member.  Sending them again is safe, because their keys
+// prevent duplicates.
 void AppendQueue::abandon_if_unresponsive(Instant now) {
   if (pending_.empty() || !silent_since_) return;
   if (now < *silent_since_ + route_.options().silence) return;

@@ -6,7 +6,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// How often truncations may overtake a backup before it is given up.
+// A backup gives up after truncations have overtaken it this many times.
 constexpr int kBackupAttempts = 5;
 
 class BackupCall {
@@ -38,15 +38,17 @@ class BackupCall {
     const auto source = choose_source();
     if (!source) return tl::unexpected(source.error());
     const Address& at = *source;
-    // A member that is behind may have missed the first list, and with it all limits and holds.
+    // The member catches up first.  Otherwise it may lack the first member list, and the backup
+    // would have no limits and holds.
     if (const auto current = control_.catch_up(at); !current)
       return tl::unexpected(current.error());
-    // Before the end is fixed, so that no reader has gone beyond what the backup holds.
+    // The settings are read before the backup's end is chosen, so that no reader's hold lies beyond
+    // that end.
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
     if (may_pin_) pin_.set(Position{});
-    // The beginning comes first, so that the backup has all that was appended before the truncation
-    // to it.  That includes the snapshot of a service.
+    // The beginning is read before the end, so that the backup has every entry that was appended
+    // before the last truncation.  That includes the snapshot of a service.
     const auto status = client_.status(at, control_.timeout);
     if (!status) return tl::unexpected(status.error());
     const auto upto = control_.catch_up(at);
@@ -58,10 +60,11 @@ class BackupCall {
     return copy(at, range);
   }
 
-  // A backup without limits and holds is better than none.  One without its roles would let every
-  // client into the restored cluster.
+  // A backup without limits and holds is better than no backup.  In format 3 the call fails
+  // instead, because a backup without its roles would let every client into the restored cluster.
   std::optional<Failed> ask_settings(const Address& at, BackupRange& range) {
-    // Until the upgrade is finished a log has none, and its coordinator may not know the question.
+    // Until the upgrade is finished, a log has no settings, and its coordinator may not know the
+    // request for them.
     const auto list = client_.members(at, control_.timeout);
     if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) {
       range.retention = Retention();
@@ -106,7 +109,7 @@ class BackupCall {
   ClusterClient& client_;
   const BackupControl& control_;
   bool has_begun_ = false;
-  // True if the log can have limits.
+  // True if the log can have retention limits, so that the backup needs a pin.
   bool may_pin_ = false;
   Pin pin_{client_, "", control_.timeout};
 };

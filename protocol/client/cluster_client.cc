@@ -12,7 +12,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// The answer that was asked for, or why there is none.
+// Returns the body of `response` if it has the expected type, and otherwise an error.
 template <typename Answer>
 ClientResult<Answer> answer_of(ClientResult<Response> response) {
   if (!response) return tl::unexpected(std::move(response.error()));
@@ -23,7 +23,8 @@ ClientResult<Answer> answer_of(ClientResult<Response> response) {
       Failed{.kind = ErrorKind::kBroken, .text = "reply does not match the request"});
 }
 
-// The same for a request that changes something: without a valid reply it may have done so.
+// Like answer_of(), for a request that changes something.  If no valid reply arrives, the change
+// may have happened, so the error is kUnknown.
 template <typename Answer>
 ClientResult<Answer> outcome_of(ClientResult<Response> response) {
   auto answer = answer_of<Answer>(std::move(response));
@@ -141,7 +142,7 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   return written;
 }
 
-// No attempt can have been written yet, so the request may take a newer `after`.
+// No earlier attempt can be in the log, so it is safe to give the request a newer `after`.
 ClientResult<Response> ClusterClient::first_attempt(const Request& request,
                                                     std::optional<Position>& after,
                                                     Duration patience) {
@@ -200,7 +201,7 @@ ClientResult<NodeId> ClusterClient::hand_over(NodeId to, Duration patience) {
 
 ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
   const Instant end = dialer_->now() + patience;
-  // Machines that are gone must leave time for the seeds.
+  // If there are seeds, the known members get only half of the time, because they may all be gone.
   Instant deadline = options().seeds.empty() ? end : dialer_->now() + patience / 2;
   ClientResult<ListOfMembers> list =
       tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "no member answers"});
@@ -208,7 +209,8 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
   const auto left = [&] { return std::min(deadline - dialer_->now(), options().silence); };
   std::optional<NodeId> coordinator;
   bool is_from_coordinator = false;
-  // A machine that knows no coordinator may have missed its own removal.
+  // The search goes on until a member knows a coordinator.  A member that knows none may have
+  // missed its own removal, and have an old list.
   for (const ClientOptions::Member& member : known) {
     if (coordinator || left() <= Duration()) break;
     auto its = members(member.id, left());
@@ -224,8 +226,8 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
   }
   if (!list) return tl::unexpected(search_.explain(std::move(list.error())));
   adopt(*list);
-  // The coordinator takes the steps of a change, and others hear of them a little later.  Only it
-  // knows what a change waits for.
+  // The coordinator is asked too, because other members learn each step of a change a little later,
+  // and only the coordinator knows what a change waits for.
   if (!coordinator || is_from_coordinator ||
       options().members[place_of(options(), *coordinator)].id != *coordinator) {
     return list;
@@ -238,7 +240,8 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
 
 ClientResult<ListOfMembers> ClusterClient::members(const Address& at, Duration patience) {
   auto list = answer_of<ListOfMembers>(ask(at, {.body = MembersRequest{}}, patience));
-  // Until a list is stored, a listener reports what its own file says.
+  // A list of version 0 is not adopted, because a listener takes such a list from its own
+  // configuration file.
   if (list && list->version > 0) adopt(*list);
   return list;
 }
@@ -261,7 +264,8 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
                                                         const ChangeMembersRequest& request,
                                                         Duration patience) {
   HOLDFAST_REQUIRE(request.needs_no_quorum() && request.moved);
-  // The list may have this address for another member.
+  // The hello names no receiver, because the member list may still give this address to another
+  // member.
   const Duration grace = options().silence;
   const Instant deadline = dialer_->now() + patience + grace;
   const auto open = dialer_->open(at, hello_of(options(), NodeId{}), dialer_->now() + patience);
@@ -350,7 +354,7 @@ ClientResult<Entries> ClusterClient::read(const Address& at,
       ahead && ahead->at == at && ahead->range == range) {
     auto response = receive_response(*ahead->channel, ahead->id, deadline);
     if (response) channels_[at.text()] = std::move(ahead->channel);
-    // The connection may have ended while the caller was busy.
+    // If the connection has ended while the caller was busy, the read is sent again below.
     if (response || dialer_->now() >= deadline) return answer_of<Entries>(std::move(response));
     patience = deadline - dialer_->now();
   }
@@ -393,7 +397,8 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
   auto page = answer_of<Entries>(ask(at, {.body = awaiting}, patience, silence));
   if (!page && page.error().kind == ErrorKind::kNotCaughtUp)
     return Followed{.kind = Kind::kNothingYet, .next = from};
-  // A page tells neither where the log begins, nor how far a range without entries went.
+  // The status is needed here, because a response to a read tells neither where the log begins, nor
+  // where a range without entries ended.
   if (page ? page->entries.empty() && !page->next : page.error().kind == ErrorKind::kTruncated) {
     const auto member = status(at, silence);
     if (!member) return tl::unexpected(member.error());
@@ -402,7 +407,7 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
     const Position learned = std::max(from, member->learned.value_or(from));
     page = read(at, {.from = from, .to = learned}, silence);
     if (page && !page->next) page->next = learned.next();
-    // The next call learns where the log begins now.
+    // The log was truncated after the status was read.  The next call reports the new beginning.
     if (!page && page.error().kind == ErrorKind::kTruncated) {
       dialer_->sleep_until(dialer_->now() + drawn_pause(dialer_->random(), options().pause));
       return Followed{.kind = Kind::kNothingYet, .next = from};
@@ -458,7 +463,8 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   request.forward = request.forward || route_.forwards();
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
-  // The channel may lead to a machine that the list has left behind.
+  // The channel may lead to the member's old address from the configuration, so the next attempt
+  // connects anew.
   if (is_turned_away(response) && fallback_of(options(), member_at(at)) != nullptr)
     channels_.erase(at.text());
   return response;
@@ -472,7 +478,7 @@ NodeId ClusterClient::member_at(const Address& at) const {
 
 ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
   auto& open = channels_[at.text()];
-  // Nothing is due between two requests: whatever can be read is the end.
+  // No response is due between two requests, so a readable channel has been closed by the member.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
   const NodeId member = member_at(at);
@@ -481,7 +487,8 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
                          hello_of(options(), member),
                          std::min(until, dialer_->now() + options().connect_deadline));
   };
-  // The file's address may be listed for another member; the hello finds out who is there.
+  // The configured address may belong to another member by now.  Trying it is safe, because the
+  // hello names the expected member.
   const auto fallback = std::ranges::find(options().configured, member, &ClientOptions::Member::id);
   const bool has_two = fallback != options().configured.end() && fallback->address != at;
   auto opened = call(at, has_two ? dialer_->now() + (deadline - dialer_->now()) / 2 : deadline);

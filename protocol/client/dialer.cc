@@ -53,7 +53,7 @@ ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Inst
   }
   auto response = decode_response(*frame);
   if (!response) return tl::unexpected(failed(ErrorKind::kBroken, response.error()));
-  // One question at a time: no other answer can be due.
+  // A channel has one request in flight at a time, so a response with another id is an error.
   if (response->id != id) {
     return tl::unexpected(failed(ErrorKind::kBroken, "reply with an unknown request id"));
   }

@@ -29,7 +29,8 @@ std::string out_of_touch_text(Duration age) {
          std::to_string(age.ns() / 1'000'000'000) + " s";
 }
 
-// For a moment two members may coordinate, one of which does not know of its successor.
+// A member is cut off only if no coordinator hears it.  For a moment there may be two coordinators,
+// of which the older one does not know that it was replaced.
 std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) {
   std::vector<NodeId> cut_off;
   for (const MemberStatus* const member : members) {
@@ -49,7 +50,7 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
     staleness = "its service is restoring a snapshot, applying the log, or stuck in a call";
-  // Without a vote it still serves readers.
+  // A listener with an upstream is ready without a vote, because it serves readers.
   if (branch.depth > 0) return staleness;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;

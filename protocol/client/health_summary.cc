@@ -13,7 +13,8 @@ namespace {
 using Level = HealthSummary::Level;
 using Ids = std::vector<NodeId>;
 
-// Each member is in one of the first seven.
+// Sorts the members by their state.  Each member is in exactly one of the lists from `voting` to
+// `empty`.
 struct Groups {
   Ids voting;
   Ids down;
@@ -59,7 +60,7 @@ Groups groups_of(std::span<const SeenMember> members) {
   return groups;
 }
 
-// "member 2", "members 1, 2 and 3"
+// Returns a text such as "member 2" or "members 1, 2 and 3".
 std::string named(const Ids& ids) {
   std::string text = ids.size() == 1 ? "member " : "members ";
   for (std::size_t i = 0; i < ids.size(); ++i) {
@@ -78,7 +79,7 @@ std::string disks_are_full(const Ids& ids) {
 constexpr const char* kMakeSpace =
     "Free space there, or delete old entries for good with `holdfast truncate --to POSITION`.";
 
-// For the members that cast no votes.  Requires: there are some.
+// Returns the advice about the members that cast no votes.  Requires: there is such a member.
 std::string step_for_absent(const Groups& groups, bool has_quorum) {
   if (!groups.down.empty()) {
     const std::string start = "Start " + named(groups.down) + ", or repair the network. ";
@@ -150,7 +151,8 @@ std::optional<HealthSummary> summary_of_trouble(const SeenMember& member) {
   HOLDFAST_UNREACHABLE("trouble of a coordinator");
 }
 
-// These causes come first, because the count of votes would hide them or give a wrong reason.
+// Finds two clusters behind one configuration, or a coordinator in trouble.  These causes are
+// checked first, because the count of votes would hide them or give a wrong reason.
 std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember> members) {
   for (const SeenMember& one : members) {
     for (const SeenMember& other : members) {
@@ -182,7 +184,8 @@ HealthSummary summary_without_coordinator(const Groups& groups) {
                 "any machine at the old ones, and run `holdfast member move --all`."};
 }
 
-// Such a coordinator keeps its role, and takes appends only until its memory for them is full.
+// True if the coordinator's disk has stalled and all voters are low on space.  The coordinator then
+// keeps its role, and takes appends only until its memory for them is full.
 bool has_stalled_without_successor(const Groups& groups) {
   const auto is_in = [](const Ids& ids) {
     return [&ids](NodeId id) { return std::ranges::count(ids, id) != 0; };
@@ -229,7 +232,7 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   }
   if (!groups.low.empty())
     return {Level::kAtRisk, "Appends work, but " + disks_are_full(groups.low) + ".", kMakeSpace};
-  // That is how it was set up, and no news.
+  // A cluster that is too small to survive a failure was set up that way, so it counts as well.
   if (votes == quorum) return {Level::kWell, "Appends work; any failure stops them.", ""};
   return {Level::kWell, "Appends work.", ""};
 }
@@ -254,7 +257,7 @@ HealthSummary summary_of_log(const MemberStatus& own, std::size_t members) {
   return {Level::kWell, "Appends seem to work.", ""};
 }
 
-// Clients of a service submit commands, and cannot truncate.
+// Adapts the wording to a service, whose clients submit commands and cannot truncate the log.
 HealthSummary for_service(HealthSummary summary) {
   constexpr std::string_view kAppends = "Appends";
   if (summary.answer.starts_with(kAppends)) summary.answer.replace(0, kAppends.size(), "Commands");

@@ -33,13 +33,15 @@ class MemberChange {
       may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
       ask_again(failed.members);
       const bool has_changed = list_.version != request_.version;
-      // By an earlier attempt, or by another operator.  To ask again could undo a cancellation.
+      // An earlier attempt or another operator may have changed the list.  The request is then not
+      // sent again, because that could undo a cancellation.
       const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
       if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides)))
         return follow();
       const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
-      // A request that the end of the wait cuts short may fail in other words, without progress.
+      // The last request has little time left, and may therefore fail with another text.  That text
+      // must not count as progress, which would restart the wait.
       const bool is_cut_short =
           waits_for_ && !has_changed && wait_.left() <= control_.poll_interval;
       if (!may_pass || !wait_for(is_cut_short ? *waits_for_ : failed.text)) return give_up(failed);
@@ -56,7 +58,8 @@ class MemberChange {
   // Pauses once.  Returns false if the call must end.
   bool wait_for(const std::string& what) {
     if (waits_for_ != what) {
-      // The first request has already waited for the first thing.
+      // The wait restarts for each new obstacle, except for the first one, on which the first
+      // request has already spent time.
       if (waits_for_) wait_.restart();
       waits_for_ = what;
       control_.report(what);
@@ -66,7 +69,8 @@ class MemberChange {
     return !control_.is_interrupted();
   }
 
-  // `named`: the members as a refusal has them.  The first that answers may be cut off, and lag.
+  // Updates `list_`.  The first member that answers may be cut off and have an old list.  So all
+  // members are asked while the list differs from `named`, the members that a refusal has listed.
   void ask_again(const std::vector<ListedClient>& named = {}) {
     const auto take = [this](ClientResult<ListOfMembers> list) {
       if (list && list->version >= list_.version) list_ = std::move(*list);
@@ -78,7 +82,8 @@ class MemberChange {
     }
   }
 
-  // The change has begun, and goes on whether or not anybody looks.
+  // Waits for the end of a change that has begun.  The cluster continues the change even if this
+  // call gives up.
   ClientResult<ListOfMembers> follow() {
     wait_.restart();
     while (progress() == ChangeProgress::kUnderWay) {
@@ -96,7 +101,8 @@ class MemberChange {
     return list_;
   }
 
-  // A refusal says nothing about the attempts before it.
+  // If an earlier attempt may have begun the change, the outcome is unknown, whatever the last
+  // error says.
   tl::unexpected<Failed> give_up(Failed failed) const {
     if (may_have_begun_) {
       return unknown(
@@ -119,7 +125,7 @@ class MemberChange {
   ClusterClient& client_;
   const ChangeControl& control_;
   ChangeMembersRequest request_;
-  // The newest list that was seen.
+  // The newest member list that this call has seen.
   ListOfMembers list_;
   bool may_have_begun_ = false;
   std::optional<std::string> waits_for_;

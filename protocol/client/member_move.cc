@@ -45,7 +45,8 @@ class MoveAll {
     bool votes = false;
   };
 
-  // Asks at exactly this address; the client would fall back to its file.
+  // Asks for the status at exactly the member's client address.  ClusterClient::status() would fall
+  // back to the address in the configuration.
   std::optional<MemberStatus> status_of(const ListedClient& member) {
     Dialer& dialer = client_.dialer();
     const auto at = Address::parse(member.client_address);
@@ -75,7 +76,8 @@ class MoveAll {
     has_coordinator_ |= status->role == MemberRole::kCoordinator;
   }
 
-  // A list names no address twice, so a member that takes another's address moves with the rest.
+  // A member list must not contain an address twice.  So if `moved` takes another member's address,
+  // all moved members change their addresses in one request.
   ChangeMembersRequest request_for(const ListedClient& moved) const {
     ChangeMembersRequest request{.moved = moved};
     const auto is_taken = [&](const std::string& address) {
@@ -106,11 +108,13 @@ class MoveAll {
           "; start them or, if nothing runs at the old addresses, repeat the command with "
           "--old-machine-is-off");
     }
-    // No member gives up an original before all have passed the check, and none works with a moved
-    // member before all have given up its original.
+    // Each phase ends at all members before the next one begins.  So no member disowns an old
+    // machine before all have checked the new one, and no member calls a new machine before all
+    // have disowned the old one.
     for (const Purpose purpose : {Purpose::kCheckMove, Purpose::kMarkMoved, Purpose::kCallMoved}) {
       for (const Found& moved : found_) {
-        // An empty or recovering directory is served only at its listed address.
+        // A member that does not vote is skipped, because the others serve an empty or recovering
+        // directory only at its listed address.
         if (!moved.has_moved || !moved.votes) continue;
         if (auto failed = tell_others(moved.now, purpose)) return failed;
       }

@@ -17,7 +17,7 @@ constexpr std::int64_t kRenewalTime = 30 * kDay;
 constexpr std::int64_t kClocksApartMs = 2000;
 constexpr Duration kOldNews = Duration::seconds(10);
 constexpr Duration kOldScrub = Duration::seconds(7 * kDay);
-// Further ones are only counted.
+// This many listeners in trouble get a notice each; further listeners are only counted.
 constexpr std::size_t kListenersNamed = 3;
 
 std::string id_of(const Survey::Row& row) {
@@ -169,7 +169,7 @@ void note_versions(const Survey& found, Notices& notices) {
 }
 
 void note_roles(const Survey& found, Notices& notices) {
-  // One machine for each table.
+  // Maps the digest of each table of roles to the first machine that has this table.
   std::map<std::uint64_t, std::string> tables;
   for (const Survey::Row& row : found.rows) {
     if (row.status && row.status->roles_digest)
@@ -189,7 +189,7 @@ void note_roles(const Survey& found, Notices& notices) {
 }
 
 void note_entry_limits(const Survey& found, Notices& notices) {
-  // One member for each limit.
+  // Maps each value of entry_bytes_max to the first member that has this value.
   std::map<std::size_t, std::string> limits;
   for (const Survey::Row& row : found.rows)
     if (row.entry_bytes_max) limits.try_emplace(*row.entry_bytes_max, id_of(row));

@@ -37,8 +37,9 @@ class Walk {
     return std::max(deadline_ - client_.dialer().now(), Duration::milliseconds(1));
   }
 
-  // A machine below that member, or itself; none: it does not answer, is out of touch, or
-  // coordinates.
+  // Picks `member` or one of the listeners below it at random.  Returns nothing if the member does
+  // not answer, does not vote or is out of touch, or if it is the coordinator and no listener was
+  // picked.
   std::optional<Address> from(const Address& member) {
     const auto status = client_.status(member, left());
     if (!status) {
@@ -61,10 +62,10 @@ class Walk {
     }
     Address top = member;
     while (true) {
-      // Release 0.1.0 does not know of any.
+      // The request fails at release 0.1.0, which has no listeners.
       const auto branch = client_.listeners(top, left());
       if (!branch || branch->listeners.empty()) return at;
-      // To stay here is one of the choices.
+      // The current machine is as likely to be chosen as each of its listeners.
       const std::size_t choice = below(branch->listeners.size() + (at ? 1 : 0));
       if (choice == branch->listeners.size()) return at;
       const auto next = Address::parse(branch->listeners[choice].client_address);
@@ -77,7 +78,7 @@ class Walk {
   ClusterClient& client_;
   const Instant deadline_;
   std::optional<Address> last_resort_;
-  // Of the members that are out of touch, with its age.
+  // The age and the address of the least outdated member among the members that are out of touch.
   std::optional<std::pair<std::optional<Duration>, Address>> youngest_;
   Failed last_error_{.kind = ErrorKind::kUnreachable, .text = "no member answers"};
 };

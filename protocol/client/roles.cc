@@ -47,14 +47,14 @@ struct RoleFor {
   }
 };
 
-// A name from a certificate may be any bytes.
+// Replaces unprintable bytes, because a name from a certificate may contain any bytes.
 std::string shown(std::string name) {
   for (char& byte : name)
     if (byte < ' ' || byte > '~') byte = '?';
   return name;
 }
 
-// `advice` gets the name of the role.
+// `advice` gets the name of the missing role, and returns the end of the error text.
 template <typename Advice>
 std::optional<Failed> refusal_by_table(const RoleTable& table,
                                        const Request& request,

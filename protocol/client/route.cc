@@ -71,7 +71,8 @@ std::size_t place_of(const ClientOptions& options, NodeId member) {
 }
 
 std::size_t next_target(const ClientOptions& options, std::size_t target, const Failed& why) {
-  // Nobody else takes what this one has too much of: the others would only send it back.
+  // The client stays with an overloaded member, because the other members would only redirect it
+  // back.
   if (why.kind == ErrorKind::kOverloaded) return target;
   if (why.coordinator) {
     const auto named =
@@ -122,15 +123,17 @@ void Route::add(std::vector<ListedClient> list) {
   silent_.erase(fresh->id);
 }
 
-// A pause is due after every member was asked, and when the same one is asked again.
+// The client pauses after it has tried every member, and before it asks the same member again.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
   const NodeId before = target().id;
-  // Any refusal ends a fallback: the machine there may be one that the list has left behind.
+  // Any failure at the configured address ends the fallback to it, because the machine there may no
+  // longer be the member.
   const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   unanswered_ = is_silent ? unanswered_ + 1 : 0;
   maybe(follow(why.members));
-  // Until the upgrade is finished, refusals carry no list.
+  // Until the upgrade is finished, refusals carry no member list, so the client may lack the
+  // address of the named coordinator.
   if (why.coordinator && why.members.empty())
     lacks_coordinator_ =
         options_.members[place_of(options_, *why.coordinator)].id != why.coordinator;

@@ -21,8 +21,8 @@ struct SeedPlace {
   bool is_seed = false;
 };
 
-// The last place is asked first, and gets the most time.  The order of the seeds is drawn, so that
-// silent addresses do not use up the time of every search.
+// The caller asks the last place first, and gives it the most time.  The seeds are shuffled, so
+// that the same silent addresses do not use up the time of every search.
 std::vector<SeedPlace> places_to_ask(Dialer& dialer,
                                      const ClientOptions& options,
                                      Instant deadline) {
@@ -55,7 +55,8 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
   while (!places.empty() && dialer.now() < deadline) {
     const SeedPlace place = std::move(places.back());
     places.pop_back();
-    // A silent address must leave time for the others.
+    // Each address gets half of the remaining time, so that a silent address leaves time for the
+    // others.
     const Duration share = (deadline - dialer.now()) / (places.empty() ? 1 : 2);
     const Instant until = dialer.now() + std::min(share, options.connect_deadline);
     const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
@@ -67,7 +68,8 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     auto list = ask_seed<ListOfMembers>(
         **channel, {.id = 2, .body = MembersRequest{}}, dialer.now(), until);
     const bool votes = status->status == Status::kVoting;
-    // Until a list is stored, a listener reports what its own file says.
+    // A listener's list of version 0 is ignored, because it comes from the listener's own
+    // configuration file.
     if (!list || (list->version == 0 && !votes)) continue;
     if (!newest || list->version > newest->version) newest = std::move(list);
     if (votes && status->coordinator && !status->out_of_touch) break;

@@ -8,7 +8,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// A member that is well answers within a millisecond, and on a busy machine within this.
+// A healthy member answers within a millisecond, and within this time even on a busy machine.
 constexpr Duration kPatience = Duration::milliseconds(500);
 
 }  // namespace
@@ -18,7 +18,8 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
                                        std::optional<NodeId> leaving,
                                        Instant deadline) {
   std::optional<NodeId> best;
-  // Smaller is better; those without a preference share the last rank.
+  // The member with the smallest key wins.  Members that `preference` does not name share the last
+  // rank.
   std::tuple<bool, bool, std::ptrdiff_t, std::uint64_t> best_key;
   for (const ClientOptions::Member& member : client.options().members) {
     if (member.id == leaving) continue;

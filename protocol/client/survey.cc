@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t kListenersAskedMax = 100;
 constexpr Duration kListenersTime = Duration::seconds(2);
 constexpr Duration kListenerTime = Duration::seconds(1);
-// Longer than a client waits for one attempt of a write.
+// A coordinator counts as stuck after this time, which is longer than a client waits for one
+// attempt of a write.
 constexpr Duration kStuckTime = Duration::seconds(4);
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
@@ -26,13 +27,15 @@ std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position
   return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
 }
 
-// A member that catches up votes for new entries meanwhile, and does not miss those.
+// Returns how many positions the member lacks.  A member that catches up also learns new entries
+// above its gap, and those do not count.
 std::uint64_t missing_of(const Survey& found, const MemberStatus& status) {
   const std::uint64_t lag = lag_of(found, status.begin, status.learned);
   return lag == 0 ? 0 : lag - std::min(lag - 1, status.learned_above);
 }
 
-// What the change waits for, with members under their ids: the views show other addresses of them.
+// Returns what the change waits for.  Members' addresses are replaced by their ids, because the
+// status output shows only client addresses.
 std::string obstacle_of(const ListOfMembers& list) {
   std::string text = " " + list.waits_for + " ";
   for (const ListedClient& member : list.members) {
@@ -59,7 +62,7 @@ Survey::Row ask(ClusterClient& client, const ClientOptions::Member& member, Dura
   Survey::Row row{member, status_with_retries(client, member.id, patience)};
   if (!row.status || row.status->clock_ms == 0) return row;
   const std::int64_t half_ms = (client.dialer().now() - asked).ns() / 2 / kNsPerMs;
-  // Far beyond any date, and far from an overflow.
+  // The cap prevents an overflow below, and lies far beyond any real date.
   const auto shown =
       static_cast<std::int64_t>(std::min(row.status->clock_ms, std::uint64_t{1} << 56));
   row.clock = {.offset_ms = shown - asked.ns() / kNsPerMs - half_ms, .uncertainty_ms = half_ms + 1};
@@ -82,7 +85,8 @@ void ask_coordinators_later(ClusterClient& client, Survey& found, Duration patie
     if (coordinates(row)) ask_again(client, row, patience);
 }
 
-// A member that has just begun to vote has not answered a heartbeat yet.
+// Asks the coordinators again before a member is reported as cut off, because a member that has
+// just begun to vote has not answered a heartbeat yet.
 void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
   std::vector<const MemberStatus*> answers;
   for (const Survey::Row& row : found.rows)
@@ -90,7 +94,8 @@ void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
   if (!cut_off_among(answers).empty()) ask_coordinators_later(client, found, patience);
 }
 
-// A deposed coordinator steps down within a heartbeat if it still reaches a quorum.
+// Two coordinators are rivals only if both remain after a pause, because a deposed coordinator that
+// reaches a quorum steps down within a heartbeat.
 void find_rivals(ClusterClient& client, Survey& found, Duration patience) {
   const auto has_quorum = [&](const Survey::Row& row) {
     return coordinates(row) && Quorum(found.rows.size()).reached(row.status->connected + 1);
@@ -159,8 +164,8 @@ std::optional<std::size_t> entry_limit_of(ClusterClient& client,
   return (*channel)->frame_bytes_max() - kClientOverheadBytes;
 }
 
-// The coordinator checks the client's role first.  It answers once the writes that were in flight
-// are chosen.
+// Asks for the retention settings, which also tests the coordinator: it checks the client's role,
+// and answers only when its writes in flight are chosen.
 void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Duration patience) {
   const Address& at = row.member.address;
   auto report = client.show_retention(at, std::min(patience, client.options().silence));
@@ -209,7 +214,8 @@ std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& 
   return status != nullptr ? std::optional(*status) : std::nullopt;
 }
 
-// A member that has joined loses its id with its disk, and gets it back from a machine in its file.
+// Explains why a member's address answers without an id.  A member that joined later loses its id
+// with its disk, and must get the id back from a machine that its configuration names.
 void explain_lost_ids(ClusterClient& client, const ListOfMembers& list, Survey& found) {
   for (Survey::Row& row : found.rows) {
     if (row.status || row.status.error().kind != ErrorKind::kRefused) continue;
@@ -255,7 +261,7 @@ class Descent {
 
   void run() {
     for (const Survey::Row& row : found_.rows) {
-      // Release 0.1.0 has no listeners, and does not know the question.
+      // Release 0.1.0, which reports no disk, has no listeners and does not know the request.
       if (!row.status || !row.status->disk || !has_time()) continue;
       if (const auto branch = client_.listeners(row.member.address, kListenerTime))
         descend(*branch, "member " + std::to_string(int{row.member.id.value}), 1);
@@ -272,7 +278,7 @@ class Descent {
 
   void descend(const Branch& above, const std::string& name, std::uint32_t depth) {
     for (const Branch::Fed& fed : above.listeners) {
-      // One that moves while it is looked at may be met twice.
+      // A listener that changes its upstream during the survey may be reported twice.
       if (std::ranges::count(found_.listeners, fed.address, &Survey::Listener::address) != 0)
         continue;
       if (!has_time()) return;
@@ -312,7 +318,7 @@ Survey survey(ClusterClient& client, Duration patience) {
   find_silent_coordinator(client, found, patience);
   for (Survey::Row& row : found.rows) {
     const auto lag = [&] { return row.status ? missing_of(found, *row.status) : 0; };
-    // It may only have been asked before the others.
+    // The lag may only mean that this member was asked before the others.
     if (lag() > kFarBehind) ask_again(client, row, patience);
     row.lag = lag();
     // Only the coordinator knows what a change waits for.
@@ -342,7 +348,7 @@ Survey survey_with_holds(ClusterClient& client, Duration patience) {
     if (row.status) row.entry_bytes_max = entry_limit_of(client, row.member, patience);
   if (found.health_summary.level == HealthSummary::Level::kStopped) return found;
   for (Survey::Row& row : found.rows) {
-    // Release 0.1.0 does not know the question.
+    // Release 0.1.0, which reports no disk, does not know the request for the holds.
     if (coordinates(row) && row.status->disk) ask_for_holds(client, found, row, patience);
   }
   return found;

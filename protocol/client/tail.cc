@@ -10,19 +10,21 @@ ClientResult<Address> TailSource::choose() {
   if (at_ && client_.dialer().now() < check_at_) return *at_;
   if (fixed_) return check(*fixed_);
   if (at_ && check(Address(*at_)) && warning_.empty()) {
-    // All members that the client knows may be replaced while it reads.
+    // The client refreshes its member list, because all members that it knows may be replaced while
+    // it reads.
     maybe(client_.members(*at_, timeout_).has_value());
     return *at_;
   }
   const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
-  // Also at a listener that has outlived its cluster; it serves the calls until the next check.
+  // If another cluster has replaced this one, the call fails even while an old listener still
+  // answers.  The reader would otherwise stay at that listener.
   if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
   if (!chosen && is_other_cluster(chosen.error())) return chosen;
-  // A listener may be the only machine that answers.
+  // The reader keeps its machine, which may be a listener that still answers while no member does.
   if (!chosen && at_) chosen = *at_;
   if (!chosen) return chosen;
-  // The coordinator should not keep idle connections.
+  // The other connections are closed, so that readers do not use up the coordinator's connections.
   client_.keep_only(*chosen);
   return check(*chosen);
 }
@@ -44,7 +46,8 @@ ClientResult<Entries> TailSource::read(Position from) {
   if (!at) return tl::unexpected(at.error());
   auto page = client_.read(*at, {.from = from, .to = {}}, timeout_);
   if (page || page.error().kind == ErrorKind::kTruncated) return page;
-  // The machine has not come as far yet, or refuses the poll because it is out of touch.
+  // The machine has not learned `from` yet (kPastEnd), or refuses the poll because it is out of
+  // touch (kNotReady).
   if (page.error().kind == ErrorKind::kPastEnd) return Entries{};
   if (page.error().kind == ErrorKind::kNotReady) {
     check_at_ = {};

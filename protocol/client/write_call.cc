@@ -16,8 +16,9 @@ bool has_key(const Request& request) {
   return append != nullptr && append->key != IdempotencyKey{};
 }
 
-// A member answers a query that crashes it, unless it is killed for lack of memory or runs release
-// 0.3.0.  One ended connection is more likely an ordinary failure, which a query must survive.
+// A query is given up after this many connections have ended, because it may be killing members: a
+// member that runs out of memory, or runs release 0.3.0, dies without an answer.  A single ended
+// connection is more likely an ordinary failure.
 constexpr int kEndedConnectionsMax = 2;
 
 // Waits for the response to either of two requests.
@@ -57,8 +58,8 @@ Duration WriteCall::patience(Instant now) const {
 }
 
 ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& random) {
-  // A change of the retention that is still on its way could undo a later one.  It is not if the
-  // coordinator itself has answered.
+  // A request about the settings is repeated only if the coordinator itself has answered.
+  // Otherwise the first attempt may still be on its way, and could undo a later change.
   const bool is_repeatable =
       keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.forwards());
   if (failed.kind == ErrorKind::kBroken)
@@ -66,9 +67,10 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
       is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
-  // A later refusal says nothing about what was sent before it.
+  // An earlier unknown outcome takes precedence, because a later refusal says nothing about that
+  // attempt.
   if (!again || failed.is_too_old) return tl::unexpected(unknown_.value_or(failed));
-  // That the last attempt had too little time left explains less than what was said before.
+  // An attempt that only ran out of time does not replace the earlier error, which explains more.
   if (failed.kind == ErrorKind::kUnreachable && now >= deadline_ && reason_) {
     last_of_.try_emplace(route_.target().id, failed.text);
   } else {
@@ -101,7 +103,8 @@ ClientResult<Response> QueryCall::attempt(Channel& channel, Request request, Ins
   auto response = receive_response(channel, id, halfway);
   may_keep_channel_ = response.has_value();
   if (!response && dialer_.now() >= halfway) {
-    // On the same connection, because a load balancer may send another one to another machine.
+    // The status request uses the same connection, because a load balancer may send a new
+    // connection to another machine.
     response = send_request(channel, {.id = id + 1, .body = StatusRequest{}}, halfway, start_by)
                    .and_then([&] { return receive_either(channel, id, start_by); });
   }

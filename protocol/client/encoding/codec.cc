@@ -486,7 +486,7 @@ bool parse(const client::DiskStatus& in, MemberStatus& out) {
 }
 
 bool parse(const client::MemberStatus& in, Response& out) {
-  // A machine that never voted may have no id.
+  // The id may be 0, because a machine that has never voted may have no id.
   const bool known =
       whole(in) && in.member() <= 255 && in.status() >= 1 && in.status() <= 4 && in.role() >= 1 &&
       in.role() <= 2 && in.incarnation() <= 0xffff && is_position(in.begin()) &&
@@ -630,7 +630,7 @@ void leave_out_version_5(client::Response& message) {
   }
 }
 
-// A client of release 0.1.0 refuses what it does not know.
+// Removes the fields that release 0.1.0 does not know, because its clients refuse such responses.
 void leave_out_news(client::Response& message) {
   if (message.has_status()) {
     client::MemberStatus& status = *message.mutable_status();
@@ -652,7 +652,7 @@ void leave_out_news(client::Response& message) {
 }  // namespace
 
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
-  // Another attempt would meet the same member, so this error is final.
+  // The error kind is a final one, because another attempt would reach the same member.
   if (version < kAgesVersion && needs_ages_version(request)) {
     return Failed{.kind = ErrorKind::kBadRequest,
                   .text =
@@ -688,7 +688,7 @@ std::string encode(const Response& response, std::uint16_t version) {
   } else {
     std::visit([&](const auto& body) { print(body, message); }, response.body);
   }
-  // An older client refuses what it does not know.
+  // An older client refuses a response with fields that it does not know.
   if (version < kDiskStatusVersion && message.has_status()) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();

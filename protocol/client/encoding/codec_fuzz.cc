@@ -1,5 +1,5 @@
-// What clients and members say to each other, behind its checksum, which is made right here: it
-// would keep nearly all mutations out.
+// Fuzzes the decoders of requests and responses.  The harness adds a valid checksum to the input,
+// because the checksum would otherwise reject nearly all mutations.
 
 #include <cstdint>
 #include <string>
@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::uint64_t sum = holdfast::hash_bytes(bytes);
   std::string frame(reinterpret_cast<const char*>(&sum), sizeof sum);
   frame.append(bytes);
-  // What decodes encodes to something that decodes to the same.
+  // A message that decodes must keep its bytes through another round of encoding and decoding.
   if (const auto request = decode_request(frame)) {
     const std::string once = encode(*request);
     const auto again = decode_request(once);

@@ -100,7 +100,7 @@ TEST_F(AppendQueueTest, EachCommandHasItsOwnRequestAndAnswer) {
     EXPECT_EQ(sent.after, Position{7});
   }
   answer({2, Answered{{9}, "answer"}});
-  // Without a position, no repeat can help.
+  // This error has no position, so the queue must not repeat the command.
   answer({3, Failed{.kind = ErrorKind::kUnknown, .is_too_old = true}});
   ASSERT_EQ(results.size(), 2u);
   EXPECT_EQ(results[0].value(), (Answered{{9}, "answer"}));

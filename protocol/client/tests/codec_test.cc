@@ -21,7 +21,7 @@ Payload payload(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
-// A frame around any bytes, with a checksum that fits.
+// Returns a frame with these bytes and a valid checksum.
 std::string framed(const std::string& bytes) {
   const std::uint64_t sum = hash_bytes(bytes);
   return std::string(reinterpret_cast<const char*>(&sum), sizeof(sum)) + bytes;
@@ -184,7 +184,7 @@ TEST(ClientCodec, what_is_said_of_members_is_read_as_it_is_written) {
                            .founders = {{1}, {2}}};
   EXPECT_EQ(std::get<ListOfMembers>(read_back(Response{1, list}).body), list);
 
-  // A client of release 0.1.0 refuses what it does not know.
+  // A client of release 0.1.0 gets no member list, because it refuses unknown fields.
   const Failed failed{
       .kind = ErrorKind::kNotCoordinator, .text = "no", .members = {{{1}, "a:1", "a:2"}}};
   EXPECT_EQ(std::get<Failed>(read_back(Response{1, failed}).body), failed);
@@ -202,7 +202,7 @@ TEST(ClientCodec, EveryChangedByteIsNoticed) {
   }
 }
 
-// --- refusals, with a checksum that fits
+// --- invalid messages with a valid checksum
 
 client::Request request_head() {
   client::Request request;
@@ -316,7 +316,7 @@ TEST(ClientCodecRefusal, StatusOutOfBounds) {
   refused_with([](M& m) { m.set_waits_for(std::string(5'000, 'x')); });
 }
 
-// Whatever bytes come under a checksum that fits: an answer or a refusal, never more.
+// For any bytes with a valid checksum, the decoders return a message or an error, and never abort.
 RC_GTEST_PROP(ClientCodecRefusal, Garbage, (const std::string& bytes)) {
   const std::string frame = framed(bytes);
   const auto request = decode_request(frame);
@@ -325,7 +325,7 @@ RC_GTEST_PROP(ClientCodecRefusal, Garbage, (const std::string& bytes)) {
   RC_ASSERT(response.has_value() || !response.error().empty());
 }
 
-// The same for frames that were sound once.
+// The decoder also survives a valid message in which one byte was changed.
 RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
   const Entries entries{{{Position{1}, payload("entry"), {1, 2}}}, Position{4}};
   std::string bytes = encode(Response{1, entries}).substr(sizeof(std::uint64_t));

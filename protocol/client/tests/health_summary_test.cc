@@ -14,8 +14,9 @@ namespace {
 using ::testing::HasSubstr;
 using Level = HealthSummary::Level;
 
-// A letter for each member: Coordinator, Voter, down (-), Recovering, Empty, Low on space, Stalled,
-// and a coordinator that is Full; ? is opening its directory.
+// Each letter describes one member: Coordinator, Voter, Recovering, Empty, Low on space, Stalled,
+// or a coordinator whose disk is Full.  A member with - is down, and a member with ? is opening its
+// directory.
 std::vector<SeenMember> cluster(std::string_view letters) {
   std::vector<SeenMember> members;
   for (const char letter : letters) {
@@ -243,7 +244,7 @@ TEST_F(NoticesTest, HowFarAMemberIs) {
   found_.rows[1].status->status = Status::kRecovering;
   found_.rows[1].lag = 1;
   EXPECT_THAT(said(), HasSubstr("Member 2 recovers, and is 1 position behind (it has 99%"));
-  // It has not heard of the truncation yet.
+  // The lag exceeds the whole log if the member has not learned of a truncation yet.
   found_.rows[1].lag = 200'000;
   EXPECT_THAT(said(), HasSubstr("(it has 0%"));
 }

@@ -13,7 +13,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// What a machine does with a query, and when.
+// Describes how a member reacts to a query, and after what time.
 struct Conduct {
   enum class Kind : std::uint8_t { kAnswers, kRefuses, kEnds, kIsFrozen };
 
@@ -21,7 +21,7 @@ struct Conduct {
   std::int64_t after_ms = 0;
 };
 
-// Member N has the port N, and the Nth conduct.
+// Member N listens on port N, and behaves as the Nth element of `conducts` says.
 class ScriptedMembers final : public Dialer, private Random {
  public:
   explicit ScriptedMembers(std::vector<Conduct> conducts) : conducts_(std::move(conducts)) {}
@@ -78,7 +78,7 @@ class ScriptedMembers final : public Dialer, private Random {
    private:
     ScriptedMembers& members_;
     const Conduct conduct_;
-    // Nullopt ends the connection.
+    // The responses by the time at which they arrive.  An empty response ends the connection.
     mutable std::multimap<Instant, std::optional<Response>> due_;
   };
 
@@ -123,7 +123,7 @@ TEST(QueryCall, GoesOnOnlyFromAMemberThatIsNotWorkingOnTheQuery) {
     EXPECT_EQ(members.queries, one.queries);
     EXPECT_EQ(members.now(), Instant() + Duration::milliseconds(one.ms));
     if (!answered) continue;
-    // No response to a status request is left on a connection that is used again.
+    // A second query shows that no response to a status request was left on the reused connection.
     EXPECT_TRUE(client.query("q", Duration::seconds(10)).has_value());
     EXPECT_EQ(members.queries, one.queries + 1);
   }
