@@ -16,14 +16,14 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Each check has connections of its own.
+// The number of checks is limited, because each check opens connections of its own.
 constexpr std::size_t kChecksMax = 16;
 
 std::string machine_text(NodeId id) {
   return id == NodeId{} ? "a machine that is no member" : "member " + std::to_string(int{id.value});
 }
 
-// On every machine it leads to that machine itself.
+// True for an address such as localhost, which on every machine leads to that machine itself.
 bool is_local_address(const std::string& text) {
   const auto address = Address::parse(text);
   if (!address) return false;
@@ -32,7 +32,7 @@ bool is_local_address(const std::string& text) {
          host == "::";
 }
 
-// The members of the goal that the list lacks, or has at other addresses.
+// Returns the members of `goal` that the list `now` lacks, or has at other addresses.
 std::vector<ListedMember> new_in(std::vector<ListedMember> goal, const MemberList& now) {
   std::erase_if(goal, [&](const ListedMember& wanted) {
     return std::ranges::count(now.members, wanted) != 0;
@@ -42,8 +42,9 @@ std::vector<ListedMember> new_in(std::vector<ListedMember> goal, const MemberLis
 
 }  // namespace
 
-// One request.  Each round looks at the present list, and then calls one machine after the other:
-// first as a guest at its port for members, then as a client.  A silent address ends the round.
+// Checks the addresses in one request.  Each round reads the present member list, and then calls
+// one machine after the other: first as a non-voter at its port for members, then as a client.  If
+// an address does not answer, a new round begins.
 class AddressGuard::Check {
  public:
   Check(AddressGuard& guard, std::uint64_t number, Request request, Dispatcher::Reply reply)
@@ -72,15 +73,16 @@ class AddressGuard::Check {
     late_.set(context_.loop.now() + (request_.patience - request_.patience / kTimeoutParts));
   }
 
-  // Empty: no address has failed yet.
+  // Says which address the check waits for.  The text is empty until an address has failed.
   const std::string& waits_for() const { return waits_for_; }
 
  private:
-  // Any of the following functions may end this object, and so is the last thing its caller does.
+  // Any of the following functions may destroy this object, so its caller must return right after
+  // the call.
 
   ChangeMembersRequest& change() { return std::get<ChangeMembersRequest>(request_.body); }
 
-  // Has the id 0 if it is a newcomer.
+  // Returns the machine that is being checked.  A newcomer has the id 0.
   const ListedMember& machine() const { return machines_.back(); }
 
   bool is_move() const { return machine().id != NodeId{}; }
@@ -92,7 +94,8 @@ class AddressGuard::Check {
     const bool is_repeated =
         progress_of(change(), guard_.dispatcher_.members()) == ChangeProgress::kUnderWay;
     const auto goal = wanted_members(list_, change(), {});
-    // The dispatcher says what is wrong with a request.
+    // An invalid or repeated request has no machines to check.  It is passed on, and RequestHandler
+    // answers it.
     machines_ = goal && !is_repeated ? new_in(*goal, list_) : std::vector<ListedMember>();
     std::ranges::reverse(machines_);
     client_addresses_.clear();
@@ -101,7 +104,8 @@ class AddressGuard::Check {
 
   void begin_without_quorum() {
     list_ = node_.members().describe();
-    // A member that lags finds the newer list by itself.
+    // The check waits, because a member that lags behind the client's list finds the newer list by
+    // itself.
     if (list_.members_version() < change().version || list_.format < change().format)
       return try_again("this member has an older list");
     const auto goal = wanted_members(list_, change(), {});
@@ -110,7 +114,8 @@ class AddressGuard::Check {
     call_as_non_voter();
   }
 
-  // The machine at the new address may be a copy of one that still runs.
+  // The move waits while the member is still connected at its old address, because the machine at
+  // the new address may be a copy of it.
   void end_without_quorum() {
     const ListedClient& moved = *change().moved;
     const Address address = *Address::parse(moved.address);
@@ -127,7 +132,8 @@ class AddressGuard::Check {
     reply_({request_.id, guard_.dispatcher_.members()});
   }
 
-  // The dispatcher would wait for a coordinator too, but this member may turn out to be that one.
+  // Redirects the client, or waits for a coordinator.  The request must not wait in the dispatcher
+  // instead, because this member might be elected and run it unchecked.
   void refer() {
     if (const auto coordinator = node_.coordinator()) {
       return fail({.kind = ErrorKind::kNotCoordinator,
@@ -147,7 +153,8 @@ class AddressGuard::Check {
     call_as_non_voter();
   }
 
-  // That this member reaches itself does not show that others do; and behind NAT it may not.
+  // This member's own addresses need other rules.  Reaching itself does not show that other
+  // machines reach it, and behind NAT it may not reach itself at all.
   void check_self() {
     for (const auto field : {&ListedMember::address, &ListedMember::client_address}) {
       const auto is_elsewhere = [&](const ListedMember& other) {
@@ -173,7 +180,7 @@ class AddressGuard::Check {
     ask_standing();
   }
 
-  // A machine that is starting drops the question.
+  // The request is repeated, because a machine that is still starting drops it.
   void ask_standing() {
     question_.set(context_.loop.now() + node_.options().resend_min * 2);
     non_voter_port_.send(connection_,
@@ -184,7 +191,8 @@ class AddressGuard::Check {
                                                    .body = StandingRequest{}}));
   }
 
-  // Found out before any member marks it, because that mark would disown the latest directory.
+  // An older copy must be refused before any member marks it as moved, because that mark would
+  // disown the latest directory.
   bool is_older_copy(const StandingReply& standing) const {
     const VoterMarks& marks = node_.image().metadata().marks;
     return marks.contains(standing.id) &&
@@ -217,7 +225,8 @@ class AddressGuard::Check {
       return refuse(called_ + " leads to " + machine_text(listed->id) +
                     ", which is in the list already; `holdfast member move` changes its address");
     }
-    // The coordinator refuses any other directory, and says why.
+    // A newcomer whose directory is not empty needs no further check: the coordinator refuses it,
+    // and says why.
     if (standing->status != Status::kEmpty) return accept();
     machines_.back().client_address = standing->client_address;
     if (const auto parsed = Address::parse(standing->client_address); !parsed) {
@@ -230,7 +239,8 @@ class AddressGuard::Check {
     call_as_client(standing->id, standing->client_address);
   }
 
-  // `id`: as the machine says; 0: any.  `own`: its client address by its file.
+  // Calls the machine at its client address.  `id` is the id that the machine has reported, where 0
+  // accepts any.  `own` is the client address in the machine's own configuration.
   void call_as_client(NodeId id, const std::string& own) {
     called_ = machine().client_address;
     silence_.reset();
@@ -341,7 +351,7 @@ class AddressGuard::Check {
     reply_({request_.id, std::move(failed)});
   }
 
-  // What was checked holds for one list only.
+  // The checks hold only for the member list of this round, so a new list needs a new round.
   void pass_on() {
     if (node_.members().describe().members_version() != list_.members_version()) {
       return try_again("");
@@ -363,11 +373,12 @@ class AddressGuard::Check {
   const std::uint64_t number_;
   Request request_;
   Dispatcher::Reply reply_;
-  // Of the client's patience.
+  // The time at which the client stops waiting.
   const Instant end_;
   std::string waits_for_;
 
-  // Of this round: the machines that are left, the next one last, and what those before it have.
+  // The state of the present round: its member list, the unchecked machines (the next one is last),
+  // the client addresses of the checked machines, and the address being called.
   MemberList list_;
   std::vector<ListedMember> machines_;
   std::vector<std::string> client_addresses_;
@@ -380,9 +391,10 @@ class AddressGuard::Check {
   std::uint64_t calls_ = 0;
 
   std::unique_ptr<ClientConnection> client_;
-  // Why that line has ended.
+  // The reason why the connection `client_` has ended.
   std::optional<std::string> silence_;
-  // The machine's file names the address, and no other member has answered at its client address.
+  // True if the client address is accepted without an answer: the machine's configuration names it,
+  // and no other member has answered at its client address either.
   bool may_be_silent_ = false;
   std::map<NodeId, std::unique_ptr<ClientConnection>> others_;
 
@@ -411,7 +423,7 @@ void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
   const bool names_addresses = change != nullptr &&
                                change->purpose != ChangeMembersRequest::Purpose::kFinishUpgrade &&
                                (change->moved || !change->add.empty());
-  // The dispatcher refuses everything while the member starts.
+  // A member that is still starting checks nothing, because its dispatcher refuses every request.
   if (!names_addresses || !node_.is_ready()) return next_(std::move(request), std::move(reply));
   if (checks_.size() >= kChecksMax) {
     return reply({request.id,

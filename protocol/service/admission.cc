@@ -25,7 +25,8 @@ std::optional<Failed> Admission::refusal_of(const Request& request) const {
   const auto* const settings = std::get_if<RetentionRequest>(&request.body);
   const bool sets_roles =
       settings != nullptr && settings->purpose == RetentionRequest::Purpose::kSetRoles;
-  // As after a backup with roles was restored without TLS, where anybody can act as a member.
+  // Without TLS any client may remove all roles, since any client could also act as a member.  An
+  // operator needs this after restoring a backup with roles into a cluster without TLS.
   if (sets_roles && settings->roles.empty() && !machine_.has_tls) return std::nullopt;
   if ((log_has_roles() || sets_roles) && !machine_.identifies_clients()) {
     return Failed{
@@ -39,7 +40,8 @@ std::optional<Failed> Admission::refusal_of(const Request& request) const {
   return refusal_by_list(machine_.members->list(), request);
 }
 
-// So that `status` and `doctor` can compare the files.
+// Adds a digest of this machine's roles to the response, so that `holdfast status` and `holdfast
+// doctor` can compare the machines' configurations.
 Admission::Reply Admission::with_digest(Reply reply) const {
   const std::uint64_t digest = roles_ ? hash_bytes(encode_access({.roles = roles_->table()})) : 0;
   return [digest, reply = std::move(reply)](Response response) {
@@ -50,7 +52,8 @@ Admission::Reply Admission::with_digest(Reply reply) const {
   };
 }
 
-// A read may wait for long, and its client may lose the role meanwhile.
+// Checks the role again when the response is ready, because a read may wait for a long time, during
+// which its client may lose the role.
 Admission::Reply Admission::checked_again(const Request& request, Reply reply) const {
   return [this, request, reply = std::move(reply)](Response response) {
     if (auto refusal = refusal_of(request)) response.body = std::move(*refusal);
@@ -65,7 +68,8 @@ void Admission::handle(Request request, Reply reply) {
   if (!refusal && (std::holds_alternative<ReadRequest>(request.body) ||
                    std::holds_alternative<QueryRequest>(request.body)))
     reply = checked_again(request, std::move(reply));
-  // The handler checks the log's roles again, which must not undo the exception above.
+  // RequestHandler checks the log's roles again.  The client's identity is dropped, so that a
+  // request to remove all roles without TLS passes there too.
   if (!refusal && !machine_.has_tls && log_has_roles()) {
     request.peer = nullptr;
     request.client.reset();

@@ -8,7 +8,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// 0 unless it is whole: a life may have ended while it was made.
+// Returns the size of the ballast, or 0 if the file is missing or incomplete.  A process may have
+// ended while it created the file.
 std::uint64_t bytes_of(Files& files, const std::string& path, BallastSizes sizes) {
   std::uint64_t bytes = 0;
   return files.size(path, &bytes) != 0 || bytes < sizes.bytes ? 0 : bytes;
@@ -19,7 +20,7 @@ bool is_missing(Files& files, const std::string& path) {
   return files.size(path, &bytes) == ENOENT;
 }
 
-// With its last slash; empty if there is none.
+// Returns the directory of `path` with its last slash, or "" if the path has no slash.
 std::string directory_of(std::string_view path) {
   return std::string(path.substr(0, path.rfind('/') + 1));
 }
@@ -37,7 +38,8 @@ class BallastedFile final : public OpenFile {
     return below_->read(at, bytes, to, got);
   }
 
-  // What a full disk has taken is a beginning of these bytes, so it is safe to write them again.
+  // A write that found the disk full has stored at most a prefix of `bytes`, so it is safe to
+  // repeat.
   int write(std::uint64_t at, std::string_view bytes) override {
     const int error = below_->write(at, bytes);
     if (error != ENOSPC && error != EDQUOT) return error;
@@ -74,7 +76,8 @@ std::uint64_t BallastKeeper::balance(std::uint64_t free) {
   if (is_there() && (free < sizes_.removed_below() || is_missing(files_, path_))) {
     const std::uint64_t bytes = std::exchange(bytes_, 0);
     const int error = files_.remove(path_);
-    // Told once, also where it cannot be removed.
+    // The ballast counts as gone even if it cannot be removed, so that the error is logged only
+    // once.
     cannot_ = error != 0 && error != ENOENT;
     given_back_ = cannot_ ? 0 : bytes;
     journal_.say(Level::kError,
@@ -96,7 +99,8 @@ void BallastKeeper::give_up(Files& files, const std::string& file, BallastSizes 
   const std::string store = directory_of(file);
   const std::string data = directory_of(std::string_view(store).substr(0, store.size() - 1));
   const std::string path = data + "ballast";
-  // If it stays, the write fails again and says so.
+  // An error of remove() is ignored, because the repeated write then fails and reports the full
+  // disk.
   if (store == data + "log/" && bytes_of(files, path, sizes) > 0) files.remove(path);
 }
 

@@ -53,7 +53,7 @@ tl::expected<bool, Failed> ClientConnection::send(const Request& request) {
   return connection_->send(std::make_shared<const std::string>(std::move(bytes)));
 }
 
-// The events are copied, since they may destroy this object.
+// Each callback is copied before it is called, because it may destroy this object.
 void ClientConnection::on_frame(const Frame& frame) {
   if (is_up()) {
     auto response = decode_response(*frame);

@@ -9,18 +9,20 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Members that pass writes on name themselves in their hellos.  Their connections stand for long,
-// so this many of them take none of the places that are kept for writers.
+// Members that forward writes name themselves in their hellos, and keep their connections for a
+// long time.  Up to this many such connections do not count towards `connections_max`.
 constexpr std::size_t kMembersLinesMax = 16;
 
-// The `tail` of releases up to 0.2.0 leaves a machine after one error, but exits if errors last.
+// Polls are refused at most this often.  `holdfast tail` of releases up to 0.2.0 leaves a machine
+// after one error, but exits if errors continue.
 constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
-// The connection keeps the frame until it is sent, and so long the page counts.
+// The frame owns the charge, so the page counts against the budget until the connection has sent
+// it.
 Frame frame_of(std::string bytes, PageBudget::Charge charge) {
   const auto both = std::make_shared<const std::pair<std::string, PageBudget::Charge>>(
       std::move(bytes), std::move(charge));
@@ -29,7 +31,7 @@ Frame frame_of(std::string bytes, PageBudget::Charge charge) {
 
 }  // namespace
 
-// One connection: a stranger until its hello was accepted.
+// Serves one client's connection.  The client is a stranger until its hello is accepted.
 class ClientConnections::Caller {
  public:
   Caller(ClientConnections& port, std::uint64_t number, ConnectionPtr connection)
@@ -51,13 +53,13 @@ class ClientConnections::Caller {
 
   std::uint64_t number() const { return number_; }
 
-  // The connection cannot be understood any more, or not served.  Ends this object.
+  // Closes a connection that cannot be understood or served any more.  This destroys the object.
   void send_away(const std::string& sort, std::string_view why) {
     port_.refusals_.note(*connection_, sort, why);
     port_.drop(number_);
   }
 
-  // May end this object.
+  // Sends a response.  This destroys the object if the client does not read its responses.
   void answer(const Response& response, PageBudget::Charge charge) {
     const auto* const page = std::get_if<Entries>(&response.body);
     got_nothing_ = page != nullptr && page->entries.empty() && !page->next;
@@ -69,7 +71,7 @@ class ClientConnections::Caller {
     if (was_full) connection_->resume_reading();
   }
 
-  // The answer is still sent.  Ends this object.
+  // Sends a last response, and then closes the connection.  This destroys the object.
   void dismiss(const Response& response, const std::string& why) {
     connection_->send(frame_of(encode(response, version_)));
     say_farewell(why);
@@ -77,7 +79,7 @@ class ClientConnections::Caller {
 
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
 
-  // Expires with this object.
+  // Returns a pointer that expires when this object is destroyed.
   std::weak_ptr<const void> life() const { return life_; }
 
   bool says_it_is_member() const { return says_it_is_member_; }
@@ -86,7 +88,8 @@ class ClientConnections::Caller {
 
   void wrote() { has_written_ = true; }
 
-  // True, at most once per interval, for a read that repeats one which returned nothing.
+  // Returns true, at most once per kPollRefusalInterval, for a read that repeats a read which
+  // returned no entries.
   bool polls(const Request& request) {
     const auto* const read = std::get_if<ReadRequest>(&request.body);
     if (read == nullptr || read->to || read->await) return false;
@@ -141,7 +144,7 @@ class ClientConnections::Caller {
   bool stranger_ = true;
   bool says_it_is_member_ = false;
   bool has_written_ = false;
-  // The start of the last read, and whether the last response was an empty page.
+  // These two hold the start of the last read, and whether the last response was an empty page.
   std::optional<Position> read_from_;
   bool got_nothing_ = false;
   Instant next_poll_;
@@ -185,8 +188,8 @@ void ClientConnections::accept(ConnectionPtr connection) {
   callers_.emplace(number, std::move(caller)).first->second->start();
 }
 
-// Clients say their hello at once, so the caller that was silent for longest is the least likely
-// one.
+// Real clients send their hello at once, so the connection that has been silent longest is closed
+// first.
 void ClientConnections::make_room_for_pending() {
   while (pending_.size() >= options_.pending_max)
     callers_.at(*pending_.begin())
@@ -242,7 +245,7 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
 void ClientConnections::start(std::uint64_t number, Request request, Instant deadline) {
   ++waiting_;
   const std::uint64_t id = request.id;
-  // Only a read may have to be repeated.
+  // A read is kept, because it has to be repeated if its page does not fit into the budget.
   auto read = std::holds_alternative<ReadRequest>(request.body)
                   ? std::make_shared<const Request>(request)
                   : nullptr;

@@ -6,13 +6,13 @@ namespace holdfast::protocol_service {
 namespace {
 
 constexpr Duration kAnswerMax = Duration::seconds(1);
-// The year 10000.
+// Readings after the year 10000 are ignored.
 constexpr std::uint64_t kShownMaxMs = 253'402'300'800'000;
 // A steady clock gains or loses one part in this many, at most.
 constexpr std::uint64_t kDriftParts = 2000;
 
-// These two errors add up to less than kErrorMaxMs.  The first is between this machine's two
-// clocks, the second between its wall clock and the latest possible time.
+// kStepMaxMs limits how far this machine's wall clock may jump against its steady clock.
+// kOwnErrorMaxMs limits how far its wall clock may differ from the latest possible time.
 constexpr std::uint64_t kStepMaxMs = 250;
 constexpr std::uint64_t kOwnErrorMaxMs = 500;
 static_assert(kStepMaxMs + kOwnErrorMaxMs < ClockReadings::kErrorMaxMs);
@@ -52,7 +52,7 @@ std::vector<ClockReadings::Bounds> ClockReadings::clocks_of(const Configuration&
   for (const auto& [member, reading] : readings_) {
     if (!members.contains(member)) continue;
     const std::uint64_t least = ms_of(now.steady - reading.answered.steady);
-    // Both the reading and the time since then are rounded down.
+    // The 2 ms make up for rounding down both the reading and the time since then.
     const std::uint64_t most = ms_of(now.steady - reading.asked) + 2;
     clocks.push_back({reading.shown_ms + least - least / kDriftParts,
                       reading.shown_ms + most + most / kDriftParts});
@@ -81,7 +81,7 @@ std::uint64_t ClockReadings::time_for_entry(const Configuration& members, Now no
     for (const Bounds& clock : clocks_of(members, now))
       latest_ms = std::max(latest_ms, clock.latest_ms);
   }
-  // A right clock of its own is more exact than a reading.
+  // If this machine's own clock is close to the readings, it is used, because it is more exact.
   return distance(now.wall_ms, latest_ms) <= kOwnErrorMaxMs ? now.wall_ms : latest_ms;
 }
 

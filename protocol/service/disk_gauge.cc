@@ -9,10 +9,11 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Long against what it costs to look, short against how long a disk takes to write the reserve.
+// The interval between checks is long compared with the cost of a check, and short compared with
+// the time that a disk needs to write the reserve.
 constexpr Duration kEvery = Duration::milliseconds(200);
-// It is well again when so much more than the reserve is free: a quarter of it, but no more than
-// this.
+// Space stops being low when the reserve and a margin are free.  The margin is a quarter of the
+// reserve, but at most this many bytes.
 constexpr std::uint64_t kMarginMax = 64 << 20;
 
 std::string ms(Duration time) {
@@ -50,7 +51,7 @@ DiskStatus DiskGauge::status() const {
 
 void DiskGauge::look_at_space() {
   const auto free = ask_();
-  // A failing disk shows in the next write.
+  // A failed measurement is ignored, because the next write reports a failing disk.
   if (!free) return;
   free_ = *free;
   const bool was_low = is_low_;

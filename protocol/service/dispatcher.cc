@@ -27,7 +27,8 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
                       .check_interval = node.options().election_timeout}) {}
 
 RequestHandler::Host Dispatcher::handler_host() {
-  // A machine that was removed stays connected, so that it can be told.
+  // Only members are counted.  A removed machine stays connected, so that it can be told of its
+  // removal.
   const auto connected_members = [this] {
     const auto is_member = [this](const auto& link) {
       return node_.members().contains(link.first);
@@ -49,8 +50,8 @@ RequestHandler::Host Dispatcher::handler_host() {
               }};
 }
 
-// Why the log cannot have its first list of this format, which every member has to understand;
-// empty: it can.
+// Returns why the log cannot get its first member list of this format, which every member has to
+// understand.  Returns "" if it can.
 std::string Dispatcher::unready_for(std::uint32_t format) const {
   const auto connected = host_.connected();
   for (const NodeId id : node_.members().now().members) {
@@ -80,7 +81,8 @@ std::optional<Failed> Dispatcher::staleness() const {
                         "; go on at the same position at another machine"};
 }
 
-// Decided here, because it depends on connections, which a recording does not hold.
+// These refusals are not left to RequestHandler, because they depend on the connections, which a
+// recording does not contain.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {
     return Failed{.kind = ErrorKind::kNotReady,
@@ -103,7 +105,7 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
     return std::nullopt;
   }
   if (host_.connected().contains(hand_over->to) && node_.hears(hand_over->to)) return std::nullopt;
-  // Clients try again: it may be about to start.
+  // The error is a temporary one, so that clients retry: the successor may be about to start.
   return Failed{
       .kind = ErrorKind::kNotVoting,
       .text = "member " + std::to_string(int{hand_over->to.value}) +
@@ -154,7 +156,8 @@ void Dispatcher::serve(Replicator& service, Journal& journal) {
   };
   const auto room = [disk = limits_.disk] {
     constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
-    // A gauge that cannot read the free space shows none, and is not low.
+    // A gauge that cannot measure the disk shows 0 free bytes without being low.  Snapshots are not
+    // limited then.
     if (disk == nullptr || (disk->free_bytes() == 0 && !disk->is_low())) return kAny;
     return static_cast<std::int64_t>(std::min<std::uint64_t>(disk->free_bytes(), kAny)) -
            static_cast<std::int64_t>(disk->wanted_bytes().value_or(disk->reserve()));
@@ -195,7 +198,8 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
     const bool append = entries > 0;
     starting.push_back({.request = std::move(one.request),
                         .deadline = {},
-                        // One that is cancelled takes the service with it.
+                        // A fiber is cancelled only when the member ends, so a missing reply does
+                        // no harm.
                         .reply =
                             [this, entries, reply = std::move(one.reply)](Response response) {
                               --requests_;

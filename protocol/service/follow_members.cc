@@ -21,7 +21,8 @@ void follow_members(const Node& node, Mesh& mesh) {
     const ListedMember* const listed = list->find(configured.id);
     if (listed != nullptr && listed->address.empty()) all.push_back(configured);
   }
-  // The id of a machine that was removed may be another one's by now.
+  // A listener skips the entry with its own id.  If it is a removed member, that id may belong to
+  // another machine by now.
   if (node.listener().listens()) {
     std::erase_if(all, [&](const MemberAddress& one) { return one.id == node.options().self; });
   }

@@ -10,12 +10,15 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Of a heartbeat interval: between two looks, and before refused writes are sent again.
+// The forwarder checks its writes this many times per heartbeat interval, and pauses for one such
+// period before it sends refused writes again.
 constexpr int kPauseParts = 8;
-// After so many election timeouts, in which a dead coordinator would have been replaced, clients
-// are sent to one that this member cannot call, and a listener leaves one that is silent.
+// After this many election timeouts, a dead coordinator would have been replaced.  So clients are
+// then redirected to a coordinator that this member cannot reach, and a listener gives up on a
+// silent member.
 constexpr int kCallingTimeouts = 3;
-// The coordinator has so many election timeouts to hand over, before this member runs without that.
+// The coordinator gets this many election timeouts to hand over.  After that, this member runs an
+// election without its help.
 constexpr int kHandOverTimeouts = 2;
 
 bool is_write(const Request& request) {
@@ -23,15 +26,15 @@ bool is_write(const Request& request) {
          std::holds_alternative<RetentionRequest>(request.body);
 }
 
-// Nothing was written, and another coordinator is to come.  What this member says of its own state
-// is for the client, which may know a better one.
+// True if nothing was written and another coordinator will take the write.  An error about this
+// member's own state goes to the client instead, which may know a better member.
 bool is_worth_another_try(ErrorKind kind, bool is_local) {
   if (kind == ErrorKind::kNotCoordinator || kind == ErrorKind::kLostElection) return true;
   return !is_local && (kind == ErrorKind::kStopping || kind == ErrorKind::kNotReady ||
                        kind == ErrorKind::kNotVoting);
 }
 
-// True if the coordinator has neither done nor refused what was passed on to it.
+// True if the coordinator has neither carried out nor refused the forwarded request.
 bool is_unanswered(const Response& response) {
   const auto* const failed = std::get_if<Failed>(&response.body);
   return failed != nullptr &&
@@ -72,7 +75,8 @@ void Forwarder::handle(Request request, Dispatcher::Reply reply) {
   enqueue(std::move(request), std::move(reply));
 }
 
-// A coordinator that gets the request finishes its writes first, so it is asked first.
+// Handles a hand-over to this member.  The coordinator is asked first, so that it can finish its
+// writes.  Only if it does not answer does this member run an election.
 void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
   const Instant end = context_.loop.now() + request.patience;
   Request first = request;
@@ -106,7 +110,7 @@ const char* Forwarder::why_redirected(const Request& request) const {
          "ask a member, or give it the members' [roles]";
 }
 
-// In place of the request, a member is asked who coordinates.
+// The request is replaced by a status request, whose response names the coordinator for the client.
 void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
   const char* const why = why_redirected(request);
   request.body = StatusRequest{};
@@ -118,7 +122,8 @@ void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
 }
 
 void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
-  // Each entry of a packed request counts, and has a number: a short span of numbers needs no sum.
+  // Each entry of a packed request counts towards the limit.  Each also takes a number, so the
+  // entries need to be summed only if the numbers in use span the limit.
   std::size_t entries = writes_.size();
   if (entries > 0 && entries < writes_max_ && last_ + 1 - writes_.begin()->first >= writes_max_) {
     for (const auto& each : writes_)
@@ -149,7 +154,8 @@ void Forwarder::check() {
   advance();
 }
 
-// The dispatcher keeps its own deadlines.
+// Fails the writes whose deadline has passed, except for writes in this member's dispatcher, which
+// enforces their deadlines itself.
 void Forwarder::expire() {
   const Instant now = context_.loop.now();
   const auto is_late = [&](std::uint64_t, const Write& write) {
@@ -192,7 +198,7 @@ void Forwarder::advance() {
     resume_at_ = now;
   }
   if (!is_reached() || now < resume_at_) return;
-  // Answers may come at once, and remove writes.
+  // The iterator is looked up anew each time, because send() may finish writes and remove them.
   for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
        at = writes_.lower_bound(next_)) {
     const std::uint64_t number = at->first;
@@ -201,7 +207,8 @@ void Forwarder::advance() {
   }
 }
 
-// The dispatcher waits for a coordinator if there is none, and then names it.
+// If no coordinator is known, writes go to this member's dispatcher, which waits for a coordinator
+// and then names it.
 NodeId Forwarder::wanted_target() {
   if (!listens()) {
     return node_.coordinating() ? NodeId{} : node_.coordinator().value_or(NodeId{});
@@ -210,7 +217,8 @@ NodeId Forwarder::wanted_target() {
   return guess_;
 }
 
-// The target does not take writes.
+// On a listener, picks another member after the target has refused a write or failed.  `named` is
+// the coordinator that the target has named.
 void Forwarder::guess_again(std::optional<NodeId> named) {
   if (!listens() || guess_ != target_) return;
   if (named && *named != target_ && node_.members().contains(*named)) {
@@ -222,7 +230,8 @@ void Forwarder::guess_again(std::optional<NodeId> named) {
   guess_ = next == members.end() ? members.front() : *next;
 }
 
-// With the refused ones, as far as that keeps the order.
+// Prepares to send the refused writes again.  A write fails instead if a later write may be in the
+// log, because sending it would break the order.
 void Forwarder::begin_again() {
   const auto is_overtaken = [this](std::uint64_t number, const Write&) {
     return number < last_written_;
@@ -273,7 +282,7 @@ bool Forwarder::is_reached() {
   return false;
 }
 
-// False: the line is full.
+// Returns false if the connection's send queue is full.
 bool Forwarder::send(std::uint64_t number, Write& write) {
   // The machine may have become a listener while the write waited.
   if (only_redirects(write.request)) {
@@ -304,7 +313,8 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
   return true;
 }
 
-// For a coordinator of an older release, or with a smaller limit on frames.
+// Splits a packed append into single appends, for a coordinator that runs an older release or has a
+// smaller limit on frames.
 void Forwarder::split(std::uint64_t number) {
   Write whole = std::move(writes_.extract(number).mapped());
   const AppendRequest all = std::get<AppendRequest>(std::move(whole.request.body));
@@ -329,7 +339,7 @@ void Forwarder::split(std::uint64_t number) {
   further_parts_ += all.more.size();
 }
 
-// May be inside a step of the node, so the rest is for the timer.
+// This may run inside a step of the node, so further writes are sent later, from the timer.
 void Forwarder::on_answer(std::uint64_t number, Response response) {
   heard_at_ = context_.loop.now();
   const auto found = writes_.find(number);

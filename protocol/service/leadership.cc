@@ -47,7 +47,8 @@ Failed failed_write(Failure failure) {
 
 Leadership::Leadership(Node& node) : node_(node), changed_(node.scheduler()) {}
 
-// In the queue, also until a cancelled fiber unwinds.
+// Keeps a fiber's place in the queue of waiters.  The destructor frees the place, also when the
+// fiber is cancelled.
 class Leadership::Waiter {
  public:
   explicit Waiter(Leadership& of)
@@ -77,7 +78,8 @@ bool Leadership::await_coordinator(Instant deadline) {
   const Waiter place(*this);
   while (!node_.coordinator() || !place.is_first()) {
     if (scheduler.now() >= deadline) return false;
-    // Others' terms are heard of, not announced.
+    // The loop polls, because `changed_` is not notified when another member becomes the
+    // coordinator.
     maybe(changed_.wait_until(
         std::min(deadline, scheduler.now() + node_.options().heartbeat_interval)));
   }
@@ -85,7 +87,8 @@ bool Leadership::await_coordinator(Instant deadline) {
 }
 
 std::optional<Failed> Leadership::lead(Instant deadline) {
-  // Without a vote of its own it will not coordinate, and may hear of nobody who does.
+  // A member without a vote fails at once: it cannot be elected, and may never hear of a
+  // coordinator.
   if (node_.image().metadata().status != Status::kVoting && !node_.coordinator()) {
     return failed_write(Failure::kNotVoting);
   }

@@ -14,9 +14,9 @@ namespace {
 constexpr int kTicksPerInterval = 4;
 constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
 constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
-// Intervals between two readings of clocks that agree.
+// While the clocks agree, they are read only once in this many intervals.
 constexpr int kIntervalsAtRest = 10;
-// For a call and its answer.
+// This timeout covers both connecting to a member and its answer.
 constexpr Duration kRequestTimeout = Duration::seconds(2);
 
 std::string seconds_text(std::uint64_t ms) {
@@ -49,7 +49,8 @@ std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
   return readings_.bounds(node_.members().now(), read_clocks());
 }
 
-// The present moment.  Readings that no longer hold are forgotten, and awaited again.
+// Returns the present time of this machine's two clocks.  Outdated readings are discarded, so that
+// appends wait for new ones.
 ClockReadings::Now QuorumClock::read_clocks() {
   const ClockReadings::Now now{context_.loop.now(), dispatcher_.wall_ms()};
   for (const NodeId member : readings_.forget_outdated(now))
@@ -73,8 +74,8 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
-// Format 2 cannot flag a time that may be early.  So it waits longer for a quorum of readings if
-// only slow answers, and no closed ports, can be the cause.
+// Format 2 cannot flag an entry's time as unsure.  So appends wait longer for a quorum of readings
+// if a quorum has been reached before, which rules out closed ports.
 int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
   const Configuration& members = node_.members().now();
   const auto reached =
@@ -90,7 +91,8 @@ std::optional<EntryTime> QuorumClock::time_for_entry() {
   const Configuration& members = node_.members().now();
   if (!waits(now)) {
     if (!has_format_3() || agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
-    // A time that is ahead would stay in all later entries.
+    // The clocks disagree, so the entry gets the earliest time, flagged as unsure.  A time in the
+    // future would carry over to all later entries.
     return EntryTime{readings_.bounds(members, now).value_or(ClockReadings::Bounds()).earliest_ms,
                      true};
   }

@@ -56,7 +56,8 @@ Failed too_many_reads() {
           .text = "too many reads in progress on this member; retry"};
 }
 
-// None: the change has succeeded, or may have written a list.
+// Returns the error of a change that has certainly changed nothing.  Returns nothing if the change
+// has succeeded, or may have written a member list.
 std::optional<Failed> refusal_in(const ChangeResult& result) {
   if (result.why.empty()) {
     const bool is_early =
@@ -78,9 +79,9 @@ ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
   return node.change_settings(raise, deadline);
 }
 
-// A request that finds nothing to change, or that the list refuses, writes nothing.  So no quorum
-// tells a coordinator that it has a successor with another list.  After a barrier, it has every
-// list that was chosen before.  The same holds for a request that only shows the limits and holds.
+// Makes sure that this member's list is current, by a barrier, after which it has every list that
+// was chosen before.  A request that writes nothing needs this, because without a write no quorum
+// tells a deposed coordinator that its list is old.
 std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
   const auto upto = reader.barrier(timeout);
   if (upto) return std::nullopt;
@@ -90,7 +91,8 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
               upto.error().text()};
 }
 
-// An earlier copy of the entry lies above `after`, so the table of keys must reach back that far.
+// Refuses an append if an earlier copy of it could go unnoticed.  Such a copy lies above `after`,
+// so the table of keys must reach back that far.
 std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
   if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
   const LogImage& image = node.image();
@@ -121,7 +123,7 @@ Failed too_large(std::size_t bytes, std::size_t bytes_max) {
   return failed;
 }
 
-// Requires: the write has not succeeded.
+// Returns the client's error for a write.  Requires: the write has not succeeded.
 Failed failure_in(const WriteResult& result) {
   if (result.outcome == Outcome::kFailed) return failed_write(result.failure);
   return {.kind = ErrorKind::kUnknown,
@@ -137,7 +139,7 @@ AppendOutcome outcome_with(Failed failed) {
 std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
   if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
     return outcome_with(too_large(request.entry->size(), max));
-  // The writer looks only at the last `key_positions` positions.
+  // The key is looked up here, because the writer checks only the last `key_positions` positions.
   const auto earlier = request.after ? node.image().keys().find(request.key) : std::nullopt;
   if (earlier > request.after && earlier >= node.image().begin().position)
     return AppendOutcome{*earlier};
@@ -145,8 +147,8 @@ std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest
   return std::nullopt;
 }
 
-// There is no wait between the look at the keys and the write.  Returns no outcomes if the writer
-// is not elected.
+// Appends the entries of `request`.  The fiber must not wait between the check of the keys and the
+// write.  Returns no outcomes if the writer is not elected.
 std::vector<AppendOutcome> append_all(const Node& node,
                                       Log::Writer& writer,
                                       const AppendRequest& request,
@@ -218,7 +220,7 @@ std::optional<Failed> take_over(Node& node) {
                         std::string(failure_text(failure))};
 }
 
-// A search that a truncation overtakes begins again.
+// Repeats a search that a truncation has overtaken, a limited number of times.
 template <typename Search>
 auto despite_truncation(const Search& search) {
   constexpr int kAttempts = 8;
@@ -229,7 +231,7 @@ auto despite_truncation(const Search& search) {
   }
 }
 
-// Counts one while it lives, also when a cancelled fiber unwinds through it.
+// Adds one to a counter during its lifetime, which also ends when a fiber is cancelled.
 class Counted {
  public:
   explicit Counted(std::size_t& count) : count_(count) { ++count_; }
@@ -263,7 +265,8 @@ void RequestHandler::begin(std::vector<StartingRequest> starting) {
       auto refusal = has_program_ ? refusal_by_program(one.request) : std::nullopt;
       if (asks_to_take_over(node_, one.request)) refusal = take_over(node_);
       Answer answered = refusal ? std::move(*refusal) : std::visit(answer_body, one.request.body);
-      // Who asks the wrong member, or one that was left out, may have an old list.
+      // An error carries the member list, because a client that asks the wrong member, or a removed
+      // one, may have an old list.
       auto* const failed = std::get_if<Failed>(&answered);
       if (failed != nullptr && node_.members().list()) failed->members = members().members;
       one.reply({one.request.id, std::move(answered)});
@@ -277,21 +280,24 @@ RequestHandler::Answer RequestHandler::write(
     const StartingRequest& starting, const std::function<WriteResult(Log::Writer&)>& write) {
   while (true) {
     if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
-    // An election may have brought a newer list than the one that admitted the request.
+    // The client's role is checked again, because an election may have brought a newer list than
+    // the one that admitted the request.
     if (auto failed = refusal_by_list(node_.members().list(), starting.request))
       return std::move(*failed);
     Log::Writer writer = leadership_.writer();
     const WriteResult result = write(writer);
     if (result.ok()) return Written{result.position};
-    // Deposed between lead() and the write; or the write itself was refused.
+    // kNotElected means that this member was deposed after lead(), so the loop waits for the next
+    // coordinator.  Any other failure goes to the client.
     if (result.failure != Failure::kNotElected) return failure_in(result);
   }
 }
 
 std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& starting) {
-  // As it was when the request came: a recording holds no other.
+  // The state of the disk is read before the fiber waits, because a recording has it only for the
+  // start of the request.
   const auto wanted = host_.wanted_bytes();
-  // Only the coordinator's disk counts; any other member says who that is.
+  // Only the coordinator's disk matters, so any other member redirects the client first.
   if (auto failed = leadership_.lead(starting.deadline)) return failed;
   if (refuses_appends(wanted)) {
     const Retention kept = retention();
@@ -316,7 +322,7 @@ std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& st
 
 RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
                                               const StartingRequest& starting) {
-  // Refused before an election is run for it.
+  // An entry that is too large is refused at once, without waiting for a coordinator.
   const std::size_t bytes_max = node_.options().entry_bytes_max;
   if (request.more.empty() && request.entry->size() > bytes_max)
     return too_large(request.entry->size(), bytes_max);
@@ -330,7 +336,8 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   return outcomes.empty() ? std::move(refusal) : reply_of(std::move(outcomes));
 }
 
-// Until another member takes over, what is kept back on the disk is enough.
+// While a successor is about to take over, appends go on, because the disk's reserve lasts until
+// then.
 bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) const {
   return wanted_bytes && !node_.has_successor();
 }
@@ -342,7 +349,8 @@ RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request,
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
   }
   std::optional<Failed> refusal;
-  // With no wait between the look at the holds and the write.
+  // The holds are checked inside the callback, so that the fiber does not wait between that check
+  // and the write.
   Answer written = write(starting, [&](Log::Writer& writer) {
     refusal = refusal_of_truncation(request.to);
     return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
@@ -404,7 +412,8 @@ RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, In
 
 // --- members
 
-// The list that `holdfast restore` writes has no addresses; the next change stores these.
+// The list that `holdfast restore` writes has no addresses, so the founders' addresses are filled
+// in.  The next change of the members stores them.
 MemberList RequestHandler::present_list() const {
   MemberList list = node_.members().describe();
   for (ListedMember& member : list.members) {
@@ -532,13 +541,13 @@ RequestHandler::Answer RequestHandler::answer(const ReadRequest& request, Instan
   const Counted counted(reads_);
   const Position from = request.from.value_or(reader_.beginning());
   const auto end = reader_.learned();
-  // Nothing is learned yet, and the client did not ask for anything in particular.
+  // A read without an end gets an empty page, and no error, if nothing is learned from `from` on.
   if (!request.to && (!end || from > *end)) return Entries{};
   return read(from, request.to ? *request.to : *end);
 }
 
 RequestHandler::Answer RequestHandler::read(Position from, Position to) {
-  // The reader itself refuses a range that ends before it begins.
+  // A range that ends before it begins is passed on unchanged, so that the reader refuses it.
   const Position last =
       to < from ? to
                 : from + std::min<std::uint64_t>(to.value - from.value, limits_.page_positions - 1);
@@ -629,7 +638,8 @@ RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instan
 RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
                                               const StartingRequest& starting) {
   using Purpose = RetentionRequest::Purpose;
-  // Appends matter more than a backup.  The state of the disk is recorded only at the start.
+  // Pins are ignored while the disk is low, because appends matter more than a backup.  The disk is
+  // read now, because a recording has its state only for the start of the request.
   const auto pinned = [this, is_low = host_.wanted_bytes().has_value()] {
     return is_low ? std::nullopt : pins_.lowest(node_.scheduler().now());
   };
@@ -637,7 +647,8 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (request.purpose == Purpose::kPin) return pin(request.hold, starting.deadline);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
   if (request.purpose == Purpose::kShow) {
-    // The keeper's own look has a time.  It needs no barrier, since a truncation needs a quorum.
+    // Only RetentionKeeper sets `now_ms`.  Its request needs no barrier, because the truncation
+    // that may follow needs a quorum anyway.
     const Duration timeout = starting.deadline - node_.scheduler().now();
     if (auto failed = request.now_ms == 0 ? confirm_list(reader_, timeout) : std::nullopt)
       return std::move(*failed);
@@ -662,13 +673,14 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   report->access = std::move(access);
   report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
-  // The plan took time, in which a limit may have been raised.
+  // A limit may have been raised while plan_retention() waited for its reads.
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
   if (pinned() && *pinned() < report->keep_from)
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
-  // The truncation would wait for a barrier, during which the limits could change again.
+  // The holds are checked here first.  Otherwise the truncation would wait for a barrier, during
+  // which the limits could change again.
   if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
   Answer written = answer(TruncateRequest{report->keep_from}, starting);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
@@ -683,7 +695,8 @@ RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instan
     return Failed{.kind = ErrorKind::kBadRequest,
                   .text = "too many backups are running, or the name of this one is too long"};
   }
-  // A truncation that is under way did not know of the pin.
+  // The barrier waits for any truncation that began before the pin, so that the reported beginning
+  // is final.
   if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
   return RetentionReport{.begin = reader_.beginning()};
 }
@@ -728,7 +741,7 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
   if (!changed.ok()) {
     const std::string why =
         changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;
-    // These come before the list is proposed.
+    // These failures occur before the new list is proposed, so nothing was changed.
     if (changed.failure == Failure::kNotElected || changed.failure == Failure::kBusy ||
         !changed.why.empty()) {
       return refuse(ErrorKind::kDeadline, "nothing was changed; repeat it: " + why);
@@ -736,7 +749,7 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
   }
   if (!holds) return std::nullopt;
-  // A truncation that was under way did not know of the hold.
+  // The barrier waits for any truncation that began before the hold, and may have passed it.
   if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
     return refuse(ErrorKind::kUnknown,
                   "the hold is not confirmed; repeat it: " + upto.error().text());

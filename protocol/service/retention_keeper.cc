@@ -9,7 +9,8 @@ namespace {
 
 using Purpose = RetentionRequest::Purpose;
 
-// Clocks that differ by less only delay a truncation.
+// The keeper warns if the clocks differ by more than this.  A smaller difference only delays a
+// truncation.
 constexpr std::uint64_t kSkewMaxMs = 60'000;
 constexpr std::uint64_t kMuchBytes = 16 << 20;
 
@@ -49,7 +50,7 @@ void RetentionKeeper::ask(const RetentionRequest& request) {
                      [this, request](const Response& response) { take(request, response); });
 }
 
-// May be inside a step of the node.
+// This may run inside a step of the node, so the next request is sent later, from the timer.
 void RetentionKeeper::take(const RetentionRequest& request, const Response& response) {
   is_asking_ = false;
   const auto* const report = std::get_if<RetentionReport>(&response.body);
@@ -58,11 +59,12 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
     if (report_ && report_->is_due) timer_.set(context_.loop.now());
     return;
   }
-  // The next look tells.
+  // The next tick asks again whether a truncation is due.
   report_->is_due = false;
   if (report == nullptr || !report->is_due) return;
   removed_bytes_ += report->bytes_to_go;
-  // Under a high load, the log would grow far beyond its limit in a whole interval.
+  // After a large truncation the next check comes sooner, because under a high load the log would
+  // grow far beyond its limit in a whole interval.
   if (report->bytes_to_go >= kMuchBytes) timer_.set(context_.loop.now() + interval_ / 4);
   journal_.say(Level::kInfo,
                "retention_truncated",
@@ -81,7 +83,8 @@ void RetentionKeeper::carry_out() {
     journal_.say(
         Level::kWarning, "retention_waits", {{"why", why}, {"next", "run `holdfast doctor`"}});
   }
-  // An entry may be younger than its time says.
+  // The error of timestamps is subtracted, because an entry may be that much younger than its time
+  // says.
   const std::uint64_t earliest_ms = known ? known->earliest_ms : 0;
   ask({.purpose = Purpose::kCarryOut,
        .now_ms = earliest_ms - std::min(earliest_ms, ClockReadings::kErrorMaxMs)});

@@ -43,7 +43,8 @@ Server::Server(Node& node, Host host, Settings settings)
   if (settings.listener_refuses_writes) forwarder_.refuse_writes_as_listener();
   admission_.check_log_of({&node.members(), settings.has_tls, host_.identifies_clients});
   retention_.clock().read_by(host_.mesh);
-  // Opening a large directory takes long even on a healthy disk.
+  // The disk does not count as silent before the node is ready, because opening a large directory
+  // takes long even on a healthy disk.
   disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
                       settings.disk_silence);
   disk_.tell([this] {
@@ -73,11 +74,13 @@ void Server::handle(Request request, Reply reply) {
   admission_.handle(std::move(request), std::move(observed));
 }
 
-// A coordinator hands over only to a member that is fit, so if all are unfit nothing changes.
+// A coordinator hands over only to a member that is fit, so it keeps its role if all members are
+// unfit.
 void Server::update_fitness() {
   if (!node_.is_ready()) return;
   const bool is_short_of_space = disk_.wanted_bytes().has_value();
-  // This also makes the port for members refuse clients where no client makes a request.
+  // identifies_clients() also makes the port for members refuse clients' certificates.  Calling it
+  // here does that even on a member that gets no requests.
   const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
   const bool is_unfit = is_short_of_space || refuses_clients ||
                         (service_ != nullptr && service_->is_unfit()) ||

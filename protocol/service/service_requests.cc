@@ -21,7 +21,8 @@ std::string exceeds_entries(std::size_t bytes, std::size_t bytes_max) {
          std::to_string(bytes_max);
 }
 
-// The error ends a client's attempts.
+// Returns an unknown outcome with `is_too_old` set, which stops the client from repeating the
+// command.
 Failed cannot_tell(const std::string& why, std::optional<Position> chosen = std::nullopt) {
   return {.kind = ErrorKind::kUnknown, .text = why, .position = chosen, .is_too_old = true};
 }

@@ -7,10 +7,11 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// How long another member may take to be elected, and then requests under way to end.
+// These two limit the wait for another member's election, and then the wait for requests in
+// progress.
 constexpr Duration kHandOver = Duration::seconds(2);
 constexpr Duration kDrain = Duration::seconds(2);
-// For the last answers to leave.
+// The process stays up for this long, so that the last responses can leave.
 constexpr Duration kFlush = Duration::milliseconds(20);
 constexpr Duration kCheckEvery = Duration::milliseconds(2);
 
@@ -47,10 +48,10 @@ void Shutdown::check() {
   timer_.set(stage_ == Stage::kFlushing ? deadline_ : loop_.now() + kCheckEvery);
 }
 
-// False: that is done, or it cannot be.
+// Works on passing the coordinator's role on.  Returns false when that is done or impossible.
 bool Shutdown::hands_over() {
   if (!is_asking_ && !node_.coordinating()) return false;
-  // When all end at once there is soon nobody left who could be elected.
+  // When all members shut down at once, too few of them remain to elect a successor.
   const std::size_t connected = dispatcher_.status().connected;
   if (connected == 0 || connected < node_.members().quorum().witnesses()) return false;
   if (is_asking_) return true;
@@ -79,7 +80,7 @@ std::optional<NodeId> Shutdown::next_successor() const {
   return std::nullopt;
 }
 
-// Early in a term nobody has answered yet.
+// True if `other` may still answer a heartbeat.  Early in a term, no member has answered yet.
 bool Shutdown::may_yet_answer(NodeId other) const {
   return other != node_.options().self && !tried_.contains(other) &&
          node_.silence_of(other) <= node_.options().election_timeout;

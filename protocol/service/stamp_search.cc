@@ -7,24 +7,25 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Positions read at a time, where there are no entries.
+// A search reads at most this many positions at a time while it skips positions without entries.
 constexpr std::uint64_t kStepMax = 64;
 
 struct Stamped {
   Position position;
   Stamp stamp;
-  // Stamp::total_bytes without its own.
+  // Stamp::total_bytes without the size of this entry.
   std::uint64_t bytes_before = 0;
 };
 
-// After an error it finds nothing more.
+// Searches a log by its stamps.  After a read has failed, every search finds nothing, and error()
+// says why.
 class Search {
  public:
   explicit Search(const LearnedLog& log) : log_(log) {}
 
   const std::optional<ReadError>& error() const { return error_; }
 
-  // The first entry of [from, end).
+  // Returns the first entry at or above `from` and below `end`.
   std::optional<Stamped> first(Position from, Position end) {
     for (std::uint64_t step = 1; from < end && !error_; step = std::min(2 * step, kStepMax)) {
       const Position last = std::min(from + (step - 1), end.previous());
@@ -44,13 +45,15 @@ class Search {
     return std::nullopt;
   }
 
-  // The last entry that is old.  Requires: all before an old one are old.
+  // Returns the last entry for which `is_old` is true.  Requires: `is_old` is also true for all
+  // entries before that one.
   template <typename IsOld>
   std::optional<Stamped> last_old(const IsOld& is_old) {
     std::optional<Stamped> found;
     Position low = log_.begin;
     Position high = log_.end;
-    // The first one first: mostly it is not old.
+    // The search tries the first entry before it bisects, because usually not even that entry is
+    // old.
     for (Position at = low; low < high; at = low + (high.value - low.value) / 2) {
       const auto entry = first(at, high);
       if (entry && is_old(*entry)) {
@@ -67,10 +70,12 @@ class Search {
     return last_old([end](const Stamped& entry) { return entry.position < end; });
   }
 
-  // The last stamped entry that is surely older than `since_ms`, or begins before `bytes_from`.
+  // Returns the last stamped entry that is surely older than `since_ms`, or begins before the byte
+  // total `bytes_from`.
   std::optional<Stamped> last_before(std::uint64_t since_ms, std::uint64_t bytes_from) {
     std::optional<Stamped> found;
-    // An unsure entry may be young, and so may the others of its run.
+    // An entry with an unsure time may be young, and so may the unsure entries before it.  So the
+    // search is repeated below the first of them.
     for (Position sure_end = log_.end;;
          sure_end = std::min(found->stamp.unsure_from, found->position)) {
       found = last_old([&](const Stamped& entry) {
@@ -82,7 +87,8 @@ class Search {
     }
   }
 
-  // From now on, the difference between two totals counts only the entries that the log has.
+  // Corrects the byte totals of later searches, so that they leave out appends that an election has
+  // replaced by NOPs.
   void leave_out_lost_bytes() {
     std::map<Position, std::uint64_t> lost;
     for (const Interval& nops : log_.filled) {
@@ -113,11 +119,12 @@ class Search {
  private:
   const LearnedLog& log_;
   std::optional<ReadError> error_;
-  // By the position of an entry: the bytes that were lost right before it, or later.
+  // Maps the position of an entry to the bytes that were lost right before that entry or later.
   std::map<Position, std::uint64_t> lost_from_;
 };
 
-// What lies `limit` and `more` before `now`; 0: there is no limit, or nothing lies there.
+// Returns `now - limit - more`.  Returns 0 if `limit` is 0, which means no limit, or if the result
+// would not be positive.
 std::uint64_t back_from(std::uint64_t now, std::uint64_t limit, std::uint64_t more) {
   return limit == 0 || limit >= now || more >= now - limit ? 0 : now - limit - more;
 }

@@ -26,7 +26,7 @@ std::string name_of(const ListedMember& member) {
   return member.id == NodeId{} ? member.address : "member " + std::to_string(member.id.value);
 }
 
-// "4 joins, 3 leaves", of a change that is under way.
+// Describes the change that is under way, such as "member 4 joins, member 3 leaves".
 std::string change_text(const MemberList& now) {
   std::string text;
   const auto add = [&](const ListedMember& member, const char* what) {
@@ -146,7 +146,8 @@ Wanted wanted_members(const MemberList& now,
 
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members) {
   std::vector<ListedClient> all;
-  // Release 0.2.0 listed any bytes as a host, and gRPC's strings have to be UTF-8.
+  // The addresses are escaped, because release 0.2.0 accepted any bytes as a host, and gRPC's
+  // strings have to be UTF-8.
   for (const ListedMember& member : members)
     all.push_back({member.id,
                    terminal_text(member.address),

@@ -11,11 +11,13 @@ namespace {
 
 using Purpose = RetentionRequest::Purpose;
 
-// Below these a log would lose entries, and their keys, before a client could repeat an append.
+// With lower limits, a log would lose entries and their keys before a client could repeat an
+// append.
 constexpr std::uint64_t kAgeMinMs = 1000;
 constexpr std::uint64_t kBytesMin = 1 << 20;
 
-// It goes into messages, log lines and labels of metrics.
+// The name of a hold has few allowed characters, because it appears in messages, log lines and
+// labels of metrics.
 bool is_name(const std::string& name) {
   return !name.empty() && name.size() <= Retention::kNameBytesMax &&
          std::ranges::all_of(name, [](char c) {

@@ -24,7 +24,8 @@ PageBudget::PageBudget(Loop& loop, std::size_t bytes_max)
   HOLDFAST_REQUIRE(bytes_max > 0);
 }
 
-// A connection without a page gets an entry of any size, or a large entry could never be read.
+// A connection without a page may take an entry of any size.  Otherwise a large entry could never
+// be read.
 bool PageBudget::admits(const std::string& connection, std::size_t bytes, std::size_t used) const {
   if (!bytes_by_connection_.contains(connection)) return used < bytes_max_;
   return used + bytes <= bytes_max_ - bytes_max_ / 4;

@@ -6,7 +6,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// No text in UTF-8 begins so.
+// No valid UTF-8 text begins with these bytes, so a plain text entry is never taken for a record.
 constexpr std::string_view kServiceMagic = "\x89hfs";
 
 }  // namespace

@@ -1,4 +1,5 @@
-// The work of every machine: following the log, restoring, and answering.
+// The part of Replicator that runs on every machine: it follows the log, restores snapshots, and
+// answers commands and queries.
 
 #include "protocol/service/replicated/replicator.h"
 
@@ -14,10 +15,11 @@ namespace {
 
 using RecordKind = ServiceRecord::Kind;
 
-// What an entry takes in the log besides its bytes, roughly.
+// An entry takes roughly this many bytes in the log in addition to its contents.
 constexpr std::uint64_t kStoredOverheadBytes = 32;
 
-// Counts a call among those that wait, also until a cancelled fiber unwinds through it.
+// Registers a waiting call of submit().  The destructor removes it, also when the fiber is
+// cancelled.
 class WaitingCall {
  public:
   WaitingCall(std::multiset<Position>& all, Position since) : all_(all), own_(all.insert(since)) {}
@@ -32,7 +34,8 @@ class WaitingCall {
   const std::multiset<Position>::iterator own_;
 };
 
-// An exception may quote a client's bytes, while gRPC takes only a short text in UTF-8.
+// The text is shortened and escaped, because an exception may quote a client's bytes, and gRPC
+// accepts only a short text in UTF-8.
 tl::unexpected<Failed> query_failure(ErrorKind kind, std::string_view text) {
   return tl::unexpected(Failed{.kind = kind, .text = terminal_text(text.substr(0, 500))});
 }
@@ -76,7 +79,8 @@ void Replicator::run() {
       applying_since_.reset();
     }
     advanced_.notify_all();
-    // The fiber that appended the pieces cannot wait for this job if it was cancelled.
+    // The outgoing spool is freed here, because the fiber that appended its pieces cannot wait for
+    // a job after it was cancelled.
     if (is_writing_snapshot_ || !std::exchange(has_spooled_, false)) continue;
     work(ServiceCall::kSpool, [](ServiceWorkspace& workspace) {
       workspace.outgoing = Spool();
@@ -117,7 +121,8 @@ std::optional<Interval> Replicator::plain_entries() const {
   return Interval{std::max(plain_->first, begin), plain_->last};
 }
 
-// Notes a record in unfinished_.  Returns true for the end of a snapshot that lacks nothing.
+// Adds a record to `unfinished_`.  Returns true if the record ends a snapshot that has all its
+// pieces.
 bool Replicator::completes_snapshot(const ServiceRecord& record, Position position) {
   if (record.kind == RecordKind::kMark) unfinished_ = {position, {}, history_, command_bytes_};
   if (!unfinished_) return false;
@@ -138,7 +143,8 @@ void Replicator::follow(Follower::Batch batch) {
       command_bytes_ += entry.bytes->size() + kStoredOverheadBytes;
       commands.push_back(std::move(entry));
     } else if (completes_snapshot(record, entry.position)) {
-      // A rescue has dropped a command that the snapshot includes.
+      // The histories differ if a rescue has dropped a command that the snapshot includes.  The
+      // state is then restored from that snapshot.
       if (record.history != unfinished_->history) return begin_search(record.mark);
       adopt_snapshot();
     } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
@@ -267,7 +273,8 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
                                          const ServiceRecord& command,
                                          EntryTime time,
                                          Instant deadline) {
-  // The command may be applied before its append returns.
+  // The call is registered before the append, because the command may be applied before the append
+  // returns.
   const WaitingCall waiting(waiting_since_, applied_);
   const std::optional<Position> copy = late_copy_of(command);
   Submitted submitted{copy ? WriteResult{Outcome::kOk, Failure::kNone, *copy}
@@ -275,14 +282,15 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
   if (!submitted.written.ok()) return submitted;
   const Position position = submitted.written.position;
   if (!await_applied(position, deadline)) {
-    // A repeat may correct a wrong `after`, and then needs an entry of its own.
+    // A command with an invalid `after` is not remembered, because a repeat may correct `after`,
+    // and then needs an entry of its own.
     if (command.key != IdempotencyKey{} && command.after.value_or(Position{}) < position)
       late_[{command.key.client, command.key.sequence}] = {position, hash_bytes(command.bytes)};
     return submitted;
   }
   if (const auto result = results_.find(position); result != results_.end()) {
     submitted.result = result->second;
-    // Several repeats may wait for one copy.
+    // The result of a late copy is kept, because several repeats of the command may wait for it.
     if (!copy) results_.erase(result);
   }
   host_.moment("before_answer");
@@ -319,14 +327,15 @@ Replicator::QueryResult Replicator::ask(const ServiceCallPtr& call, const std::s
   });
 }
 
-// A client takes a refused query to another member, so a query is either refused or run.
+// A query that is refused must never run later, because the client takes it to another member.
 Replicator::QueryResult Replicator::ask_by(Instant deadline, const std::string& question) {
   Scheduler& scheduler = host_.scheduler();
   const auto busy = [] {
     return query_failure(ErrorKind::kNotReady,
                          "the service on this machine is busy with earlier calls; retry");
   };
-  // Withdrawn jobs stay in the queue, and must not pile up behind a call that never ends.
+  // No job is queued behind a slow call.  Withdrawn jobs stay in the queue, and would pile up if
+  // that call never ends.
   while (has_slow_call()) {
     if (scheduler.now() >= deadline) return busy();
     scheduler.sleep_until(std::min(deadline, scheduler.now() + settings_.check_interval));

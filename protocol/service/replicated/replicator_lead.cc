@@ -1,4 +1,4 @@
-// The work of the coordinator: ticks, snapshots and truncation.
+// The part of Replicator that runs only at the coordinator: ticks, snapshots and truncation.
 
 #include <algorithm>
 #include <utility>
@@ -31,7 +31,7 @@ void Replicator::lead() {
   take_over();
   if (!settings_.is_automatic) return;
   Scheduler& scheduler = host_.scheduler();
-  // Ticks go on while a large snapshot is appended.
+  // Ticks have their own fiber, so that they go on while a large snapshot is appended.
   Fiber ticking = scheduler.spawn([this] {
     while (has_tick_) {
       host_.scheduler().sleep_for(
@@ -49,13 +49,14 @@ void Replicator::lead() {
                        std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
     if (is_due && !is_pausing() && surroundings_.time() && !write_snapshot())
       attempted_at_ = scheduler.now();
-    // An earlier coordinator may have left this undone, or a hold may have moved.
+    // The log is truncated even without a new snapshot, because an earlier coordinator may not have
+    // done so, or a hold may have moved.
     truncate();
   }
 }
 
-// Commands wait for each save(), so attempts get rare while the last one would still not fit.  They
-// never end, because the state may have shrunk.
+// Commands wait for each save(), so the pause doubles while the last snapshot would still not fit.
+// Attempts never stop, because the state may have shrunk.
 bool Replicator::is_pausing() const {
   if (!attempted_at_) return false;
   const bool lacks_room = missing_for(failed_.needed_bytes) > 0;
@@ -70,13 +71,14 @@ std::uint64_t Replicator::missing_for(std::uint64_t bytes) const {
   return bytes > 0 && wanted > room ? static_cast<std::uint64_t>(wanted - room) : 0;
 }
 
-// Waits until all entries of earlier coordinators are applied, so that the next mark is our own.
+// Waits until all entries of earlier coordinators are applied, so that the next mark in the log is
+// this member's own.
 void Replicator::take_over() {
   has_taken_over_ = false;
   const LogImage& image = host_.node().image();
   const Position begin = image.begin().position;
   const Position end = image.first_missing(Position{});
-  // A coordinator has the whole log, so a search that has read all of it has failed.
+  // A coordinator has the whole log.  So if the search has read all of it, the log has no snapshot.
   const auto lacks_snapshot = [&] {
     return is_searching_ && searched_ >= end && image.begin().position == begin;
   };
@@ -105,7 +107,7 @@ bool Replicator::write_snapshot() {
   Log::Writer writer = host_.log().current_writer();
   const std::optional<Position> mark = append(writer, {.kind = ServiceRecord::Kind::kMark});
   if (!mark || !await_applied(*mark, Instant::never())) return false;
-  // The save of an attempt that was cancelled may have ended late.
+  // `saved_` may belong to an earlier attempt, which was cancelled while its save() was running.
   if (!saved_ || saved_->snapshot.mark != *mark) return false;
   const Saved saved = *saved_;
   if (const auto setback = saved.setback ? saved.setback : append_pieces(writer, saved)) {
@@ -141,12 +143,13 @@ void Replicator::note_setback(const Setback& setback, const Saved& saved) {
        {"next", remedy + "the log grows until a later attempt succeeds"}});
 }
 
-// One piece is in flight at a time, so commands keep their share.
+// Only one piece is in flight at a time, so that the snapshot does not crowd out commands.
 std::optional<Replicator::Setback> Replicator::append_pieces(Log::Writer& writer,
                                                              const Saved& saved) {
   std::uint64_t left = saved.snapshot.sum.size;
   for (std::size_t index = 0; index < saved.pieces; ++index) {
-    // Commands and other programs take space meanwhile.
+    // The room is checked for each piece, because commands and other programs use disk space
+    // meanwhile.
     if (const std::uint64_t missing = missing_for(left); missing > 0)
       return Setback{"the rest of the snapshot does not fit", missing};
     const auto [piece, error] = *work(ServiceCall::kSpool, [index](ServiceWorkspace& workspace) {
@@ -164,7 +167,7 @@ std::optional<Replicator::Setback> Replicator::append_pieces(Log::Writer& writer
 }
 
 std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRecord& record) {
-  // The time is unknown for a moment when the members' clocks have not been read.
+  // The time is unknown until the members' clocks have been read, so the append waits for it.
   const Instant deadline = host_.scheduler().now() + settings_.retry_interval;
   std::optional<EntryTime> time = surroundings_.time();
   for (; !time && host_.scheduler().now() < deadline; time = surroundings_.time())
@@ -175,12 +178,12 @@ std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRec
 }
 
 bool Replicator::truncate() {
-  // There is no wait between the look at the holds and the write.
+  // The fiber must not wait between reading the holds and the write, or it could miss a new hold.
   Position to = std::min(snapshot_.mark, surroundings_.pinned().value_or(Position::max()));
   const MemberListPtr& list = host_.node().members().list();
   if (const Retention::Hold* const hold = list ? list->retention.lowest_hold() : nullptr)
     to = std::min(to, hold->from);
-  // No snapshot has the plain entries, so only an operator or a limit may delete them.
+  // No snapshot contains the plain entries, so only an operator or a limit may delete them.
   if (const auto plain = plain_entries()) to = std::min(to, plain->first);
   if (to <= host_.log().reader().beginning()) return true;
   host_.moment("before_truncation");
@@ -203,7 +206,7 @@ bool Replicator::tick() {
          "submit smaller commands, or raise entry_bytes_max on all machines");
   }
   if (entries.empty()) return true;
-  // tick() may have taken long.
+  // The role and the time are read again, because the service's tick() may have taken long.
   const std::optional<EntryTime> now = may_lead() ? surroundings_.time() : std::nullopt;
   if (!now) return false;
   const WriteResult last =

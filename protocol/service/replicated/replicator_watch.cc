@@ -1,4 +1,4 @@
-// What a member notices about its service, and tells its operator.
+// The part of Replicator that notices a slow, crashed or blocked service, and tells the operator.
 
 #include <algorithm>
 #include <string>
@@ -32,12 +32,13 @@ Duration Replicator::age_of_call() const {
 
 bool Replicator::is_unfit() const {
   const bool coordinates = host_.node().coordinating();
-  // A slow command holds all members up at about the same time.  The others say so first, so that
-  // the coordinator does not hand over to one of them.
+  // A slow command delays all members at about the same time.  The other members have a lower limit
+  // and become unfit first, so that the coordinator does not hand over to one of them.
   const Duration limit = coordinates ? settings_.stuck_after : settings_.stuck_after / 2;
   if (starting_since_ && host_.scheduler().now() - *starting_since_ > limit) return true;
   if (age_of_call() <= limit) return false;
-  // The next coordinator would make the same call.
+  // A coordinator keeps its role during a slow save() or tick(), because the next coordinator would
+  // make the same call.
   const std::string_view name = watched_.call->name();
   return !coordinates || (name != ServiceCall::kSave && name != ServiceCall::kTick);
 }

@@ -8,7 +8,7 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// `function` names the user's function that `call` calls.
+// Runs `call`, and turns an exception into an error that names `function`, the user's function.
 template <typename Call>
 StateResult<> catching(std::string_view function, const Call& call) {
   try {
@@ -26,7 +26,7 @@ StateResult<> catching(std::string_view function, const Call& call) {
 }  // namespace
 
 StateResult<> ServiceState::reset() {
-  // Two large states may not fit into memory.
+  // The old object is destroyed first, because two large states may not fit into memory.
   object_.reset();
   sessions_ = Sessions(limits_);
   last_command_ = {};

@@ -9,24 +9,26 @@ namespace holdfast::protocol_service {
 namespace {
 
 constexpr Ballot kRestoredBallot{1};
-// What is written to a directory at a time.
+// A batch is written to the directory when it reaches one of these two limits.
 constexpr std::size_t kRestoredBatchBytes = 1 << 20;
 constexpr std::size_t kRestoredBatchRecords = 4096;
 
-// The upgrade may have been finished while the backup read the settings.
+// A backup with roles or authors needs format 3 even if it names an older one, because the upgrade
+// may have been finished while the backup read the settings.
 std::uint32_t format_of(const BackupRange& backup) {
   return backup.access == Access() ? backup.format : std::max(backup.format, kFormat3);
 }
 
-// Limits and holds need a list of members.  It has no addresses, so that all members make the same
-// one whatever their files say.  Its version is that of a log whose upgrade was finished and whose
-// retention was set once.
+// Returns the member list that carries the limits and holds.  It has no addresses, so that all
+// members compute the same list whatever their configurations say.  Its version is that of a log
+// whose upgrade was finished and whose retention was set once.
 MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
   MemberList list = Members(member.membership).describe();
   list.retention = retention_after_restore(backup);
   list.format = format_of(backup);
   list.access = backup.access;
-  // No reader may end the hold that keeps the age limit from emptying the log.
+  // The restore's hold gets an owner, so that no reader can release it and let the age limit empty
+  // the log.
   if (!list.access.roles.empty() && std::ranges::count(list.retention.holds, restored_hold()) != 0)
     list.access.owners.try_emplace(restored_hold().name, "(the restore)");
   if (list.retention == Retention() && list.format == kFormat2) return {};
@@ -39,7 +41,8 @@ MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
 
 Retention retention_after_restore(const BackupRange& backup) {
   Retention retention = backup.retention.value_or(Retention());
-  // The new cluster gives the positions after the end to other entries.
+  // No hold may lie beyond the backup's end, because the new cluster gives those positions to other
+  // entries.
   for (Retention::Hold& hold : retention.holds)
     hold.from = std::min(hold.from, backup.end.next());
   const Retention::Hold guard = restored_hold();
@@ -93,7 +96,8 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
 StoreResult<void> BackupRestorer::flush() {
   if (batch_.empty()) return {};
   bytes_ = 0;
-  // So that the store writes runs.  The directory does not vote until finish().
+  // The first batch confirms format 3, so that the store packs the entries into runs.  The
+  // directory still does not vote until finish().
   if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
     batch_.metadata.emplace().confirmed_format = kFormat3;
   return store_.write(std::exchange(batch_, {}));

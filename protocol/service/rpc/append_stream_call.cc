@@ -50,7 +50,8 @@ void RpcAppendStreamCall::answered(Batch& batch,
     batch.results[index++] = {position, failed ? last_failed_ : nullptr};
   }
   unanswered_ -= outcomes.size();
-  // Later: this may be inside a step of the member.
+  // The remaining entries are passed on in a later task, because this may run inside a step of the
+  // node.
   if (has_more() && !std::exchange(will_hand_on_, true)) {
     post([this] {
       will_hand_on_ = false;

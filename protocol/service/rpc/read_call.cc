@@ -7,9 +7,10 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// The longest single wait for an entry, because the member is not told when a client leaves.
+// One wait for an entry lasts at most this long, because the member is not told when a client
+// leaves.
 constexpr Duration kWait = Duration::seconds(10);
-// Before a read that the member had no time for is tried again.
+// The call pauses for this long before it repeats a read that an overloaded member has refused.
 constexpr Duration kPause = Duration::milliseconds(20);
 
 }  // namespace
@@ -33,7 +34,8 @@ void RpcReadCall::await_first() {
       std::min(left, kWait),
       [this, again](const Response& response) {
         const auto* failed = std::get_if<Failed>(&response.body);
-        // What was waited for may be truncated: the range decides whether that matters.
+        // It is no error if the awaited position is truncated.  The read fails later if its range
+        // is truncated too.
         if (failed == nullptr || failed->kind == ErrorKind::kTruncated) return catch_up_first();
         if (again && failed->kind == ErrorKind::kNotCaughtUp) return await_first();
         fail(*failed);
@@ -73,7 +75,7 @@ void RpcReadCall::take_range(const MemberStatus& status) {
   } else if (after > next_) {
     last_ = after.previous();
   } else if (reading_.follow) {
-    // Of what is to come, the first.
+    // No new entry exists yet, so the call waits for the next position.
     last_ = next_;
   } else {
     return end({});
@@ -94,7 +96,7 @@ void RpcReadCall::take_page(const Response& response, Position to) {
     if (failed->kind == ErrorKind::kOverloaded) {
       again_.set(endpoint().loop().now() + kPause);
     } else if (reading_.follow && failed->kind == ErrorKind::kNotCaughtUp) {
-      // Nothing came.
+      // No entry arrived within the timeout, so the call waits again.
       read_on();
     } else {
       fail(*failed);
@@ -116,7 +118,7 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   write(page);
 }
 
-// The transport cancels the call at the client's deadline.
+// The wait needs no deadline, because the transport cancels the call at the client's deadline.
 void RpcReadCall::wait_for_memory(const Entries& page) {
   const auto resume = [this, weak = weak_from_this()] {
     if (const auto alive = weak.lock()) read_on();

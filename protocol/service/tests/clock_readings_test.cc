@@ -21,7 +21,8 @@ Instant steady_at(std::uint64_t ms) {
   return Instant() + Duration::milliseconds(static_cast<std::int64_t>(ms));
 }
 
-// Member 1 of three, whose clock shows `own_ms`, has just read those of the others; 0: not read.
+// Returns the readings of member 1 of three, whose clock shows `own_ms`.  A time of 0 means that
+// the other member's clock was not read.
 ClockReadings readings_of(std::uint64_t own_ms, std::uint64_t second_ms, std::uint64_t third_ms) {
   ClockReadings readings(NodeId{1});
   readings.note(NodeId{2}, second_ms, Instant(), {Instant(), own_ms});
@@ -75,7 +76,8 @@ std::uint64_t any_up_to(std::uint64_t most) {
   return *rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(0, most + 1));
 }
 
-// Any minority of clocks is wrong, any are unread, and answers take any time.
+// The test draws a minority of wrong clocks, the clocks that are not read, and the delay of each
+// answer.
 RC_GTEST_PROP(ClockReadings, TheTrueTimeLiesBetweenTheBounds, ()) {
   const Configuration members = first_members(static_cast<int>(1 + any_up_to(6)));
   std::size_t right = members.members.size();

@@ -10,7 +10,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Each looks again after a heartbeat interval of its own, which once shuffled them.
+// Each waiting fiber polls on its own timer, and the order of those timers must not decide which
+// fiber goes on first.
 TEST(Leadership, those_who_wait_for_an_election_go_on_in_the_order_in_which_they_came) {
   test::Cluster cluster;
   Node& node = cluster.node(1);
@@ -18,7 +19,7 @@ TEST(Leadership, those_who_wait_for_an_election_go_on_in_the_order_in_which_they
   std::vector<int> order;
   for (int number = 0; number < 5; ++number) {
     cluster.spawn(1, [&, number](Node&) {
-      // Twice, as an append does.
+      // The fiber calls lead() twice, as an append does.
       if (!leadership.lead(Instant::never()) && !leadership.lead(Instant::never())) {
         order.push_back(number);
       }

@@ -12,7 +12,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Its entries are at the even positions from 10 on, and each counts `bytes`.
+// Returns a page whose entries are at the even positions from 10 on.  Each entry counts `bytes`
+// against the budget.
 Entries page_of_equal_entries(std::size_t count, std::size_t bytes) {
   const auto payload =
       std::make_shared<const std::string>(bytes - PageBudget::kEntryOverheadBytes, 'x');
@@ -26,7 +27,7 @@ class PageBudgetTest : public ::testing::Test {
  protected:
   static constexpr std::size_t kBytes = 1 << 20;
 
-  // Returns how many entries the reader got.  It never gives them back.
+  // Takes a page for a reader that never releases it.  Returns how many entries the reader got.
   std::size_t stall(const std::string& connection, Entries page) {
     const auto charge = budget_->take(connection, page);
     if (charge) charges_.push_back(*charge);
@@ -79,7 +80,7 @@ TEST_F(PageBudgetTest, OnlyAsManyReadsResumeAsFit) {
   charges_.pop_back();
   loop_.advance(Duration());
   EXPECT_EQ(calls_, "resume a;");
-  // The read of a has failed, so the memory is still free.
+  // Reader "a" has taken no page, as if its read had failed, so the memory is still free for "b".
   loop_.advance(Duration::seconds(1));
   EXPECT_EQ(calls_, "resume a;resume b;");
 }
