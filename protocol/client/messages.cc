@@ -2,6 +2,8 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/request_traits.h"
+
 namespace holdfast::protocol_client {
 
 std::string_view error_name(ErrorKind kind) {
@@ -60,6 +62,10 @@ std::string_view error_name(ErrorKind kind) {
       return "broken";
   }
   HOLDFAST_UNREACHABLE("error kind");
+}
+
+std::size_t entries_in(const Request& request) {
+  return traits_of(request).entries;
 }
 
 }  // namespace holdfast::protocol_client

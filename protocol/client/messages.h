@@ -267,6 +267,7 @@ struct Request {
   std::uint64_t id = 0;
   // How long the client waits for the reply: whole milliseconds, at least one.
   Duration patience = Duration::seconds(10);
+  // request_traits.h says how each kind is treated.  A new kind goes at the end.
   std::variant<AppendRequest,
                ReadRequest,
                TruncateRequest,
@@ -303,9 +304,7 @@ inline std::size_t appends_in(const Request& request) {
 }
 
 // Like appends_in(), but a command for a service counts too.
-inline std::size_t entries_in(const Request& request) {
-  return std::holds_alternative<SubmitRequest>(request.body) ? 1 : appends_in(request);
-}
+std::size_t entries_in(const Request& request);
 
 // The answer of a service.
 struct Answered {

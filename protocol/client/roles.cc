@@ -1,51 +1,9 @@
 #include "protocol/client/roles.h"
 
-#include <variant>
+#include "protocol/client/request_traits.h"
 
 namespace holdfast::protocol_client {
 namespace {
-
-// One for each kind of request, so that a new kind does not compile without a role.
-struct RoleFor {
-  using Needed = std::optional<Role>;
-
-  Needed operator()(const AppendRequest&) const { return Role::kAppend; }
-
-  Needed operator()(const TruncateRequest&) const { return Role::kTruncate; }
-
-  Needed operator()(const ReadRequest&) const { return Role::kRead; }
-
-  Needed operator()(const CatchupRequest&) const { return Role::kRead; }
-
-  Needed operator()(const FindRequest&) const { return Role::kRead; }
-
-  Needed operator()(const SubmitRequest&) const { return Role::kAppend; }
-
-  Needed operator()(const QueryRequest&) const { return Role::kRead; }
-
-  // Clients find their way by these three.
-  Needed operator()(const StatusRequest&) const { return std::nullopt; }
-
-  Needed operator()(const MembersRequest&) const { return std::nullopt; }
-
-  Needed operator()(const ListenersRequest&) const { return std::nullopt; }
-
-  Needed operator()(const HandOverRequest&) const { return Role::kAdminister; }
-
-  Needed operator()(const ChangeMembersRequest&) const { return Role::kAdminister; }
-
-  Needed operator()(const KickListenerRequest&) const { return Role::kAdminister; }
-
-  Needed operator()(const ResetUpstreamsRequest&) const { return Role::kAdminister; }
-
-  Needed operator()(const RetentionRequest& request) const {
-    using Purpose = RetentionRequest::Purpose;
-    const bool of_readers = request.purpose == Purpose::kShow ||
-                            request.purpose == Purpose::kHold || request.purpose == Purpose::kPin ||
-                            request.purpose == Purpose::kRelease;
-    return of_readers ? Role::kRead : Role::kAdminister;
-  }
-};
 
 // Replaces unprintable bytes, because a name from a certificate may contain any bytes.
 std::string shown(std::string name) {
@@ -78,7 +36,7 @@ std::optional<Failed> refusal_by_table(const RoleTable& table,
 }  // namespace
 
 std::optional<Role> role_for(const Request& request) {
-  return std::visit(RoleFor(), request.body);
+  return traits_of(request).role;
 }
 
 bool has_role(const RoleTable& table, Role role, const std::string& name) {

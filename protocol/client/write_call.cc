@@ -9,13 +9,6 @@
 namespace holdfast::protocol_client {
 namespace {
 
-bool has_key(const Request& request) {
-  if (const auto* const submit = std::get_if<SubmitRequest>(&request.body))
-    return submit->key != IdempotencyKey{};
-  const auto* const append = std::get_if<AppendRequest>(&request.body);
-  return append != nullptr && append->key != IdempotencyKey{};
-}
-
 // A query is given up after this many connections have ended, because it may be killing members: a
 // member that runs out of memory, or runs release 0.3.0, dies without an answer.  A single ended
 // connection is more likely an ordinary failure.
@@ -45,25 +38,26 @@ tl::unexpected<Failed> not_repeated(const std::string& why) {
 WriteCall::WriteCall(Route& route, const Request& request, Instant deadline)
     : route_(route),
       deadline_(deadline),
-      keyed_(has_key(request)),
-      is_query_(std::holds_alternative<QueryRequest>(request.body)),
-      is_retention_(std::holds_alternative<RetentionRequest>(request.body)) {}
+      repeat_(traits_of(request).repeat) {}
 
 Duration WriteCall::patience(Instant now) const {
+  using enum RequestTraits::Repeat;
   const Duration left = deadline_ - now;
   // A service that is behind needs time before it begins a query, so each attempt gets more.
-  if (is_query_)
+  if (repeat_ == kAsQuery)
     return std::min(left, route_.options().silence * static_cast<std::int64_t>(attempts_ + 1));
-  return keyed_ ? std::min(left, route_.options().silence) : left;
+  return repeat_ == kAlways ? std::min(left, route_.options().silence) : left;
 }
 
 ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& random) {
+  using enum RequestTraits::Repeat;
   // A request about the settings is repeated only if the coordinator itself has answered.
   // Otherwise the first attempt may still be on its way, and could undo a later change.
   const bool is_repeatable =
-      keyed_ || (is_retention_ && failed.kind == ErrorKind::kUnknown && !route_.forwards());
+      repeat_ == kAlways || (repeat_ == kIfCoordinatorAnswered &&
+                             failed.kind == ErrorKind::kUnknown && !route_.forwards());
   if (failed.kind == ErrorKind::kBroken)
-    failed.kind = is_query_ ? ErrorKind::kUnreachable : ErrorKind::kUnknown;
+    failed.kind = repeat_ == kAsQuery ? ErrorKind::kUnreachable : ErrorKind::kUnknown;
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
       is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "protocol/client/dialer.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/client/route.h"
 
 namespace holdfast::protocol_client {
@@ -36,11 +37,7 @@ class WriteCall {
  private:
   Route& route_;
   const Instant deadline_;
-  // True for an append or a command with an idempotency key, which may be sent again even if its
-  // outcome is unknown.
-  const bool keyed_;
-  const bool is_query_;
-  const bool is_retention_;
+  const RequestTraits::Repeat repeat_;
   std::size_t attempts_ = 0;
   std::optional<Failed> unknown_;
   // The most recent failure, kept to explain the call's final error.  It is not updated when a

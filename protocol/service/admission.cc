@@ -3,6 +3,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/causes.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_service {
@@ -65,8 +66,7 @@ void Admission::handle(Request request, Reply reply) {
   if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
   if (!role_for(request)) reply = with_digest(std::move(reply));
   auto refusal = refusal_of(request);
-  if (!refusal && (std::holds_alternative<ReadRequest>(request.body) ||
-                   std::holds_alternative<QueryRequest>(request.body)))
+  if (!refusal && traits_of(request).role_check == RequestTraits::RoleCheck::kAlsoOnResponse)
     reply = checked_again(request, std::move(reply));
   // RequestHandler checks the log's roles again.  The client's identity is dropped, so that a
   // request to remove all roles without TLS passes there too.

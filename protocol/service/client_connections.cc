@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/client/codec.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/service/dispatcher.h"
 
 namespace holdfast::protocol_service {
@@ -213,15 +214,14 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
 
 bool ClientConnections::has_place_for(Caller& caller, const Request& request) {
   if (caller.has_written()) return true;
-  if (entries_in(request) > 0) {
+  using CountsAs = RequestTraits::CountsAs;
+  const CountsAs counts_as = traits_of(request).counts_as;
+  if (counts_as == CountsAs::kWriter) {
     caller.wrote();
     readers_.erase(caller.number());
     return true;
   }
-  const bool reads = std::holds_alternative<ReadRequest>(request.body) ||
-                     std::holds_alternative<QueryRequest>(request.body) ||
-                     std::holds_alternative<CatchupRequest>(request.body);
-  if (!reads || readers_.contains(caller.number())) return true;
+  if (counts_as != CountsAs::kReader || readers_.contains(caller.number())) return true;
   if (readers_.size() >= options_.connections_max - options_.connections_max / 8) return false;
   readers_.insert(caller.number());
   return true;

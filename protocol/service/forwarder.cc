@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "protocol/client/append_many.h"
+#include "protocol/client/request_traits.h"
 
 namespace holdfast::protocol_service {
 namespace {
@@ -22,8 +23,7 @@ constexpr int kCallingTimeouts = 3;
 constexpr int kHandOverTimeouts = 2;
 
 bool is_write(const Request& request) {
-  return entries_in(request) > 0 || std::holds_alternative<TruncateRequest>(request.body) ||
-         std::holds_alternative<RetentionRequest>(request.body);
+  return traits_of(request).forwarding == RequestTraits::Forwarding::kToCoordinator;
 }
 
 // True if nothing was written and another coordinator will take the write.  An error about this
@@ -96,7 +96,7 @@ void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
 
 bool Forwarder::only_redirects(const Request& request) const {
   if (!listens()) return false;
-  if (std::holds_alternative<ChangeMembersRequest>(request.body)) return true;
+  if (traits_of(request).forwarding == RequestTraits::Forwarding::kListenerRedirects) return true;
   if (!is_write(request)) return false;
   return refuses_as_listener_ ||
          (request.peer != nullptr && !request.peer->is_member && !checks_roles_());

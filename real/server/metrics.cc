@@ -19,6 +19,7 @@
 
 #include "protocol/client/append_many.h"
 #include "protocol/client/notices.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/model/events.h"
 #include "protocol/model/points.h"
@@ -56,24 +57,6 @@ const Histogram::BucketBoundaries kSeconds{0.0001,
 double seconds(Duration time) {
   return static_cast<double>(time.ns()) / 1e9;
 }
-
-// By the alternatives of Request::body.
-constexpr std::array<const char*, 15> kRequests{"append",
-                                                "read",
-                                                "truncate",
-                                                "status",
-                                                "catchup",
-                                                "hand_over",
-                                                "members",
-                                                "change_members",
-                                                "listeners",
-                                                "kick_listener",
-                                                "reset_upstreams",
-                                                "find",
-                                                "retention",
-                                                "submit",
-                                                "query"};
-static_assert(kRequests.size() == std::variant_size_v<decltype(Request::body)>);
 
 constexpr std::array<Status, 4> kStatuses{
     Status::kVoting, Status::kRecovering, Status::kStarting, Status::kEmpty};
@@ -342,7 +325,8 @@ struct Metrics::Impl {
     auto& known = requests_known[{kind, error}];
     if (known == nullptr) {
       const std::string outcome(error == ErrorKind{} ? "ok" : error_name(error));
-      known = &requests.Add({{"kind", kRequests.at(kind)}, {"outcome", outcome}}, kSeconds);
+      const std::string name(request_name(kind));
+      known = &requests.Add({{"kind", name}, {"outcome", outcome}}, kSeconds);
     }
     return *known;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include "protocol/env/check.h"
@@ -9,12 +10,14 @@
 #include "protocol/client/encoding/fields.h"
 #include "protocol/client/encoding/page_run.h"
 #include "protocol/client/encoding/service_fields.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/model/access_codec.h"
 
 namespace holdfast::protocol_client {
 namespace {
 
 using namespace fields;
+using fields::parse;
 
 // --- requests
 
@@ -201,6 +204,55 @@ bool parse(const client::TruncateRequest& in, Request& out) {
 bool parse(const client::HandOverRequest& in, Request& out) {
   out.body = HandOverRequest{NodeId{static_cast<std::uint8_t>(in.to())}};
   return whole(in) && is_member(in.to());
+}
+
+bool parse(const client::StatusRequest& in, Request& out) {
+  out.body = StatusRequest{};
+  return whole(in);
+}
+
+bool parse(const client::CatchupRequest& in, Request& out) {
+  out.body = CatchupRequest{};
+  return whole(in);
+}
+
+bool parse(const client::MembersRequest& in, Request& out) {
+  out.body = MembersRequest{};
+  return whole(in);
+}
+
+bool parse(const client::ListenersRequest& in, Request& out) {
+  out.body = ListenersRequest{};
+  return whole(in);
+}
+
+// The fields of client::Request that can carry its body.
+constexpr std::tuple kBodyFields{
+    std::pair(&client::Request::has_append, &client::Request::mutable_append),
+    std::pair(&client::Request::has_read, &client::Request::mutable_read),
+    std::pair(&client::Request::has_truncate, &client::Request::mutable_truncate),
+    std::pair(&client::Request::has_status, &client::Request::mutable_status),
+    std::pair(&client::Request::has_catchup, &client::Request::mutable_catchup),
+    std::pair(&client::Request::has_hand_over, &client::Request::mutable_hand_over),
+    std::pair(&client::Request::has_members, &client::Request::mutable_members),
+    std::pair(&client::Request::has_change_members, &client::Request::mutable_change_members),
+    std::pair(&client::Request::has_listeners, &client::Request::mutable_listeners),
+    std::pair(&client::Request::has_kick_listener, &client::Request::mutable_kick_listener),
+    std::pair(&client::Request::has_reset_upstreams, &client::Request::mutable_reset_upstreams),
+    std::pair(&client::Request::has_find, &client::Request::mutable_find),
+    std::pair(&client::Request::has_retention, &client::Request::mutable_retention),
+    std::pair(&client::Request::has_submit, &client::Request::mutable_submit),
+    std::pair(&client::Request::has_query, &client::Request::mutable_query)};
+static_assert(std::tuple_size_v<decltype(kBodyFields)> ==
+                  std::variant_size_v<decltype(Request::body)>,
+              "add the field of the new kind of request to kBodyFields");
+
+bool parse_body(client::Request& in, Request& out) {
+  const auto parse_the_one_field = [&](auto... field) {
+    const int carried = ((in.*field.first)() + ...);
+    return carried == 1 && (((in.*field.first)() && parse(*(in.*field.second)(), out)) || ...);
+  };
+  return std::apply(parse_the_one_field, kBodyFields);
 }
 
 // --- responses
@@ -542,41 +594,9 @@ bool parse(const client::HandedOver& in, Response& out) {
   return whole(in) && is_member(in.coordinator());
 }
 
-bool parse_body(client::Request& in, Request& out) {
-  const int carried = in.has_append() + in.has_read() + in.has_truncate() + in.has_status() +
-                      in.has_catchup() + in.has_hand_over() + in.has_members() +
-                      in.has_change_members() + in.has_listeners() + in.has_kick_listener() +
-                      in.has_reset_upstreams() + in.has_find() + in.has_retention() +
-                      in.has_submit() + in.has_query();
-  if (carried != 1) return false;
-  if (in.has_append()) return parse(*in.mutable_append(), out);
-  if (in.has_submit()) return parse_service(*in.mutable_submit(), out);
-  if (in.has_query()) return parse_service(in.query(), out);
-  if (in.has_read()) return parse(in.read(), out);
-  if (in.has_truncate()) return parse(in.truncate(), out);
-  if (in.has_status()) {
-    out.body = StatusRequest{};
-    return whole(in.status());
-  }
-  if (in.has_hand_over()) return parse(in.hand_over(), out);
-  if (in.has_change_members()) return parse(in.change_members(), out);
-  if (in.has_kick_listener()) return parse(in.kick_listener(), out);
-  if (in.has_reset_upstreams()) return parse(in.reset_upstreams(), out);
-  if (in.has_find()) return parse(in.find(), out);
-  if (in.has_retention()) return parse(in.retention(), out);
-  if (in.has_listeners()) {
-    out.body = ListenersRequest{};
-    return whole(in.listeners());
-  }
-  if (in.has_members()) {
-    out.body = MembersRequest{};
-    return whole(in.members());
-  }
-  out.body = CatchupRequest{};
-  return whole(in.catchup());
-}
-
 bool parse_body(client::Response& in, Response& out) {
+  static_assert(std::variant_size_v<decltype(Response::body)> == 12,
+                "count and parse the new kind of response in this function");
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
                       in.has_caught_up() + in.has_handed_over() + in.has_member_list() +
                       in.has_branch() + in.has_found() + in.has_retention() + in.has_appended() +
@@ -597,16 +617,6 @@ bool parse_body(client::Response& in, Response& out) {
     return whole(in.found()) && is_position(in.found().position());
   }
   return parse(in.caught_up(), out);
-}
-
-bool needs_ages_version(const Request& request) {
-  if (request.body.index() >= Request{.body = SubmitRequest{}}.body.index()) return true;
-  if (const auto* const append = std::get_if<AppendRequest>(&request.body))
-    return !append->more.empty();
-  if (const auto* const change = std::get_if<ChangeMembersRequest>(&request.body))
-    return change->needs_no_quorum() || change->format != kFormat2 || !change->also_moved.empty();
-  const auto* const retention = std::get_if<RetentionRequest>(&request.body);
-  return retention != nullptr && retention->purpose >= RetentionRequest::Purpose::kPin;
 }
 
 void leave_out_version_5(client::Response& message) {
@@ -652,18 +662,14 @@ void leave_out_news(client::Response& message) {
 }  // namespace
 
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
-  // The error kind is a final one, because another attempt would reach the same member.
-  if (version < kAgesVersion && needs_ages_version(request)) {
-    return Failed{.kind = ErrorKind::kBadRequest,
-                  .text =
-                      "this member runs release 0.2.0 or older, which does not support this "
-                      "request: upgrade it"};
-  }
-  const bool is_new = request.body.index() >= Request{.body = MembersRequest{}}.body.index();
-  if (!is_new || version >= kMembersVersion) return std::nullopt;
+  const std::uint16_t since = traits_of(request).since;
+  if (version >= since) return std::nullopt;
+  const std::string release = since == kAgesVersion ? "release 0.2.0 or older" : "an older release";
+  // kBadRequest is final, because another attempt would reach the same member.  Callers recognise
+  // release 0.1.0 by kRefused.
   return Failed{
-      .kind = ErrorKind::kRefused,
-      .text = "this member runs an older release, which does not support this request: upgrade it"};
+      .kind = since == kMembersVersion ? ErrorKind::kRefused : ErrorKind::kBadRequest,
+      .text = "this member runs " + release + ", which does not support this request: upgrade it"};
 }
 
 std::string encode(const Request& request, std::uint16_t version) {

@@ -18,7 +18,7 @@ inline void print(const SubmitRequest& in, client::Request& out) {
   if (in.after) submit.set_after(in.after->value);
 }
 
-inline bool parse_service(client::SubmitRequest& in, Request& out) {
+inline bool parse(client::SubmitRequest& in, Request& out) {
   out.body = SubmitRequest{std::make_shared<const std::string>(std::move(*in.mutable_command())),
                            key_of(in),
                            in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
@@ -30,7 +30,7 @@ inline void print(const QueryRequest& in, client::Request& out) {
   if (in.consistency == Consistency::kStale) out.mutable_query()->set_stale(true);
 }
 
-inline bool parse_service(const client::QueryRequest& in, Request& out) {
+inline bool parse(const client::QueryRequest& in, Request& out) {
   out.body =
       QueryRequest{in.question(), in.stale() ? Consistency::kStale : Consistency::kLinearizable};
   return whole(in);

@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <variant>
 
+#include "protocol/client/request_traits.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
-bool is_change(const decltype(Request::body)& body) {
-  return std::holds_alternative<AppendRequest>(body) ||
-         std::holds_alternative<SubmitRequest>(body) ||
-         std::holds_alternative<TruncateRequest>(body) ||
-         std::holds_alternative<RetentionRequest>(body) ||
-         std::holds_alternative<ChangeMembersRequest>(body);
+bool is_awaited_at_shutdown(const Request& request) {
+  return traits_of(request).at_shutdown == RequestTraits::AtShutdown::kAwaited;
 }
 
 Failed stopping() {
@@ -22,7 +20,7 @@ Failed stopping() {
 
 void RpcEndpoint::ask(const std::shared_ptr<RpcCall>& call, Request request, Answered answered) {
   if (winding_down_) return answered({0, stopping()});
-  const bool writes = is_change(request.body);
+  const bool writes = is_awaited_at_shutdown(request);
   waiting_ += writes ? 1 : 0;
   request.forward = true;
   request.peer = call->peer();
@@ -71,9 +69,10 @@ Duration RpcCall::timeout() const {
 }
 
 void RpcCall::ask(Body body, Duration timeout, RpcEndpoint::Answered answered) {
-  is_writing_ = is_change(body);
+  Request request{.id = 0, .patience = timeout, .body = std::move(body)};
+  is_writing_ = is_awaited_at_shutdown(request);
   endpoint_.ask(shared_from_this(),
-                {.id = 0, .patience = timeout, .body = std::move(body)},
+                std::move(request),
                 [this, answered = std::move(answered)](const Response& response) {
                   is_writing_ = false;
                   if (!ended_) answered(response);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "protocol/client/codec.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/link/hello.h"
 #include "protocol/link/terminal_text.h"
 #include "protocol/link/units.h"
@@ -52,10 +53,9 @@ std::string hold_text(const Retention::Hold& hold) {
   return fmt::format("hold \"{}\" from position {}", hold.name, hold.from.value);
 }
 
-// --- requests
+// --- requests.  A kind without an overload of put_body() is shown by its name.
 
 void put_body(const protocol_client::AppendRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kWrite;
   out.digest = Value::append(body.entry, body.key).digest();
   out.text = "append " + hash_text(*out.digest);
   out.details = fmt::format(", {} bytes", body.entry->size());
@@ -68,7 +68,6 @@ void put_body(const protocol_client::AppendRequest& body, ServiceMessage& out) {
 }
 
 void put_body(const protocol_client::TruncateRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kWrite;
   out.digest = Value::truncate(body.to).digest();
   out.text = fmt::format("truncate to {}", body.to.value);
 }
@@ -89,7 +88,6 @@ void put_body(const protocol_client::CatchupRequest&, ServiceMessage& out) {
 }
 
 void put_body(const protocol_client::HandOverRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = fmt::format("hand over to member {}", body.to.value);
 }
 
@@ -99,7 +97,6 @@ void put_body(const protocol_client::MembersRequest&, ServiceMessage& out) {
 
 void put_body(const protocol_client::ChangeMembersRequest& body, ServiceMessage& out) {
   using Change = protocol_client::ChangeMembersRequest::Purpose;
-  out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = body.purpose == Change::kCancel          ? "cancel the change of members"
              : body.purpose == Change::kFinishUpgrade ? "finish the upgrade"
              : body.purpose == Change::kMarkMoved     ? "mark without a quorum"
@@ -122,12 +119,10 @@ void put_body(const protocol_client::ListenersRequest&, ServiceMessage& out) {
 }
 
 void put_body(const protocol_client::KickListenerRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = "disconnect the listener " + body.address;
 }
 
 void put_body(const protocol_client::ResetUpstreamsRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = body.upstreams.empty() ? "allow any upstream" : "allow only the upstreams";
   for (const std::string& address : body.upstreams)
     out.text += " " + address;
@@ -138,7 +133,6 @@ void put_body(const protocol_client::FindRequest& body, ServiceMessage& out) {
 }
 
 void put_body(const protocol_client::SubmitRequest& body, ServiceMessage& out) {
-  out.purpose = ServiceMessage::Purpose::kWrite;
   out.text = fmt::format("submit command {} of client {}", body.key.sequence, body.key.client);
   out.details = fmt::format(", {} bytes", body.command->size());
   if (body.after) out.details += fmt::format(", after {}", body.after->value);
@@ -178,8 +172,6 @@ std::string retention_text(const protocol_client::RetentionRequest& body) {
 }
 
 void put_body(const protocol_client::RetentionRequest& body, ServiceMessage& out) {
-  if (body.purpose != protocol_client::RetentionRequest::Purpose::kShow)
-    out.purpose = ServiceMessage::Purpose::kAdministration;
   out.text = retention_text(body) + limits_text(body.age_ms, body.bytes);
 }
 
@@ -296,10 +288,16 @@ std::string_view client_text(Certificate certificate) {
 void put_request(const protocol_client::Request& request, ServiceMessage& out) {
   const auto caller = static_cast<Certificate>(out.connection >> kConnectionCountBits & 0xff);
   out.id = request.id;
-  std::visit([&](const auto& body) { put_body(body, out); }, request.body);
-  const bool changes_something = out.purpose == ServiceMessage::Purpose::kWrite ||
-                                 out.purpose == ServiceMessage::Purpose::kAdministration;
-  if (caller == Certificate::kMember && changes_something) {
+  using Effect = protocol_client::RequestTraits::Effect;
+  const protocol_client::RequestTraits traits = traits_of(request);
+  if (traits.effect == Effect::kWrites) out.purpose = ServiceMessage::Purpose::kWrite;
+  if (traits.effect == Effect::kAdministers) out.purpose = ServiceMessage::Purpose::kAdministration;
+  out.text = std::string_view(traits.name);
+  const auto describe = [&](const auto& body) {
+    if constexpr (requires { put_body(body, out); }) put_body(body, out);
+  };
+  std::visit(describe, request.body);
+  if (caller == Certificate::kMember && traits.effect != Effect::kNone) {
     out.kind = ServiceMessage::Kind::kForwarded;
   } else {
     out.kind = ServiceMessage::Kind::kRequest;

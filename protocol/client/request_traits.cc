@@ -1,0 +1,240 @@
+#include "protocol/client/request_traits.h"
+
+#include <array>
+#include <type_traits>
+#include <variant>
+
+#include "protocol/link/hello.h"
+
+namespace holdfast::protocol_client {
+namespace {
+
+using AtShutdown = RequestTraits::AtShutdown;
+using CountsAs = RequestTraits::CountsAs;
+using Effect = RequestTraits::Effect;
+using Forwarding = RequestTraits::Forwarding;
+using Repeat = RequestTraits::Repeat;
+using RoleCheck = RequestTraits::RoleCheck;
+
+// Each kind of request has one overload, in the order of Request::body.  There is no generic
+// overload, so that a new kind does not compile until its traits are stated.
+
+RequestTraits traits_of_kind(const AppendRequest& request) {
+  return {.name = "append",
+          .role = Role::kAppend,
+          .role_check = RoleCheck::kOnArrival,
+          .since = request.more.empty() ? RequestTraits::kAnyVersion : kAgesVersion,
+          .effect = Effect::kWrites,
+          .entries = request.count(),
+          .forwarding = Forwarding::kToCoordinator,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kWriter,
+          .repeat = request.key == IdempotencyKey{} ? Repeat::kNever : Repeat::kAlways};
+}
+
+RequestTraits traits_of_kind(const ReadRequest&) {
+  return {.name = "read",
+          .role = Role::kRead,
+          .role_check = RoleCheck::kAlsoOnResponse,
+          .since = RequestTraits::kAnyVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kReader,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const TruncateRequest&) {
+  return {.name = "truncate",
+          .role = Role::kTruncate,
+          .role_check = RoleCheck::kOnArrival,
+          .since = RequestTraits::kAnyVersion,
+          .effect = Effect::kWrites,
+          .entries = 0,
+          .forwarding = Forwarding::kToCoordinator,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+// Clients need the status, the members and the listeners to find their way, so these take no role.
+RequestTraits traits_of_kind(const StatusRequest&) {
+  return {.name = "status",
+          .role = std::nullopt,
+          .role_check = RoleCheck::kOnArrival,
+          .since = RequestTraits::kAnyVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const CatchupRequest&) {
+  return {.name = "catchup",
+          .role = Role::kRead,
+          .role_check = RoleCheck::kOnArrival,
+          .since = RequestTraits::kAnyVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kReader,
+          .repeat = Repeat::kNever};
+}
+
+// Forwarder treats a hand-over to its own member specially (Forwarder::handle()).
+RequestTraits traits_of_kind(const HandOverRequest&) {
+  return {.name = "hand_over",
+          .role = Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = RequestTraits::kAnyVersion,
+          .effect = Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const MembersRequest&) {
+  return {.name = "members",
+          .role = std::nullopt,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kMembersVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const ChangeMembersRequest& request) {
+  const bool has_newer_fields =
+      request.needs_no_quorum() || request.format != kFormat2 || !request.also_moved.empty();
+  return {.name = "change_members",
+          .role = Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = has_newer_fields ? kAgesVersion : kMembersVersion,
+          .effect = Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kListenerRedirects,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const ListenersRequest&) {
+  return {.name = "listeners",
+          .role = std::nullopt,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kMembersVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const KickListenerRequest&) {
+  return {.name = "kick_listener",
+          .role = Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kMembersVersion,
+          .effect = Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const ResetUpstreamsRequest&) {
+  return {.name = "reset_upstreams",
+          .role = Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kMembersVersion,
+          .effect = Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const FindRequest&) {
+  return {.name = "find",
+          .role = Role::kRead,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kMembersVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kNever};
+}
+
+RequestTraits traits_of_kind(const RetentionRequest& request) {
+  using Purpose = RetentionRequest::Purpose;
+  const Purpose purpose = request.purpose;
+  const bool is_for_readers = purpose == Purpose::kShow || purpose == Purpose::kHold ||
+                              purpose == Purpose::kRelease || purpose == Purpose::kPin;
+  return {.name = "retention",
+          .role = is_for_readers ? Role::kRead : Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = purpose >= Purpose::kPin ? kAgesVersion : kMembersVersion,
+          .effect = purpose == Purpose::kShow ? Effect::kNone : Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kToCoordinator,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kIfCoordinatorAnswered};
+}
+
+RequestTraits traits_of_kind(const SubmitRequest& request) {
+  return {.name = "submit",
+          .role = Role::kAppend,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kAgesVersion,
+          .effect = Effect::kWrites,
+          .entries = 1,
+          .forwarding = Forwarding::kToCoordinator,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kWriter,
+          .repeat = request.key == IdempotencyKey{} ? Repeat::kNever : Repeat::kAlways};
+}
+
+RequestTraits traits_of_kind(const QueryRequest&) {
+  return {.name = "query",
+          .role = Role::kRead,
+          .role_check = RoleCheck::kAlsoOnResponse,
+          .since = kAgesVersion,
+          .effect = Effect::kNone,
+          .entries = 0,
+          .forwarding = Forwarding::kNone,
+          .at_shutdown = AtShutdown::kStopped,
+          .counts_as = CountsAs::kReader,
+          .repeat = Repeat::kAsQuery};
+}
+
+template <typename... Kinds>
+std::string_view name_of_kind(std::size_t index, std::type_identity<std::variant<Kinds...>>) {
+  return std::array{traits_of_kind(Kinds{})...}.at(index).name;
+}
+
+}  // namespace
+
+RequestTraits traits_of(const Request& request) {
+  return std::visit([](const auto& body) { return traits_of_kind(body); }, request.body);
+}
+
+std::string_view request_name(std::size_t index) {
+  return name_of_kind(index, std::type_identity<decltype(Request::body)>());
+}
+
+}  // namespace holdfast::protocol_client
