@@ -73,7 +73,7 @@ class BackupCall {
     if (!list) return list.error();
     range.format = list->format;
     may_pin_ = true;
-    const auto report = client_.retention({}, control_.timeout);
+    const auto report = client_.show_retention(control_.timeout);
     if (report) {
       range.retention = report->retention;
       range.access = report->access;

@@ -12,6 +12,8 @@
 namespace holdfast::protocol_client {
 namespace {
 
+using RetentionPurpose = RetentionRequest::Purpose;
+
 // Returns the body of `response` if it has the expected type, and otherwise an error.
 template <typename Answer>
 ClientResult<Answer> answer_of(ClientResult<Response> response) {
@@ -424,6 +426,40 @@ ClientResult<Position> ClusterClient::find(const Address& at,
   const auto found = answer_of<Found>(ask(at, {.body = FindRequest{since_ms}}, patience));
   if (!found) return tl::unexpected(found.error());
   return found->position;
+}
+
+ClientResult<RetentionReport> ClusterClient::show_retention(Duration patience) {
+  return retention({.purpose = RetentionPurpose::kShow}, patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::set_limits(RetentionLimits limits, Duration patience) {
+  return retention(
+      {.purpose = RetentionPurpose::kSet, .age_ms = limits.age_ms, .bytes = limits.bytes},
+      patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::preview_limits(RetentionLimits limits,
+                                                            Duration patience) {
+  return retention(
+      {.purpose = RetentionPurpose::kShow, .age_ms = limits.age_ms, .bytes = limits.bytes},
+      patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::set_hold(Retention::Hold hold, Duration patience) {
+  return retention({.purpose = RetentionPurpose::kHold, .hold = std::move(hold)}, patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::release_hold(std::string name, Duration patience) {
+  return retention({.purpose = RetentionPurpose::kRelease, .hold = {std::move(name), {}}},
+                   patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::set_roles(RoleTable roles, Duration patience) {
+  return retention({.purpose = RetentionPurpose::kSetRoles, .roles = std::move(roles)}, patience);
+}
+
+ClientResult<RetentionReport> ClusterClient::set_pin(Retention::Hold pin, Duration patience) {
+  return retention({.purpose = RetentionPurpose::kPin, .hold = std::move(pin)}, patience);
 }
 
 ClientResult<RetentionReport> ClusterClient::retention(const RetentionRequest& request,

@@ -34,6 +34,13 @@ struct Followed {
   Position begin = {};
 };
 
+// Limits on the age of entries and on the size of the log (docs/operate/retention.md).  An unset
+// limit keeps its present value, and 0 means no limit.
+struct RetentionLimits {
+  std::optional<std::uint64_t> age_ms{};
+  std::optional<std::uint64_t> bytes{};
+};
+
 class WriteCall;
 
 class ClusterClient {
@@ -119,10 +126,22 @@ class ClusterClient {
   // `at` is searched.
   ClientResult<Position> find(const Address& at, std::uint64_t since_ms, Duration patience);
 
-  // Shows or changes the retention settings, which say how much of the log is kept.  After
-  // kUnknown, repeating the call is harmless.
+  // These calls show or change the settings of the log at the coordinator: its limits, holds and
+  // roles.  Each reports the settings after the call.  After kUnknown, a repeat is harmless.
+  ClientResult<RetentionReport> show_retention(Duration patience);
+  ClientResult<RetentionReport> set_limits(RetentionLimits limits, Duration patience);
+  // Reports what set_limits() would do, and changes nothing.
+  ClientResult<RetentionReport> preview_limits(RetentionLimits limits, Duration patience);
+  // Adds the hold, or moves the hold that has its name.
+  ClientResult<RetentionReport> set_hold(Retention::Hold hold, Duration patience);
+  ClientResult<RetentionReport> release_hold(std::string name, Duration patience);
+  // Replaces the roles that `roles` names.  If it names none, all roles are removed.
+  ClientResult<RetentionReport> set_roles(RoleTable roles, Duration patience);
+  // Sets a hold that expires, and that only the coordinator's memory has (pin.h).  The position
+  // Position::max() ends it.  The report has only the beginning of the log.
+  ClientResult<RetentionReport> set_pin(Retention::Hold pin, Duration patience);
+  // Sends any of the above requests, as RetentionRequest::purpose says.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
-
   // Asks only the machine at `at`, which has to be the coordinator, for the retention settings.
   ClientResult<RetentionReport> show_retention(const Address& at, Duration patience);
 

@@ -22,8 +22,7 @@ class Pin {
   // Pins the positions from `from` on.  Returns false if the coordinator says that `from` is
   // truncated already.
   bool set(Position from) {
-    const auto report = client_.retention(
-        {.purpose = RetentionRequest::Purpose::kPin, .hold = {name_, from}}, timeout_);
+    const auto report = client_.set_pin({name_, from}, timeout_);
     is_set_ |= report.has_value();
     due_ = client_.dialer().now() + (report ? timeout_ / 3 : timeout_ * 5);
     return !report || report->begin <= from;

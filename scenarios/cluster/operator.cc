@@ -17,7 +17,13 @@ using properties::SettingsJudge;
 using protocol_client::ClientResult;
 using protocol_client::ClusterClient;
 using protocol_client::ErrorKind;
-using RetentionPurpose = protocol_client::RetentionRequest::Purpose;
+
+ClientResult<protocol_client::RetentionReport> set_or_release_hold(ClusterClient& client,
+                                                                   const std::string& name,
+                                                                   std::optional<Position> from,
+                                                                   Duration timeout) {
+  return from ? client.set_hold({name, *from}, timeout) : client.release_hold(name, timeout);
+}
 
 std::string id_text(NodeId id) {
   return std::to_string(int{id.value});
@@ -115,16 +121,29 @@ void Operator::cancel() {
 }
 
 // Readers set and release their holds by gRPC too.
-bool Operator::retention(const std::string& text,
-                         const protocol_client::RetentionRequest& request,
-                         Values wanted) {
-  const bool by_rpc = !request.hold.name.empty() && calls_.below(4) == 0;
+bool Operator::change_hold(const std::string& text,
+                           const std::string& name,
+                           std::optional<Position> from) {
+  const bool by_rpc = calls_.below(4) == 0;
   const NodeId first = calls_.any_machine();
-  return command(text, first, std::move(wanted), [&](ClusterClient& client, std::uint64_t) {
-    using protocol_client::RetentionReport;
-    return by_rpc ? rpc_.ask<RetentionReport>("Hold", first, Certificate::kReader, request)
-                  : client.retention(request, calls_.timeout());
-  });
+  const auto call = [&](ClusterClient& client, std::uint64_t) {
+    if (!by_rpc) return set_or_release_hold(client, name, from, calls_.timeout());
+    using Purpose = protocol_client::RetentionRequest::Purpose;
+    const protocol_client::RetentionRequest request{
+        .purpose = from ? Purpose::kHold : Purpose::kRelease,
+        .hold = {name, from.value_or(Position{})}};
+    return rpc_.ask<protocol_client::RetentionReport>("Hold", first, Certificate::kReader, request);
+  };
+  return command(text, first, {SettingsJudge::hold(name, from)}, call);
+}
+
+bool Operator::change_limits(const std::string& text,
+                             protocol_client::RetentionLimits limits,
+                             Values wanted) {
+  const auto call = [&](ClusterClient& client, std::uint64_t) {
+    return client.set_limits(limits, calls_.timeout());
+  };
+  return command(text, calls_.any_machine(), std::move(wanted), call);
 }
 
 bool Operator::finish_upgrade() {
@@ -139,33 +158,29 @@ bool Operator::finish_upgrade() {
 
 bool Operator::revoke_in_log() {
   const RoleTable roles = roles_of_certificates(true).table();
-  return finish_upgrade() && retention("roles import",
-                                       {.purpose = RetentionPurpose::kSetRoles, .roles = roles},
-                                       {SettingsJudge::roles(roles)});
+  const auto call = [&](ClusterClient& client, std::uint64_t) {
+    return client.set_roles(roles, calls_.timeout());
+  };
+  return finish_upgrade() &&
+         command("roles import", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
 }
 
 bool Operator::hold(const std::string& name, Position from) {
-  return retention("retention hold " + name + " --from " + std::to_string(from.value),
-                   {.purpose = RetentionPurpose::kHold, .hold = {name, from}},
-                   {SettingsJudge::hold(name, from)});
+  return change_hold(
+      "retention hold " + name + " --from " + std::to_string(from.value), name, from);
 }
 
 bool Operator::release(const std::string& name) {
-  return retention("retention release " + name,
-                   {.purpose = RetentionPurpose::kRelease, .hold = {name, {}}},
-                   {SettingsJudge::hold(name, std::nullopt)});
+  return change_hold("retention release " + name, name, std::nullopt);
 }
 
 bool Operator::hold_as(Certificate who, const std::string& name, std::optional<Position> from) {
-  const protocol_client::RetentionRequest request{
-      .purpose = from ? RetentionPurpose::kHold : RetentionPurpose::kRelease,
-      .hold = {name, from.value_or(Position{})}};
   return command(
       (from ? "retention hold " : "retention release ") + name + " as " + peer_of(who).name,
       calls_.any_machine(),
       {SettingsJudge::hold(name, from)},
       [&](ClusterClient& client, std::uint64_t) {
-        return client.retention(request, calls_.timeout());
+        return set_or_release_hold(client, name, from, calls_.timeout());
       },
       who);
 }
@@ -173,7 +188,10 @@ bool Operator::hold_as(Certificate who, const std::string& name, std::optional<P
 void Operator::set_limits() {
   constexpr std::array<std::uint64_t, 5> kSeconds{0, 1, 1, 1, 2};
   if (calls_.below(5) == 0) {
-    retention("retention set --age 1s --dry-run", {.age_ms = 1000}, {});
+    const auto call = [&](ClusterClient& client, std::uint64_t) {
+      return client.preview_limits({.age_ms = 1000}, calls_.timeout());
+    };
+    command("retention set --age 1s --dry-run", calls_.any_machine(), {}, call);
   } else if (calls_.below(5) == 0) {
     set_size(calls_.below(2));
   } else {
@@ -183,23 +201,23 @@ void Operator::set_limits() {
 
 // A new limit also ends the hold that a restore has set.
 bool Operator::set_age(std::uint64_t seconds) {
-  return retention(
+  return change_limits(
       "retention set --age " + (seconds == 0 ? "none" : std::to_string(seconds) + "s"),
-      {.purpose = RetentionPurpose::kSet, .age_ms = seconds * 1000},
+      {.age_ms = seconds * 1000},
       {SettingsJudge::age_limit(seconds * 1000), SettingsJudge::hold("restored", std::nullopt)});
 }
 
 bool Operator::set_size(std::uint64_t mebibytes) {
-  return retention(
+  return change_limits(
       "retention set --size " + (mebibytes == 0 ? "none" : std::to_string(mebibytes) + "MiB"),
-      {.purpose = RetentionPurpose::kSet, .bytes = mebibytes << 20},
+      {.bytes = mebibytes << 20},
       {SettingsJudge::size_limit(mebibytes << 20), SettingsJudge::hold("restored", std::nullopt)});
 }
 
 std::optional<protocol_client::RetentionReport> Operator::show_retention(NodeId first) {
   std::optional<protocol_client::RetentionReport> shown;
   command("retention show", first, {}, [&](ClusterClient& client, std::uint64_t op) {
-    auto report = client.retention({}, calls_.timeout());
+    auto report = client.show_retention(calls_.timeout());
     if (report) shown = *report;
     if (report && judge() != nullptr) judge()->read(op, report->retention, report->access.roles);
     return report;

@@ -94,9 +94,11 @@ class Operator {
                Certificate who = Certificate::kOperator);
   bool change(const std::string& text, Request request, Values wanted);
   protocol_client::ChangeControl change_control();
-  bool retention(const std::string& text,
-                 const protocol_client::RetentionRequest& request,
-                 Values wanted);
+  // Sets the hold, or releases it if `from` is empty.
+  bool change_hold(const std::string& text, const std::string& name, std::optional<Position> from);
+  bool change_limits(const std::string& text,
+                     protocol_client::RetentionLimits limits,
+                     Values wanted);
   bool move(NodeId member, HostName name);
   void renumber(NodeId member);
   void mistype(NodeId machine, std::uint32_t which);

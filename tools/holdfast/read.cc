@@ -175,7 +175,7 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
 // full.  A small log under load is mostly due before each check, which is no backlog.
 bool is_retention_far_behind(Client& client) {
   constexpr std::uint64_t kHarmlessBytes = 16 << 20;
-  const auto report = client.retention({}, Duration::seconds(1));
+  const auto report = client.show_retention(Duration::seconds(1));
   return report && report->bytes_to_go > std::max(report->bytes / 2, kHarmlessBytes);
 }
 

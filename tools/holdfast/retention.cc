@@ -25,9 +25,8 @@ namespace {
 
 using nlohmann::ordered_json;
 using real::ExitCode;
+using real::RetentionLimits;
 using real::RetentionReport;
-using real::RetentionRequest;
-using Purpose = RetentionRequest::Purpose;
 
 constexpr const char* kRetentionFooter =
     "These settings belong to the log, and need a finished upgrade.  Each command can be\n"
@@ -121,9 +120,11 @@ std::string json_of(const RetentionReport& report) {
   return out.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
-int ask(const RetentionArguments& arguments, const Call& call, const RetentionRequest& request) {
+// Prints the report that `send(client)` returns.
+template <typename Send>
+int ask(const RetentionArguments& arguments, const Call& call, const Send& send) {
   real::Client client(call.client);
-  const auto report = client.retention(request, call.patience);
+  const auto report = send(client);
   if (!report) return complain(report.error());
   const std::string text =
       arguments.json ? json_of(*report) : retention_text(client, *report, arguments.dry_run);
@@ -133,9 +134,8 @@ int ask(const RetentionArguments& arguments, const Call& call, const RetentionRe
 
 // The report before a change.  None: this client may make the change, but not read.
 real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
-                                                           RetentionRequest request) {
-  request.purpose = Purpose::kShow;
-  const auto report = real::Client(call.client).retention(request, call.patience);
+                                                           RetentionLimits limits) {
+  const auto report = real::Client(call.client).preview_limits(limits, call.patience);
   if (report) return *report;
   if (report.error().kind == real::ErrorKind::kNotAllowed) return std::nullopt;
   return tl::unexpected(report.error());
@@ -201,34 +201,38 @@ int set(const RetentionArguments& arguments, const Call& call) {
     return real::parse_duration(text).map(
         [](Duration age) { return static_cast<std::uint64_t>(age.ns() / 1'000'000); });
   };
-  RetentionRequest request{.purpose = arguments.dry_run ? Purpose::kShow : Purpose::kSet};
-  if (!read_limit("--age", arguments.age, parse_ms, request.age_ms) ||
-      !read_limit("--size", arguments.size, real::parse_size, request.bytes)) {
+  RetentionLimits limits;
+  if (!read_limit("--age", arguments.age, parse_ms, limits.age_ms) ||
+      !read_limit("--size", arguments.size, real::parse_size, limits.bytes)) {
     return static_cast<int>(ExitCode::kUsage);
   }
   if (!arguments.dry_run && !arguments.yes) {
-    const auto report = preview(call, request);
+    const auto report = preview(call, limits);
     if (!report) return complain(report.error());
     if (*report && removes_most(call, **report) && !may_remove_most(arguments, **report))
       return static_cast<int>(ExitCode::kUsage);
   }
-  return ask(arguments, call, request);
+  return ask(arguments, call, [&](real::Client& client) {
+    return arguments.dry_run ? client.preview_limits(limits, call.patience)
+                             : client.set_limits(limits, call.patience);
+  });
 }
 
 int hold(const RetentionArguments& arguments, const Call& call) {
   if (Position{arguments.from} > Position::max())
     return complain("--from: not a valid position", ExitCode::kUsage);
-  return ask(arguments,
-             call,
-             {.purpose = Purpose::kHold, .hold = {arguments.name, Position{arguments.from}}});
+  return ask(arguments, call, [&](real::Client& client) {
+    return client.set_hold({arguments.name, Position{arguments.from}}, call.patience);
+  });
 }
 
 // A missing hold is no error: a release is repeated when its outcome is unknown.
 int release(const RetentionArguments& arguments, const Call& call) {
   const auto before = preview(call, {});
   if (!before) return complain(before.error());
-  const int code =
-      ask(arguments, call, {.purpose = Purpose::kRelease, .hold = {arguments.name, {}}});
+  const int code = ask(arguments, call, [&](real::Client& client) {
+    return client.release_hold(arguments.name, call.patience);
+  });
   if (code == 0 && *before &&
       std::ranges::count((*before)->retention.holds, arguments.name, &Retention::Hold::name) == 0) {
     warn("there is no hold named '" + arguments.name +
@@ -258,7 +262,11 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
   };
   add("show",
       "Show the limits and holds, and what is due for deletion",
-      [](const RetentionArguments& given, const Call& call) { return ask(given, call, {}); });
+      [](const RetentionArguments& given, const Call& call) {
+        return ask(given, call, [&](real::Client& client) {
+          return client.show_retention(call.patience);
+        });
+      });
   CLI::App* const setting =
       add("set", "Set the limits; entries that exceed them are deleted within seconds", set);
   // Bound to an optional, CLI11 would take an empty value for a missing one.

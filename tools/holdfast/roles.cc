@@ -52,17 +52,14 @@ void print_roles(const Access& access, bool as_json) {
 }
 
 int show_roles(const RolesArguments& arguments, const Call& call) {
-  const auto report = real::Client(call.client).retention({}, call.patience);
+  const auto report = real::Client(call.client).show_retention(call.patience);
   if (!report) return complain(report.error());
   print_roles(report->access, arguments.json);
   return 0;
 }
 
 int store_roles(const RolesArguments& arguments, const Call& call, RoleTable roles) {
-  const auto report = real::Client(call.client)
-                          .retention({.purpose = real::RetentionRequest::Purpose::kSetRoles,
-                                      .roles = std::move(roles)},
-                                     call.patience);
+  const auto report = real::Client(call.client).set_roles(std::move(roles), call.patience);
   if (!report) return complain(report.error());
   print_roles(report->access, arguments.json);
   return 0;
@@ -87,7 +84,7 @@ bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
 
 int add_to_role(const RolesArguments& arguments, const Call& call) {
   if (!is_role_or_complain("add", arguments)) return static_cast<int>(real::ExitCode::kUsage);
-  const auto before = real::Client(call.client).retention({}, call.patience);
+  const auto before = real::Client(call.client).show_retention(call.patience);
   if (!before) return complain(before.error());
   RoleTable table = before->access.roles;
   if (table.empty()) {
@@ -103,7 +100,7 @@ int set_role(const RolesArguments& arguments, const Call& call) {
   if (!is_role_or_complain("set", arguments)) return static_cast<int>(real::ExitCode::kUsage);
   if (arguments.clients.empty() != arguments.nobody)
     return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
-  const auto before = real::Client(call.client).retention({}, call.patience);
+  const auto before = real::Client(call.client).show_retention(call.patience);
   if (!before) return complain(before.error());
   // The first change must not take all other roles away, and with them the caller's.
   if (before->access.roles.empty() && arguments.role != "administer") {
