@@ -231,9 +231,9 @@ void Node::act(const std::function<void()>& action) {
   end_step();
 }
 
-void Node::set_short_of_space(bool is_short) {
-  elector_.set_short_of_space(is_short);
-  replica_.set_short_of_space(is_short);
+void Node::set_unfit(bool is_unfit) {
+  elector_.set_short_of_space(is_unfit);
+  replica_.set_short_of_space(is_unfit);
   if (state_ == State::kReady) end_step();
 }
 

@@ -178,12 +178,15 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The id of this data directory.  A membership change uses it to identify a newcomer.
   DirectoryId directory() const { return replica_.image().metadata().directory; }
 
-  // Tells the node whether its disk is nearly full.  While the disk is nearly full, the member
-  // leaves the role of coordinator to another member if possible.
-  void set_short_of_space(bool is_short);
+  // Tells the node whether the member is unfit to coordinate, for example because its disk is
+  // nearly full or its certificates are about to expire.  An unfit member leaves the role of
+  // coordinator to another member if possible, and frees truncated records without delay.
+  void set_unfit(bool is_unfit);
 
-  // For a coordinator whose disk is nearly full: returns true if another member can be expected to
-  // take over soon.
+  // The name in releases 0.2.0 and 0.3.0.
+  void set_short_of_space(bool is_short) { set_unfit(is_short); }
+
+  // For an unfit coordinator: returns true if another member can be expected to take over soon.
   bool has_successor() const { return elector_.has_successor(); }
 
   // Returns true if `other` is a voting member that has answered this coordinator's heartbeats

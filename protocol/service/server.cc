@@ -85,7 +85,7 @@ void Server::update_fitness() {
   const bool is_unfit = is_short_of_space || refuses_clients ||
                         (service_ != nullptr && service_->is_unfit()) ||
                         (host_.certificates_are_ending && host_.certificates_are_ending());
-  if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_short_of_space(is_unfit);
+  if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_unfit(is_unfit);
 }
 
 bool Server::is_ready() const {

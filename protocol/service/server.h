@@ -51,8 +51,8 @@ class Server {
     DiskGauge::FreeBytes free_bytes;
     // Returns how long the oldest unfinished write has been waiting for the disk.
     std::function<Duration()> commit_waits;
-    // Calls Node::set_short_of_space() in a step of the node.
-    std::function<void(bool)> set_short_of_space;
+    // Calls Node::set_unfit() in a step of the node.
+    std::function<void(bool)> set_unfit;
     // Sees each request before it is handled.  Returns the function that receives the response,
     // which must pass the response on to `reply`.
     std::function<Reply(const Request&, Reply reply)> observe;
@@ -155,7 +155,7 @@ class Server {
 
   Node& node_;
   const Host host_;
-  // The value that was last given to Host::set_short_of_space.
+  // The value that was last given to Host::set_unfit.
   bool is_unfit_ = false;
   Replicator* service_ = nullptr;
   DiskGauge disk_;

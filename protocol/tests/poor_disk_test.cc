@@ -49,10 +49,10 @@ TEST(PoorDisk, ACoordinatorShortOfSpaceHandsOverToAMemberThatHasSome) {
   Cluster cluster(with_elector());
   const std::uint8_t first = await_coordinator(cluster);
   const std::uint8_t second = after(first);
-  cluster.node(second).set_short_of_space(true);
+  cluster.node(second).set_unfit(true);
   cluster.run_for(kElectionTimeout);
   EXPECT_EQ(sole_coordinator(cluster), first) << "only the coordinator's own disk counts";
-  cluster.node(first).set_short_of_space(true);
+  cluster.node(first).set_unfit(true);
   EXPECT_TRUE(cluster.node(first).has_successor());
   cluster.run_for(kElectionTimeout);
   EXPECT_EQ(sole_coordinator(cluster), after(second));
@@ -64,7 +64,7 @@ TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
   const std::uint8_t first = await_coordinator(cluster);
   // The coordinator last, so that it has heard of the others.
   for (const std::uint8_t id : {after(first), after(after(first)), first}) {
-    cluster.node(id).set_short_of_space(true);
+    cluster.node(id).set_unfit(true);
     cluster.run_for(kElectionTimeout);
   }
   cluster.run_for(kElectionTimeout * 20);
@@ -72,7 +72,7 @@ TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
   EXPECT_FALSE(cluster.node(first).has_successor());
   // What makes room is still taken.
   EXPECT_TRUE(append(cluster).ok());
-  cluster.node(after(first)).set_short_of_space(false);
+  cluster.node(after(first)).set_unfit(false);
   cluster.run_for(kElectionTimeout);
   EXPECT_EQ(sole_coordinator(cluster), after(first));
 }
@@ -87,7 +87,7 @@ TEST(PoorDisk, OthersWhoseDisksLagForAMomentAreStillSuccessors) {
     return node.log().current_writer().append(std::make_shared<const std::string>("x"));
   });
   cluster.run_for(cluster.node(first).options().heartbeat_interval * 4);
-  cluster.node(first).set_short_of_space(true);
+  cluster.node(first).set_unfit(true);
   EXPECT_TRUE(cluster.node(first).has_successor());
   cluster.free_disk(after(first));
   cluster.run_for(kElectionTimeout);
@@ -100,7 +100,7 @@ TEST(PoorDisk, AMemberShortOfSpaceRunsBehindTheOthers) {
     options.seed = seed;
     Cluster cluster(std::move(options));
     const std::uint8_t first = await_coordinator(cluster);
-    cluster.node(after(first)).set_short_of_space(true);
+    cluster.node(after(first)).set_unfit(true);
     cluster.run_for(kElectionTimeout);
     cluster.crash(first);
     EXPECT_TRUE(cluster.run_until([&] { return sole_coordinator(cluster) != 0; }));
@@ -112,7 +112,7 @@ TEST(PoorDisk, AMemberShortOfSpaceThatIsToldToTakeOverPassesItOn) {
   Cluster cluster(with_elector());
   const std::uint8_t first = await_coordinator(cluster);
   const std::uint8_t low = after(first);
-  cluster.node(low).set_short_of_space(true);
+  cluster.node(low).set_unfit(true);
   cluster.run_for(kElectionTimeout);
   EXPECT_TRUE(cluster.wait(
       cluster.spawn(first, [low](Node& node) { return node.hand_over(NodeId{low}); })));

@@ -288,11 +288,11 @@ void Member::act(const std::function<void()>& body) {
   });
 }
 
-void Member::set_short_of_space(bool is_short) {
+void Member::set_unfit(bool is_unfit) {
   machine_.step([&] {
-    const auto tell = [&] { node_.set_short_of_space(is_short); };
+    const auto tell = [&] { node_.set_unfit(is_unfit); };
     if (recording_ == nullptr) return tell();
-    recording_->space(is_short, tell);
+    recording_->space(is_unfit, tell);
   });
 }
 

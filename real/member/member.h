@@ -129,9 +129,11 @@ class Member {
   // Runs `body` as one step of the node; it may spawn fibers.  Must not be called inside a step.
   void act(const std::function<void()>& body);
 
-  // Tells the node whether its disk is nearly full, by calling Node::set_short_of_space() as one
-  // step.
-  void set_short_of_space(bool is_short);
+  // Calls Node::set_unfit() as one step.
+  void set_unfit(bool is_unfit);
+
+  // The name in releases 0.2.0 and 0.3.0.
+  void set_short_of_space(bool is_short) { set_unfit(is_short); }
 
   Node& node() { return node_; }
 

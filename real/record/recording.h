@@ -64,7 +64,7 @@ class Recording {
                 const std::function<void()>& body);
   void other(const std::function<void()>& body);
   // Records a step that tells the node whether its disk is nearly full
-  // (Node::set_short_of_space()).  `body` makes that call.
+  // (Node::set_unfit()).  `body` makes that call.
   void space(bool is_short, const std::function<void()>& body);
 
  private:

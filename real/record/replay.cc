@@ -426,7 +426,7 @@ class Replay {
       return node_->on_disconnect(NodeId{static_cast<std::uint8_t>(step.disconnected())});
     }
     if (step.has_line()) return give(step.line());
-    if (step.has_short_of_space()) return node_->set_short_of_space(step.short_of_space());
+    if (step.has_short_of_space()) return node_->set_unfit(step.short_of_space());
     if (step.has_job()) return give(step.job());
     if (step.has_requests()) return give(step.requests());
     comparison_.differs("its input is missing");

@@ -231,7 +231,7 @@ class Daemon final : public MemberPorts {
             .mesh = [this]() -> Mesh& { return member_.machine().network(); },
             .free_bytes = DiskWatch::free_bytes_of(config_.self->data_directory),
             .commit_waits = [this] { return member_.machine().commit_waits(); },
-            .set_short_of_space = [this](bool is_short) { member_.set_short_of_space(is_short); },
+            .set_unfit = [this](bool is_unfit) { member_.set_unfit(is_unfit); },
             .observe = std::bind_front(&Daemon::measured, this),
             .wind_down = wind_down_endpoints,
             .requests_waiting = [this] { return requests_waiting(); },

@@ -743,7 +743,7 @@ void Cluster::tell_of_space(const sim::FaultNote& note) {
     if (EarlierMember* const earlier = earlier_member(rollout_, id)) {
       world_->step(id, [&] { earlier->set_short_of_space(is_short); });
     } else if (machine(id).member != nullptr) {
-      world_->step(id, [&] { node(id)->set_short_of_space(is_short); });
+      world_->step(id, [&] { node(id)->set_unfit(is_short); });
     }
   });
 }

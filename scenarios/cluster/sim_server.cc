@@ -198,7 +198,7 @@ protocol_service::Server::Host SimServer::server_host() {
           .mesh = [this]() -> protocol_link::Mesh& { return mesh_; },
           .free_bytes = host_.free_bytes,
           .commit_waits = [this] { return ports_.commit_waits(); },
-          .set_short_of_space = [this](bool is_short) { node_.set_short_of_space(is_short); },
+          .set_unfit = [this](bool is_unfit) { node_.set_unfit(is_unfit); },
           .observe = observe,
           .wind_down = wind_down,
           .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); },
