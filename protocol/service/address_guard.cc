@@ -364,7 +364,7 @@ class AddressGuard::Check {
   void hand_on() {
     request_.patience = std::max(end_ - context_.loop.now(), Duration::milliseconds(1));
     const auto self = guard_.checks_.extract(number_);
-    guard_.next_(std::move(request_), std::move(reply_));
+    guard_.forwarder_.handle(std::move(request_), std::move(reply_));
   }
 
   AddressGuard& guard_;
@@ -407,12 +407,12 @@ AddressGuard::AddressGuard(const Node& node,
                            const Dispatcher& dispatcher,
                            const ClientConnection::Context& context,
                            std::function<Mesh&()> mesh,
-                           Handle next)
+                           Forwarder& forwarder)
     : node_(node),
       dispatcher_(dispatcher),
       context_(context),
       mesh_(std::move(mesh)),
-      next_(std::move(next)) {}
+      forwarder_(forwarder) {}
 
 AddressGuard::~AddressGuard() = default;
 
@@ -424,7 +424,8 @@ void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
                                change->purpose != ChangeMembersRequest::Purpose::kFinishUpgrade &&
                                (change->moved || !change->add.empty());
   // A member that is still starting checks nothing, because its dispatcher refuses every request.
-  if (!names_addresses || !node_.is_ready()) return next_(std::move(request), std::move(reply));
+  if (!names_addresses || !node_.is_ready())
+    return forwarder_.handle(std::move(request), std::move(reply));
   if (checks_.size() >= kChecksMax) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,

@@ -21,25 +21,24 @@
 #include "protocol/node.h"
 #include "protocol/service/client_connection.h"
 #include "protocol/service/dispatcher.h"
+#include "protocol/service/forwarder.h"
 
 namespace holdfast::protocol_service {
 
 class AddressGuard {
  public:
-  using Handle = std::function<void(Request, Dispatcher::Reply)>;
-
   // The references must outlive the guard.  `context.dial` must be able to reach the ports for
   // members as well as the ports for clients.
   AddressGuard(const Node& node,
                const Dispatcher& dispatcher,
                const ClientConnection::Context& context,
                std::function<Mesh&()> mesh,
-               Handle next);
+               Forwarder& forwarder);
   ~AddressGuard();
 
-  // Passes the request on to `next`, unless it is a change of members with an address that fails
-  // the check.  Such a change is answered with the error kNewcomerWaits if no machine answered at
-  // the address in time, and with kChangeRefused if the wrong machine answered.
+  // Passes the request on to the forwarder, unless it is a change of members with an address that
+  // fails the check.  Such a change is answered with the error kNewcomerWaits if no machine
+  // answered at the address in time, and with kChangeRefused if the wrong machine answered.
   void handle(Request request, Dispatcher::Reply reply);
 
  private:
@@ -53,7 +52,7 @@ class AddressGuard {
   const Dispatcher& dispatcher_;
   const ClientConnection::Context& context_;
   const std::function<Mesh&()> mesh_;
-  const Handle next_;
+  Forwarder& forwarder_;
   std::map<std::uint64_t, std::unique_ptr<Check>> checks_;
   std::uint64_t last_ = 0;
 };

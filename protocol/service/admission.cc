@@ -8,11 +8,11 @@
 
 namespace holdfast::protocol_service {
 
-Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next)
+Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Machine machine)
     : loop_(loop),
       journal_(journal),
       roles_(std::move(roles)),
-      next_(std::move(next)) {}
+      machine_(std::move(machine)) {}
 
 bool Admission::log_has_roles() const {
   const Members* const members = machine_.members;
@@ -62,7 +62,7 @@ Admission::Reply Admission::checked_again(const Request& request, Reply reply) c
   };
 }
 
-void Admission::handle(Request request, Reply reply) {
+std::optional<Failed> Admission::admit(Request& request, Reply& reply) {
   if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
   if (!role_for(request)) reply = with_digest(std::move(reply));
   auto refusal = refusal_of(request);
@@ -74,12 +74,12 @@ void Admission::handle(Request request, Reply reply) {
     request.peer = nullptr;
     request.client.reset();
   }
-  if (!refusal) return next_(std::move(request), std::move(reply));
+  if (!refusal) return std::nullopt;
   if (const Instant now = loop_.now(); now >= next_warning_) {
     next_warning_ = now + OncePerMinute::kMinute;
     journal_.say(Level::kWarning, "request_refused", {{"why", refusal->text}});
   }
-  reply({request.id, std::move(*refusal)});
+  return refusal;
 }
 
 }  // namespace holdfast::protocol_service

@@ -19,7 +19,6 @@ namespace holdfast::protocol_service {
 class Admission {
  public:
   using Reply = std::function<void(Response)>;
-  using Handle = std::function<void(Request, Reply)>;
 
   // What the roles in the log need.
   struct Machine {
@@ -30,13 +29,12 @@ class Admission {
     std::function<bool()> identifies_clients;
   };
 
-  // `loop` and `journal` (the log of messages for operators) must outlive this object.  `next`
-  // receives the requests that are allowed.
-  Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Handle next);
+  // `loop` and `journal` (the log of messages for operators) must outlive this object.
+  Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Machine machine);
 
-  void handle(Request request, Reply reply);
-
-  void check_log_of(Machine machine) { machine_ = std::move(machine); }
+  // Returns the error for the client, or nothing if the request is allowed.  Fills in
+  // Request::client, and may wrap `reply`, which the caller must then use for the response.
+  std::optional<Failed> admit(Request& request, Reply& reply);
 
   bool log_has_roles() const;
 
@@ -55,8 +53,7 @@ class Admission {
   Loop& loop_;
   Journal& journal_;
   std::optional<Roles> roles_;
-  Machine machine_;
-  Handle next_;
+  const Machine machine_;
   Instant next_warning_;
 };
 

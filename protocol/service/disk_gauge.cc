@@ -23,10 +23,15 @@ std::string ms(Duration time) {
 }  // namespace
 
 DiskGauge::DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes)
+    : DiskGauge(loop, journal, reserve, std::move(free_bytes), Hooks()) {}
+
+DiskGauge::DiskGauge(
+    Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes, Hooks hooks)
     : loop_(loop),
       journal_(journal),
       reserve_(reserve),
       ask_(std::move(free_bytes)),
+      hooks_(std::move(hooks)),
       timer_(loop, [this] { look(); }) {}
 
 void DiskGauge::begin() {
@@ -37,7 +42,7 @@ void DiskGauge::look() {
   timer_.set(loop_.now() + kEvery);
   look_at_space();
   look_at_silence();
-  if (looked_) looked_();
+  if (hooks_.checked) hooks_.checked();
 }
 
 std::optional<std::uint64_t> DiskGauge::wanted_bytes() const {
@@ -68,9 +73,10 @@ void DiskGauge::look_at_space() {
 }
 
 void DiskGauge::look_at_silence() {
-  if (!ask_silence_) return;
-  const Duration waiting = ask_silence_();
-  const Duration before = std::exchange(silent_, waiting < silence_limit_ ? Duration() : waiting);
+  if (!hooks_.commit_waits) return;
+  const Duration waiting = hooks_.commit_waits();
+  const Duration before =
+      std::exchange(silent_, waiting < hooks_.silence_limit ? Duration() : waiting);
   if ((before == Duration()) == (silent_ == Duration())) return;
   if (silent_ == Duration()) {
     journal_.say(Level::kInfo, "disk_answers", {{"silent_ms", ms(before)}});

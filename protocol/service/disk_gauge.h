@@ -21,22 +21,31 @@ class DiskGauge {
   // determined.
   using FreeBytes = std::function<std::optional<std::uint64_t>()>;
 
-  // `loop` and `journal` (the log of messages for operators) must outlive the gauge.  Space is low
-  // when fewer than `reserve` bytes are free, so it is never low if `reserve` is 0.
-  DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes);
-
   static constexpr Duration kSilence = Duration::seconds(5);
 
-  // Makes each check call `ask`, which returns how long the oldest unfinished write has waited for
-  // the disk.  If that time reaches `limit`, the disk is reported as silent, which means that it
-  // does not respond.
+  // What each check does besides measuring the free space.  Either function may be left empty.
+  struct Hooks {
+    // Returns how long the oldest unfinished write has waited for the disk.  If that time reaches
+    // `silence_limit`, the disk is reported as silent, which means that it does not respond.
+    std::function<Duration()> commit_waits = {};
+    Duration silence_limit = kSilence;
+    // Called after each check.
+    std::function<void()> checked = {};
+  };
+
+  // `loop` and `journal` (the log of messages for operators) must outlive the gauge.  Space is low
+  // when fewer than `reserve` bytes are free, so it is never low if `reserve` is 0.
+  DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes, Hooks hooks);
+
+  // Programs for earlier releases construct a real::DiskWatch without hooks, and add them later.
+  DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes);
+
   void watch_silence(std::function<Duration()> ask, Duration limit = kSilence) {
-    ask_silence_ = std::move(ask);
-    silence_limit_ = limit;
+    hooks_.commit_waits = std::move(ask);
+    hooks_.silence_limit = limit;
   }
 
-  // Sets a function that is called after each check.
-  void tell(std::function<void()> looked) { looked_ = std::move(looked); }
+  void tell(std::function<void()> looked) { hooks_.checked = std::move(looked); }
 
   // Checks the disk now, and periodically from now on.
   void begin();
@@ -65,14 +74,12 @@ class DiskGauge {
   Journal& journal_;
   std::uint64_t reserve_;
   FreeBytes ask_;
+  Hooks hooks_;
   Timer timer_;
   std::uint64_t free_ = 0;
   bool is_low_ = false;
-  std::function<Duration()> ask_silence_;
-  Duration silence_limit_;
   // How long the disk has been silent; zero while that time is below the limit.
   Duration silent_;
-  std::function<void()> looked_;
 };
 
 }  // namespace holdfast::protocol_service

@@ -209,6 +209,8 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
                         .wall_ms = append ? of_entry.ms : now_ms,
                         .is_time_unsure = append && of_entry.is_unsure});
   }
+  // The three calls nest: Host::step reads the machine's clock for the step, Host::record writes
+  // the requests to the recording, and Node::act() runs their fibers.
   const auto begin = [&] { node_.act([&] { handler_.begin(std::move(starting)); }); };
   host_.step([&] {
     for (StartingRequest& one : starting) {

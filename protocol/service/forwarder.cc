@@ -55,11 +55,11 @@ std::vector<std::uint64_t> numbers_of(const Map& writes, const Wanted& wanted) {
 Forwarder::Forwarder(const Node& node,
                      Dispatcher& dispatcher,
                      const ClientConnection::Context& context,
-                     std::size_t writes_max)
+                     Settings settings)
     : node_(node),
       dispatcher_(dispatcher),
       context_(context),
-      writes_max_(writes_max),
+      settings_(std::move(settings)),
       timer_(context.loop, [this] { check(); }) {}
 
 void Forwarder::handle(Request request, Dispatcher::Reply reply) {
@@ -98,13 +98,13 @@ bool Forwarder::only_redirects(const Request& request) const {
   if (!listens()) return false;
   if (traits_of(request).forwarding == RequestTraits::Forwarding::kListenerRedirects) return true;
   if (!is_write(request)) return false;
-  return refuses_as_listener_ ||
-         (request.peer != nullptr && !request.peer->is_member && !checks_roles_());
+  return settings_.listener_refuses_writes ||
+         (request.peer != nullptr && !request.peer->is_member && !settings_.checks_roles());
 }
 
 const char* Forwarder::why_redirected(const Request& request) const {
   if (!is_write(request)) return "this machine has no vote; ask the coordinator";
-  if (refuses_as_listener_)
+  if (settings_.listener_refuses_writes)
     return "this listener has member.listener_writes = \"refuse\"; ask a member";
   return "this listener has [tls] but no [roles], so it passes no writes on; "
          "ask a member, or give it the members' [roles]";
@@ -125,11 +125,12 @@ void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
   // Each entry of a packed request counts towards the limit.  Each also takes a number, so the
   // entries need to be summed only if the numbers in use span the limit.
   std::size_t entries = writes_.size();
-  if (entries > 0 && entries < writes_max_ && last_ + 1 - writes_.begin()->first >= writes_max_) {
+  if (entries > 0 && entries < settings_.writes_max &&
+      last_ + 1 - writes_.begin()->first >= settings_.writes_max) {
     for (const auto& each : writes_)
       entries += std::max<std::size_t>(appends_in(each.second.request), 1) - 1;
   }
-  if (entries >= writes_max_) {
+  if (entries >= settings_.writes_max) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
                          .text = "too many requests in progress on this member; retry"}});

@@ -31,28 +31,29 @@ namespace holdfast::protocol_service {
 
 class Forwarder {
  public:
+  struct Settings {
+    // The maximum number of writes in progress.
+    std::size_t writes_max = 0;
+    // The coordinator grants a listener the rights of a member.  So a listener that does not check
+    // the roles (access rights) of its clients must not write on their behalf.  While this returns
+    // false, a listener redirects writing clients to the coordinator instead.
+    std::function<bool()> checks_roles;
+    // If true, a listener redirects all writing clients.
+    bool listener_refuses_writes = false;
+  };
+
   // The references must outlive the forwarder, and the node's fibers must end before it is
-  // destroyed.  At most `writes_max` writes are in progress at a time.
+  // destroyed.
   Forwarder(const Node& node,
             Dispatcher& dispatcher,
             const ClientConnection::Context& context,
-            std::size_t writes_max);
+            Settings settings);
 
   // Forwards the request if it is a write with Request::forward set, and otherwise gives it to the
   // dispatcher, which runs requests on this member.  The rules of Dispatcher::handle()
   // (dispatcher.h) apply.  A hand-over to this member is forwarded too; if the coordinator does not
   // answer it, this member runs an election.
   void handle(Request request, Dispatcher::Reply reply);
-
-  // The coordinator grants a listener the rights of a member.  So a listener that does not check
-  // the roles (access rights) of its clients must not write on their behalf.  While `checks_roles`
-  // returns false, a listener redirects writing clients to the coordinator instead.
-  void set_role_check(std::function<bool()> checks_roles) {
-    checks_roles_ = std::move(checks_roles);
-  }
-
-  // From now on a listener redirects all writing clients.
-  void refuse_writes_as_listener() { refuses_as_listener_ = true; }
 
   // The number of clients' requests in progress.
   std::size_t writes() const { return writes_.size() - further_parts_; }
@@ -100,9 +101,7 @@ class Forwarder {
   const Node& node_;
   Dispatcher& dispatcher_;
   const ClientConnection::Context& context_;
-  const std::size_t writes_max_;
-  std::function<bool()> checks_roles_ = [] { return true; };
-  bool refuses_as_listener_ = false;
+  const Settings settings_;
   // The unanswered writes, by a number that gives their order of arrival.  A write with several
   // entries takes a number for each, in case it has to be split.
   std::map<std::uint64_t, Write> writes_;

@@ -29,12 +29,13 @@ QuorumClock::QuorumClock(const Node& node,
                          Dispatcher& dispatcher,
                          const ClientConnection::Context& context,
                          Journal& journal,
-                         Duration interval)
+                         const Settings& settings)
     : node_(node),
       dispatcher_(dispatcher),
       context_(context),
       journal_(journal),
-      interval_(interval),
+      interval_(settings.interval),
+      mesh_(settings.mesh),
       readings_(node.options().self),
       timer_(context.loop, [this] { tick(); }) {
   dispatcher_.take_time_from([this] { return time_for_entry(); });
@@ -139,7 +140,7 @@ void QuorumClock::probe(NodeId member) {
 }
 
 void QuorumClock::ask(NodeId member) {
-  if (has_format_3() && mesh_) return probe(member);
+  if (has_format_3()) return probe(member);
   const auto up = [this, member] {
     ClockRequest& request = requests_.at(member);
     request.asked = context_.loop.now();

@@ -25,21 +25,25 @@ namespace holdfast::protocol_service {
 
 class QuorumClock {
  public:
-  // The references must outlive this object.  While the clocks disagree, they are read once per
-  // `interval`; while they agree, less often.
+  struct Settings {
+    // While the clocks disagree, they are read once per interval; while they agree, less often.
+    Duration interval;
+    // Returns the connections between the members.  From format 3 on, clocks are read at the
+    // addresses for members, which members always reach.  Release 0.2.0 tells its time only at its
+    // client address.
+    std::function<Mesh&()> mesh;
+  };
+
+  // The references must outlive this object.
   QuorumClock(const Node& node,
               Dispatcher& dispatcher,
               const ClientConnection::Context& context,
               Journal& journal,
-              Duration interval);
+              const Settings& settings);
   ~QuorumClock();
 
   QuorumClock(const QuorumClock&) = delete;
   QuorumClock& operator=(const QuorumClock&) = delete;
-
-  // From format 3 on, clocks are read at the addresses for members, which members always reach.
-  // Release 0.2.0 tells its time only at its client address.
-  void read_by(std::function<Mesh&()> mesh) { mesh_ = std::move(mesh); }
 
   // Returns an interval that contains the true time, or nothing if too few clocks have been read.
   std::optional<ClockReadings::Bounds> bounds();
@@ -73,7 +77,7 @@ class QuorumClock {
   const ClientConnection::Context& context_;
   Journal& journal_;
   const Duration interval_;
-  std::function<Mesh&()> mesh_;
+  const std::function<Mesh&()> mesh_;
   ClockReadings readings_;
   std::map<NodeId, ClockRequest> requests_;
   // The other members whose clocks have been read, or for whose answers this member has stopped

@@ -20,13 +20,13 @@ RetentionKeeper::RetentionKeeper(const Node& node,
                                  Dispatcher& dispatcher,
                                  const ClientConnection::Context& context,
                                  Journal& journal,
-                                 Duration interval)
+                                 const QuorumClock::Settings& settings)
     : node_(node),
       dispatcher_(dispatcher),
       context_(context),
       journal_(journal),
-      interval_(interval),
-      clock_(node, dispatcher, context, journal, interval),
+      interval_(settings.interval),
+      clock_(node, dispatcher, context, journal, settings),
       timer_(context.loop, [this] { tick(); }) {
   timer_.set(context_.loop.now() + interval_);
 }

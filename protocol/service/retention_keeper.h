@@ -23,20 +23,18 @@ class RetentionKeeper {
   static constexpr Duration kInterval = Duration::seconds(1);
 
   // The references must outlive the keeper, and the node's fibers must end before it is destroyed.
-  // The limits are checked once per `interval`.
+  // The limits are checked once per `settings.interval`.
   RetentionKeeper(const Node& node,
                   Dispatcher& dispatcher,
                   const ClientConnection::Context& context,
                   Journal& journal,
-                  Duration interval);
+                  const QuorumClock::Settings& settings);
 
   // The result of the last check.  Empty if this member is not the coordinator, or if the log has
   // no limit.
   const std::optional<RetentionReport>& report() const { return report_; }
 
   std::uint64_t removed_bytes() const { return removed_bytes_; }
-
-  QuorumClock& clock() { return clock_; }
 
  private:
   void tick();

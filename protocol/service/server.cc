@@ -10,8 +10,13 @@ namespace holdfast::protocol_service {
 Server::Server(Node& node, Host host, Settings settings)
     : node_(node),
       host_(std::move(host)),
-      disk_(
-          host_.loop, host_.journal, settings.disk_reserve_bytes, [this] { return free_bytes(); }),
+      disk_(host_.loop,
+            host_.journal,
+            settings.disk_reserve_bytes,
+            [this] { return free_bytes(); },
+            {.commit_waits = [this] { return commit_waits(); },
+             .silence_limit = settings.disk_silence,
+             .checked = [this] { on_disk_checked(); }}),
       dispatcher_(node, host_.loop, host_.machine, with_disk(settings.limits)),
       context_{
           .loop = host_.loop,
@@ -21,38 +26,31 @@ Server::Server(Node& node, Host host, Settings settings)
           .limits = settings.connection_limits,
           .call_deadline = settings.call_deadline,
           .configured_address_of = std::move(settings.configured_address_of)},
-      forwarder_(node, dispatcher_, context_, settings.limits.requests_max),
-      retention_(node, dispatcher_, context_, host_.journal, settings.retention_interval),
-      guard_(node,
-             dispatcher_,
-             context_,
-             host_.mesh,
-             std::bind_front(&Forwarder::handle, &forwarder_)),
+      forwarder_(node,
+                 dispatcher_,
+                 context_,
+                 {.writes_max = settings.limits.requests_max,
+                  .checks_roles =
+                      [this, has_tls = settings.has_tls] {
+                        return !has_tls || has_roles() || log_has_roles();
+                      },
+                  .listener_refuses_writes = settings.listener_refuses_writes}),
+      retention_(node,
+                 dispatcher_,
+                 context_,
+                 host_.journal,
+                 {.interval = settings.retention_interval, .mesh = host_.mesh}),
+      guard_(node, dispatcher_, context_, host_.mesh, forwarder_),
       admission_(host_.loop,
                  host_.journal,
                  std::move(settings.roles),
-                 std::bind_front(&AddressGuard::handle, &guard_)),
+                 {&node.members(), settings.has_tls, host_.identifies_clients}),
       shutdown_(host_.loop,
                 node,
                 dispatcher_,
                 {.handle = std::bind_front(&Server::handle, this),
                  .wind_down = host_.wind_down,
-                 .waiting = host_.requests_waiting}) {
-  forwarder_.set_role_check(
-      [this, has_tls = settings.has_tls] { return !has_tls || has_roles() || log_has_roles(); });
-  if (settings.listener_refuses_writes) forwarder_.refuse_writes_as_listener();
-  admission_.check_log_of({&node.members(), settings.has_tls, host_.identifies_clients});
-  retention_.clock().read_by(host_.mesh);
-  // The disk does not count as silent before the node is ready, because opening a large directory
-  // takes long even on a healthy disk.
-  disk_.watch_silence([this] { return node_.is_ready() ? host_.commit_waits() : Duration(); },
-                      settings.disk_silence);
-  disk_.tell([this] {
-    if (service_ != nullptr) service_->watch();
-    update_fitness();
-    if (host_.disk_checked) host_.disk_checked();
-  });
-}
+                 .waiting = host_.requests_waiting}) {}
 
 Dispatcher::Limits Server::with_disk(Dispatcher::Limits limits) const {
   limits.disk = &disk_;
@@ -64,14 +62,28 @@ std::optional<std::uint64_t> Server::free_bytes() const {
   return free ? std::optional(host_.ballast.balance(*free)) : std::nullopt;
 }
 
+// The disk does not count as silent before the node is ready, because opening a large directory
+// takes long even on a healthy disk.
+Duration Server::commit_waits() const {
+  return node_.is_ready() ? host_.commit_waits() : Duration();
+}
+
+void Server::on_disk_checked() {
+  if (service_ != nullptr) service_->watch();
+  update_fitness();
+  if (host_.disk_checked) host_.disk_checked();
+}
+
 void Server::serve(Replicator& service) {
   service_ = &service;
   dispatcher_.serve(service, host_.journal);
 }
 
 void Server::handle(Request request, Reply reply) {
-  Reply observed = host_.observe(request, std::move(reply));
-  admission_.handle(std::move(request), std::move(observed));
+  reply = host_.observe(request, std::move(reply));
+  if (auto refusal = admission_.admit(request, reply))
+    return reply({request.id, std::move(*refusal)});
+  guard_.handle(std::move(request), std::move(reply));
 }
 
 // A coordinator hands over only to a member that is fit, so it keeps its role if all members are

@@ -151,6 +151,8 @@ class Server {
 
  private:
   std::optional<std::uint64_t> free_bytes() const;
+  Duration commit_waits() const;
+  void on_disk_checked();
   Dispatcher::Limits with_disk(Dispatcher::Limits limits) const;
 
   Node& node_;

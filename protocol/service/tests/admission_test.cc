@@ -20,13 +20,11 @@ TEST(Admission, AWaitingReadGetsNoPageAfterItsRoleWasTaken) {
   UnreadJournal journal;
   Roles roles;
   roles.grant(Role::kRead, "audit");
-  Admission::Reply waiting;
-  Admission admission(loop, journal, roles, [&](const Request&, Admission::Reply reply) {
-    waiting = std::move(reply);
-  });
+  Admission admission(loop, journal, roles, {});
   std::optional<Response> got;
-  admission.handle({.body = ReadRequest{}, .peer = std::make_shared<const Peer>(Peer{"audit"})},
-                   [&](Response response) { got = std::move(response); });
+  Request read{.body = ReadRequest{}, .peer = std::make_shared<const Peer>(Peer{"audit"})};
+  Admission::Reply waiting = [&](Response response) { got = std::move(response); };
+  ASSERT_FALSE(admission.admit(read, waiting).has_value());
   ASSERT_FALSE(got.has_value());
   admission.set_roles(Roles());
   waiting({.body = Entries{}});
