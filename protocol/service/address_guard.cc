@@ -7,6 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/change_progress.h"
 #include "protocol/codec/codec.h"
 #include "protocol/link/terminal_text.h"
@@ -87,6 +89,13 @@ class AddressGuard::Check {
 
   bool is_move() const { return machine().id != NodeId{}; }
 
+  // Removes this check from the guard.  The result keeps the check alive until the caller returns.
+  std::unique_ptr<Check> leave_guard() {
+    const auto entry = guard_.checks_.extract(number_);
+    HOLDFAST_CHECK(!entry.empty(), number_);
+    return std::move(entry.mapped());
+  }
+
   void begin_round() {
     if (change().needs_no_quorum()) return begin_without_quorum();
     if (!node_.coordinating()) return refer();
@@ -128,7 +137,7 @@ class AddressGuard::Check {
     if (change().purpose == ChangeMembersRequest::Purpose::kMarkMoved) return hand_on();
     if (change().purpose == ChangeMembersRequest::Purpose::kCallMoved)
       mesh.call_at(moved.id, address);
-    const auto self = guard_.checks_.extract(number_);
+    const auto self = leave_guard();
     reply_({request_.id, guard_.dispatcher_.members()});
   }
 
@@ -347,7 +356,7 @@ class AddressGuard::Check {
 
   void fail(Failed failed) {
     if (node_.members().list()) failed.members = guard_.dispatcher_.members().members;
-    const auto self = guard_.checks_.extract(number_);
+    const auto self = leave_guard();
     reply_({request_.id, std::move(failed)});
   }
 
@@ -363,7 +372,7 @@ class AddressGuard::Check {
 
   void hand_on() {
     request_.patience = std::max(end_ - context_.loop.now(), Duration::milliseconds(1));
-    const auto self = guard_.checks_.extract(number_);
+    const auto self = leave_guard();
     guard_.forwarder_.handle(std::move(request_), std::move(reply_));
   }
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_service {
 
 AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
@@ -10,7 +12,9 @@ AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
 
 void AppendBatcher::add(PendingRequest append) {
   if (batch_.empty()) oldest_arrival_ = loop_.now();
-  entries_ += entries_in(append.request);
+  const std::size_t entries = entries_in(append.request);
+  HOLDFAST_REQUIRE(entries > 0);
+  entries_ += entries;
   batch_.push_back(std::move(append));
 }
 
@@ -26,6 +30,11 @@ std::vector<PendingRequest> AppendBatcher::take_batch() {
   // A timer that was set for an earlier batch may fire too early, and is then set again.
   if (!timer_.is_set() || due < timer_at_) timer_.set(timer_at_ = due);
   return {};
+}
+
+void AppendBatcher::on_answered(std::size_t entries) {
+  HOLDFAST_REQUIRE(entries <= in_progress_, entries, in_progress_);
+  in_progress_ -= entries;
 }
 
 }  // namespace holdfast::protocol_service

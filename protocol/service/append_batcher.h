@@ -31,7 +31,7 @@ class AppendBatcher {
 
   // Must be called when a request that take_batch() returned is answered, with its number of
   // entries.
-  void on_answered(std::size_t entries = 1) { in_progress_ -= entries; }
+  void on_answered(std::size_t entries = 1);
 
  private:
   Loop& loop_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/codec.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/service/dispatcher.h"
@@ -64,6 +66,7 @@ class ClientConnections::Caller {
   void answer(const Response& response, PageBudget::Charge charge) {
     const auto* const page = std::get_if<Entries>(&response.body);
     got_nothing_ = page != nullptr && page->entries.empty() && !page->next;
+    HOLDFAST_CHECK(waiting_ > 0);
     const bool was_full = --waiting_ + 1 == port_.options_.requests_max;
     if (!connection_->send(frame_of(encode(response, version_), std::move(charge)))) {
       send_away("slow", "it does not read its replies");
@@ -201,6 +204,8 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
   if (!hello) return Verdict::kGarbage;
   const Verdict verdict = judge(*hello, options_.hello);
   if (verdict != Verdict::kWelcome) return verdict;
+  HOLDFAST_CHECK(pending_.contains(number), number);
+  HOLDFAST_CHECK(pending_.size() <= callers_.size(), pending_.size(), callers_.size());
   if (const std::size_t clients = callers_.size() - pending_.size();
       clients >= options_.connections_max) {
     const auto lines = std::ranges::count_if(
@@ -252,6 +257,7 @@ void ClientConnections::start(std::uint64_t number, Request request, Instant dea
   Reply reply = [owner = owner_, number, deadline, read](const Response& response) {
     ClientConnections* const port = owner->port;
     if (port == nullptr) return;
+    HOLDFAST_REQUIRE(port->waiting_ > 0);
     --port->waiting_;
     const auto* const page = std::get_if<Entries>(&response.body);
     if (read == nullptr || page == nullptr) return port->deliver(number, response);

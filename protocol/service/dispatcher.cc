@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/health.h"
 #include "protocol/link/hello.h"
 #include "protocol/service/replicated/replicator.h"
@@ -190,6 +192,8 @@ bool Dispatcher::is_learned(Position p) const {
 }
 
 void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time) {
+  HOLDFAST_CHECK(!node_.scheduler().in_fiber());
+  HOLDFAST_CHECK(all.size() <= requests_, all.size(), requests_);
   std::vector<StartingRequest> starting;
   const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
   const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
@@ -202,6 +206,7 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
                         // no harm.
                         .reply =
                             [this, entries, reply = std::move(one.reply)](Response response) {
+                              HOLDFAST_CHECK(requests_ > 0);
                               --requests_;
                               batcher_.on_answered(entries);
                               reply(std::move(response));

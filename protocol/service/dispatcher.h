@@ -115,9 +115,10 @@ class Dispatcher {
 
   void on_time();
 
-  // Handles a request, and calls `reply` once.  Must not be called inside a step.  All requests
-  // that arrive in one iteration of the event loop start in one step, so that their writes share a
-  // disk sync.  Appends may wait a moment longer for further appends.
+  // Handles a request, and calls `reply` once.  It may be called inside a step, because it only
+  // queues the request.  All requests that arrive in one iteration of the event loop start in one
+  // later step, so that their writes share a disk sync.  Appends may wait a moment longer for
+  // further appends.
   void handle(Request request, Reply reply);
 
  private:

@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/append_many.h"
 #include "protocol/client/request_traits.h"
 
@@ -234,6 +236,7 @@ void Forwarder::guess_again(std::optional<NodeId> named) {
 // Prepares to send the refused writes again.  A write fails instead if a later write may be in the
 // log, because sending it would break the order.
 void Forwarder::begin_again() {
+  HOLDFAST_REQUIRE(unanswered_ == 0, unanswered_);
   const auto is_overtaken = [this](std::uint64_t number, const Write&) {
     return number < last_written_;
   };
@@ -285,6 +288,7 @@ bool Forwarder::is_reached() {
 
 // Returns false if the connection's send queue is full.
 bool Forwarder::send(std::uint64_t number, Write& write) {
+  HOLDFAST_REQUIRE(!write.is_sent, number);
   // The machine may have become a listener while the write waited.
   if (only_redirects(write.request)) {
     finish(number, not_coordinator(target_, why_redirected(write.request)));
@@ -331,10 +335,12 @@ void Forwarder::split(std::uint64_t number) {
   for (std::size_t i = 0; i < all.count(); ++i) {
     whole.request.body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after};
     whole.reply = [parts, i](const Response& response) {
+      HOLDFAST_CHECK(parts->missing > 0);
       parts->outcomes[i] = outcomes_of(response, 1).front();
       if (--parts->missing == 0) parts->reply({response.id, reply_of(std::move(parts->outcomes))});
     };
     whole.is_further_part = i > 0;
+    HOLDFAST_CHECK(!writes_.contains(number + i), number, i);
     writes_.emplace(number + i, whole);
   }
   further_parts_ += all.more.size();
@@ -350,6 +356,7 @@ void Forwarder::on_answer(std::uint64_t number, Response response) {
     guess_again(failed->coordinator);
     found->second.is_sent = false;
     found->second.refusal = std::move(*failed);
+    HOLDFAST_CHECK(unanswered_ > 0);
     --unanswered_;
     is_refused_ = true;
   } else {
@@ -370,9 +377,14 @@ void Forwarder::disconnect(const std::string& why) {
 }
 
 void Forwarder::finish(std::uint64_t number, decltype(Response::body) answer) {
-  const Write write = std::move(writes_.extract(number).mapped());
+  const auto finished = writes_.extract(number);
+  HOLDFAST_REQUIRE(!finished.empty(), number);
+  const Write& write = finished.mapped();
+  HOLDFAST_CHECK(!write.is_sent || unanswered_ > 0);
+  HOLDFAST_CHECK(!write.is_further_part || further_parts_ > 0);
   if (write.is_sent) --unanswered_;
   if (write.is_further_part) --further_parts_;
+  HOLDFAST_CHECK(unanswered_ <= writes_.size(), unanswered_, writes_.size());
   const auto* const failed = std::get_if<Failed>(&answer);
   if (failed == nullptr || failed->kind == ErrorKind::kUnknown)
     last_written_ = std::max(last_written_, number);

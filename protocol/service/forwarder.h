@@ -50,9 +50,9 @@ class Forwarder {
             Settings settings);
 
   // Forwards the request if it is a write with Request::forward set, and otherwise gives it to the
-  // dispatcher, which runs requests on this member.  The rules of Dispatcher::handle()
-  // (dispatcher.h) apply.  A hand-over to this member is forwarded too; if the coordinator does not
-  // answer it, this member runs an election.
+  // dispatcher, which runs requests on this member.  The rules of Server::handle() (server.h)
+  // apply.  A hand-over to this member is forwarded too; if the coordinator does not answer it,
+  // this member runs an election.
   void handle(Request request, Dispatcher::Reply reply);
 
   // The number of clients' requests in progress.

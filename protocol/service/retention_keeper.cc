@@ -4,6 +4,8 @@
 #include <string>
 #include <variant>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -45,6 +47,7 @@ void RetentionKeeper::tick() {
 }
 
 void RetentionKeeper::ask(const RetentionRequest& request) {
+  HOLDFAST_REQUIRE(!is_asking_);
   is_asking_ = true;
   dispatcher_.handle({.body = request},
                      [this, request](const Response& response) { take(request, response); });
@@ -52,6 +55,7 @@ void RetentionKeeper::ask(const RetentionRequest& request) {
 
 // This may run inside a step of the node, so the next request is sent later, from the timer.
 void RetentionKeeper::take(const RetentionRequest& request, const Response& response) {
+  HOLDFAST_CHECK(is_asking_);
   is_asking_ = false;
   const auto* const report = std::get_if<RetentionReport>(&response.body);
   if (request.purpose == Purpose::kShow) {
@@ -59,6 +63,7 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
     if (report_ && report_->is_due) timer_.set(context_.loop.now());
     return;
   }
+  HOLDFAST_CHECK(report_.has_value());
   // The next tick asks again whether a truncation is due.
   report_->is_due = false;
   if (report == nullptr || !report->is_due) return;

@@ -1,11 +1,29 @@
 #include "protocol/service/server.h"
 
+#include <memory>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/health.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/service/replicated/replicator.h"
 
 namespace holdfast::protocol_service {
+namespace {
+
+// The flag is shared, because the parts of the server copy a reply.
+Server::Reply checked_reply(std::uint64_t id, Server::Reply reply) {
+  return [id, is_answered = std::make_shared<bool>(false), reply = std::move(reply)](
+             Response response) {
+    HOLDFAST_CHECK(!*is_answered, id);
+    HOLDFAST_CHECK(response.id == id, response.id, id);
+    *is_answered = true;
+    reply(std::move(response));
+  };
+}
+
+}  // namespace
 
 Server::Server(Node& node, Host host, Settings settings)
     : node_(node),
@@ -80,7 +98,12 @@ void Server::serve(Replicator& service) {
 }
 
 void Server::handle(Request request, Reply reply) {
-  reply = host_.observe(request, std::move(reply));
+  // A reply may run on a fiber, also while Forwarder works through its writes.  A new write from
+  // there would enter Forwarder a second time.
+  HOLDFAST_REQUIRE(
+      !node_.scheduler().in_fiber() || traits_of(request).effect == RequestTraits::Effect::kNone,
+      request.body.index());
+  reply = checked_reply(request.id, host_.observe(request, std::move(reply)));
   if (auto refusal = admission_.admit(request, reply))
     return reply({request.id, std::move(*refusal)});
   guard_.handle(std::move(request), std::move(reply));

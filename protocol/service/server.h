@@ -109,8 +109,9 @@ class Server {
 
   void leave_log_to_state_machine() { dispatcher_.leave_log_to_state_machine(); }
 
-  // Handles a client's request, and calls `reply` once.  Must not be called inside a step of the
-  // node.
+  // Handles a client's request, and calls `reply` once, possibly inside a step of the node.  Inside
+  // a step, only a request that changes nothing may be passed, as a gRPC read does for its next
+  // page.
   void handle(Request request, Reply reply);
 
   // The host calls this when the member becomes the coordinator or stops being it.

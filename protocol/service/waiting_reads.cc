@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_service {
 
 WaitingReads::WaitingReads(Loop& loop, std::size_t reads_max, Host host)
@@ -19,6 +21,7 @@ bool WaitingReads::must_wait(const Request& request) const {
 }
 
 void WaitingReads::add(PendingRequest read) {
+  HOLDFAST_REQUIRE(must_wait(read.request));
   if (reads_.size() >= reads_max_) {
     return read.reply({read.request.id,
                        Failed{.kind = ErrorKind::kOverloaded,

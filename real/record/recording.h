@@ -63,8 +63,7 @@ class Recording {
                 std::optional<std::uint64_t> wanted_bytes,
                 const std::function<void()>& body);
   void other(const std::function<void()>& body);
-  // Records a step that tells the node whether its disk is nearly full
-  // (Node::set_unfit()).  `body` makes that call.
+  // Records a step that calls Node::set_unfit().  `body` makes that call.
   void space(bool is_short, const std::function<void()>& body);
 
  private:

@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/append_many.h"
 
 namespace holdfast::protocol_service {
 
 void RpcAppendStreamCall::take(RpcAppends request) {
+  HOLDFAST_REQUIRE(reading_);
+  HOLDFAST_CHECK(!has_more());
   reading_ = false;
   request_ = std::move(request);
   handed_on_ = 0;
@@ -45,6 +49,8 @@ void RpcAppendStreamCall::answered(Batch& batch,
                                    std::size_t index,
                                    const std::vector<AppendOutcome>& outcomes) {
   if (ended()) return;
+  HOLDFAST_CHECK(outcomes.size() <= batch.missing, outcomes.size(), batch.missing);
+  HOLDFAST_CHECK(outcomes.size() <= unanswered_, outcomes.size(), unanswered_);
   for (const auto& [position, failed] : outcomes) {
     if (failed && (!last_failed_ || *last_failed_ != *failed)) last_failed_ = failed;
     batch.results[index++] = {position, failed ? last_failed_ : nullptr};
@@ -69,6 +75,7 @@ void RpcAppendStreamCall::write_on() {
 }
 
 void RpcAppendStreamCall::written() {
+  HOLDFAST_REQUIRE(writing_);
   writing_ = false;
   entries_ -= batches_.front()->results.size();
   entry_bytes_ -= batches_.front()->entry_bytes;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/request_traits.h"
 
 namespace holdfast::protocol_service {
@@ -27,6 +29,7 @@ void RpcEndpoint::ask(const std::shared_ptr<RpcCall>& call, Request request, Ans
   handle_(std::move(request),
           [this, writes, weak = std::weak_ptr(call), answered = std::move(answered)](
               const Response& response) {
+            HOLDFAST_CHECK(!writes || waiting_ > 0);
             waiting_ -= writes ? 1 : 0;
             if (const auto alive = weak.lock()) answered(response);
           });
