@@ -255,7 +255,8 @@ void ClusterClient::keep_only(const Address& at) {
 ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersRequest& request,
                                                           Duration patience) {
   auto list = ask_coordinator<ListOfMembers>({.body = request}, patience, options().silence);
-  // Release 0.2.0 answers with the list also when the change was cancelled.
+  // Release 0.2.0 answers with a list even if the change was cancelled, so the list is checked
+  // here.
   if (list && progress_of(request, *list) == ChangeProgress::kAbsent) {
     return tl::unexpected(overruled(*list));
   }

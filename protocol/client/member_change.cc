@@ -55,7 +55,7 @@ class MemberChange {
 
   ChangeProgress progress() const { return progress_of(request_, list_); }
 
-  // Pauses once.  Returns false if the call must end.
+  // Reports that the change waits for `what`, and pauses once.  Returns false if the call must end.
   bool wait_for(const std::string& what) {
     if (waits_for_ != what) {
       // The wait restarts for each new obstacle, except for the first one, on which the first

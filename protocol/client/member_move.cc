@@ -58,14 +58,15 @@ class MoveAll {
           exchange(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), deadline);
       if (!response) break;
       if (const auto* const status = std::get_if<MemberStatus>(&response->body)) return *status;
-      // The member is still starting.
+      // An error response means that the member is still starting, so the loop asks again.
       dialer.sleep_until(dialer.now() + control_.poll_interval);
     }
     return std::nullopt;
   }
 
-  // Outdated files are normal, so a member that answers at its listed client address stays there.
-  // If only `address` differs, a client cannot tell, and the file decides.
+  // Configuration files are often outdated, so a member that answers at its listed client address
+  // stays there.  If only the address for members differs, a client cannot test it, and the file
+  // decides.
   void find(const ListedClient& listed, const ListedClient& wanted) {
     const bool has_two = wanted.client_address != listed.client_address;
     std::optional<MemberStatus> status = status_of(listed);

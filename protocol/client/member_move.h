@@ -1,7 +1,7 @@
 #pragma once
 
-// The decisions of `holdfast member move --all`, which brings a cluster back after so many members
-// got new addresses that no quorum can change the list (docs/internals/proofs.md, 13).
+// The decisions of `holdfast member move --all`, which brings a cluster back when too many members
+// have new addresses for a quorum to change the list (docs/internals/proofs.md, 13).
 
 #include <cstdint>
 #include <vector>

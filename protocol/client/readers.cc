@@ -92,7 +92,7 @@ ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
 ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {
   Failed last;
   ClientResult<NodeId> any_voter = tl::unexpected(last);
-  // All configured members may have been removed; then ask them for the present list.
+  // All configured members may have been removed, so a second round uses the present member list.
   for (const bool again : {false, true}) {
     if (again) {
       const auto list = client.members(timeout);

@@ -32,7 +32,7 @@ struct RequestTraits {
     T value_;
   };
 
-  // What the request changes.  Only a request that changes nothing may be passed to the server
+  // Says what the request changes.  Only a request that changes nothing may be passed to the server
   // inside a step of the node.
   enum class Effect : std::uint8_t {
     kNone,
@@ -40,30 +40,31 @@ struct RequestTraits {
     kAdministers,  // it changes the coordinator, the members, the listeners or the settings
   };
 
-  // What a machine other than the coordinator does if the client has set Request::forward.
+  // Says what a machine other than the coordinator does if the client has set Request::forward.
   enum class Forwarding : std::uint8_t {
     kNone,               // it passes the request to its own RequestHandler
     kToCoordinator,      // it sends the request on to the coordinator
     kListenerRedirects,  // like kNone, except that a listener names the coordinator to the client
   };
 
-  // What a shutdown does with a gRPC call that waits for the response.
+  // Says what a shutdown does with a gRPC call that waits for the response.
   enum class AtShutdown : std::uint8_t {
     kStopped,  // it ends the call with kStopping, which promises that nothing was done
     kAwaited,  // it waits for the response, and reports kUnknown if none comes in time
   };
 
-  // What the request makes of its connection.  A member keeps some connections free for writers.
+  // Says how the request's connection is counted.  A member keeps some connections free for
+  // writers.
   enum class CountsAs : std::uint8_t { kNeither, kReader, kWriter };
 
-  // When the member checks the client's role.
+  // Says when the member checks the client's role.
   enum class RoleCheck : std::uint8_t {
     kOnArrival,
     kAlsoOnResponse,  // for a request that may wait for long, and then reveals data
   };
 
-  // Whether a client that tries the members in turn sends the request again after an attempt whose
-  // outcome is unknown (write_call.h).
+  // Says whether a client that tries the members in turn sends the request again after an attempt
+  // whose outcome is unknown (write_call.h).
   enum class Repeat : std::uint8_t {
     kNever,
     kAlways,                 // the request has an idempotency key, which makes a repeat safe

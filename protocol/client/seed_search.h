@@ -15,7 +15,7 @@ class SeedSearch {
   // touch with a coordinator.
   std::optional<ListOfMembers> run(Dialer& dialer, const ClientOptions& options, Instant deadline);
 
-  // Returns `failed`.  But if that says that nobody answers, and the last search found only another
+  // Returns `failed`.  But if the error is kUnreachable, and the last search found only another
   // cluster behind the seeds, returns that cluster's refusal.
   Failed explain(Failed failed) const;
 

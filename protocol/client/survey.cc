@@ -107,8 +107,8 @@ void find_rivals(ClusterClient& client, Survey& found, Duration patience) {
     if (has_quorum(row)) row.trouble = CoordinatorTrouble::kHasRival;
 }
 
-// The members name a coordinator that has failed until their election timeout ends.  So this waits
-// until one of them hears from `coordinator` again, or none names it any more.
+// Members keep naming a failed coordinator until their election timeout ends.  So this function
+// waits until a member hears from `coordinator` again, or no member names it any more.
 bool is_still_heard(ClusterClient& client, Survey& found, NodeId coordinator, Duration patience) {
   Dialer& dialer = client.dialer();
   const auto names_it = [&](const Survey::Row& row) {
@@ -152,7 +152,7 @@ HealthSummary summarize(const Survey& found) {
   return health_summary_of(seen);
 }
 
-// A member announces its limit only in the handshake.
+// Opens a new connection, because a member announces its limit on entries only in the handshake.
 std::optional<std::size_t> entry_limit_of(ClusterClient& client,
                                           const ClientOptions::Member& member,
                                           Duration patience) {
@@ -306,7 +306,7 @@ Survey survey(ClusterClient& client, Duration patience) {
   const auto newest = client.members(patience);
   if (newest) found.change = change_text(*newest);
   for (const auto& member : std::vector(client.options().members)) {
-    // A listener's file also names the listener, without an id.
+    // A listener's configuration also names the listener itself, without an id.
     if (member.id == NodeId{}) continue;
     const auto& status = found.rows.emplace_back(ask(client, member, patience)).status;
     if (!status) continue;

@@ -23,7 +23,7 @@ class DiskGauge {
 
   static constexpr Duration kSilence = Duration::seconds(5);
 
-  // What each check does besides measuring the free space.  Either function may be left empty.
+  // Each check calls these functions after it has measured the free space.  Either may be empty.
   struct Hooks {
     // Returns how long the oldest unfinished write has waited for the disk.  If that time reaches
     // `silence_limit`, the disk is reported as silent, which means that it does not respond.

@@ -200,8 +200,8 @@ bool asks_to_take_over(const Node& node, const Request& request) {
 
 // Runs an election although a coordinator is alive (docs/internals/proofs.md, 11).
 std::optional<Failed> take_over(Node& node) {
-  // A heartbeat ends an attempt whose round is not durable yet, and the first ballot may be too
-  // low.  The next attempt has neither problem.
+  // The election is tried several times: a heartbeat ends an attempt whose round is not durable
+  // yet, and the first ballot may be too low.  The next attempt has neither problem.
   constexpr int kAttempts = 3;
   if (node.feeds().age() > node.options().election_timeout) {
     return Failed{.kind = ErrorKind::kNotVoting,

@@ -64,13 +64,15 @@ bool Shutdown::hands_over() {
   endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
                     [this, to](const Response& response) {
                       is_asking_ = false;
-                      // A request that was refused has not reached the other member.
+                      // A refused hand-over has not reached the successor, which may be tried
+                      // again.
                       if (std::holds_alternative<HandedOver>(response.body)) tried_.insert(*to);
                     });
   return true;
 }
 
-// No member is tried twice, or two that stop together would pass the role back and forth.
+// No member is tried twice.  Otherwise two members that stop together would pass the coordinator's
+// role back and forth.
 std::optional<NodeId> Shutdown::next_successor() const {
   if (const auto best = node_.successor(); !best || !tried_.contains(*best)) return best;
   for (const auto* const order : {&node_.options().preference, &node_.members().now().members}) {

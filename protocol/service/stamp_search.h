@@ -18,8 +18,8 @@
 namespace holdfast::protocol_service {
 
 // An election may replace an append by a NOP and keep later ones, whose totals then include bytes
-// that the log never had.  By the last position of such NOPs: the position of the next entry, and
-// the number of those bytes before it.
+// that the log never had.  This maps the last position of such NOPs to the position of the next
+// entry, and to the number of those bytes before that entry.
 using LostBytes = std::map<Position, std::pair<Position, std::uint64_t>>;
 
 struct LearnedLog {

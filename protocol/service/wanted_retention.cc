@@ -39,7 +39,7 @@ std::string apply_limits(const RetentionRequest& request, Retention& retention) 
   return "";
 }
 
-// The author and owner for a request with a member's certificate.
+// This name is recorded as the author and owner for a request with a member's certificate.
 constexpr const char* kByMember = "(a member)";
 
 std::string apply_roles(const RoleTable& wanted, MemberList& list) {

@@ -16,7 +16,7 @@ namespace holdfast::protocol_client::fields {
 
 inline constexpr std::size_t kChecksumBytes = 8;
 inline constexpr std::size_t kMessageMax = std::numeric_limits<int>::max();
-// Of a text for people.
+// The maximum size of a text for people, such as an error message.
 inline constexpr std::size_t kTextMax = 2048;
 
 // Milliseconds that a Duration can hold.
@@ -26,7 +26,7 @@ inline tl::unexpected<std::string> refuse(std::string_view where, std::string_vi
   return tl::unexpected(std::string(where).append(" ").append(why));
 }
 
-// An empty message of this thread: most of what the last one needed is there already.
+// Returns an empty message that belongs to this thread.  Reusing it saves most allocations.
 template <typename Message>
 Message& scratch() {
   // lint: allow(thread_local) cleared before each use, so it keeps memory and no state
@@ -47,7 +47,8 @@ std::string frame_of(const Message& message) {
   return out;
 }
 
-// Empty: `message` was read.
+// Parses `frame` into `message`.  Returns "" on success, and otherwise what is wrong with the
+// frame.
 template <typename Message>
 std::string_view read_frame(std::string_view frame, Message& message) {
   if (frame.size() < kChecksumBytes) return "is shorter than its checksum";
@@ -79,9 +80,9 @@ inline bool is_member(std::uint32_t value) {
 }
 
 inline constexpr int kMembersMax = 255;
-// At one machine.
+// The maximum number of listeners at one machine.
 inline constexpr int kListenersMax = 4096;
-// Of an address: the name of a host and a port.
+// The maximum size of an address, which is a host name and a port.
 inline constexpr std::size_t kAddressMax = 300;
 
 template <typename Added>

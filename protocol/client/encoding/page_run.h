@@ -15,8 +15,8 @@ class PageRunWriter {
   // Appends to `out`, which must outlive the writer.
   explicit PageRunWriter(std::string& out) : writer_(out) {}
 
-  // Of a stamp, readers get only the time and whether it is unsure.  The frame or the file has a
-  // checksum.
+  // Readers get only the time of a stamp, and whether that time is unsure.  The run needs no
+  // checksum, because the frame or the file has one.
   void add(const ReadEntry& entry) {
     total_bytes_ += entry.bytes->size();
     const Stamp stamp{entry.time_ms, total_bytes_, {entry.is_time_unsure ? 1u : 0u}};

@@ -245,11 +245,11 @@ class Replicator final : public StateMachine {
   // want.
   std::multiset<Position> waiting_since_;
   std::map<Position, CommandResult> results_;
-  // By client and sequence number.
+  // The late commands, by their client and sequence number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, LateCommand> late_;
 
   WatchedCall watched_;
-  // Since when watch() has seen this machine restore a snapshot, or apply what it had at the start.
+  // The time at which watch() first saw this machine restore a snapshot or apply its stored log.
   std::optional<Instant> starting_since_;
   ServiceCallPtr crashed_;
 

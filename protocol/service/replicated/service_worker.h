@@ -83,7 +83,7 @@ class ServiceWorker {
 
   // Runs `job(workspace)`, which returns a StateResult, and waits for it.  After an error, all
   // later calls return that error.  The job goes on if the fiber is cancelled, so it must own its
-  // data.  Whoever withdraws `call` must also cancel the fiber.
+  // data.  A caller that withdraws `call` must also cancel the fiber.
   template <typename Job, typename Result = std::invoke_result_t<Job&, ServiceWorkspace&>>
   Result run(const ServiceCallPtr& call, Job job) {
     if (queue_ == nullptr) return run_in(*workspace_, job);

@@ -46,7 +46,8 @@ void RpcCall::fail(const Failed& failed) {
     const auto* const status = std::get_if<MemberStatus>(&response.body);
     if (status == nullptr) return end({std::get<Failed>(response.body)});
     if (failed.position < status->begin) return end({failed, status->begin});
-    // The coordinator has refused a hold, and this member has yet to learn the truncation.
+    // The coordinator has refused a hold for a truncation that this member has not learned yet, so
+    // the member catches up first.
     ask(CatchupRequest{}, [this, failed](const Response& caught_up) {
       const auto* const other = std::get_if<Failed>(&caught_up.body);
       other == nullptr ? fail(failed) : end({*other});
