@@ -48,8 +48,8 @@ PromiseStep explicit_promise(const AcceptorView& view, const PromiseRequest& req
     return step;
   }
   if (!view.action) {
-    // The implicit promise covers a position never seen.  An equal ballot is no resend here: an
-    // election's ballot is never used to ask for one position.
+    // The implicit promise covers a position that has no record.  An equal ballot is not a resend
+    // here, because an election's ballot is never used for an explicit promise.
     if (request.ballot <= view.promised) {
       step.reply.answer = Answer::kReject;
       step.reply.ballot = view.promised;
@@ -67,8 +67,9 @@ PromiseStep explicit_promise(const AcceptorView& view, const PromiseRequest& req
   step.reply.answer = Answer::kAccept;
   if (view.action->value) {
     step.reply.action = view.action;
-    // Nothing to raise but with D1 switched back.  Whoever asks looks at `performed` alone, and no
-    // message may carry a vote above its promise.
+    // No message may carry a vote above its promise.  A record can hold such a vote only under
+    // Mesos's rule (MesosCompat::d1).  Raising the promise in the reply is harmless, because the
+    // proposer compares only `performed`.
     step.reply.action->promised = std::max(view.action->promised, view.action->performed);
   }
   if (request.ballot > view.action->promised) {
@@ -118,8 +119,9 @@ WriteStep on_write(const AcceptorView& view, const WriteRequest& request) {
   if (view.action) HOLDFAST_CHECK(view.action->position == request.position, request.position);
   HOLDFAST_CHECK(!view.action || !view.action->learned || view.action->value, request.position);
   if (view.action && view.action->learned) {
-    // Performed at this very ballot: whatever Paxos chose under it is this write, so the vote may
-    // be said again.  Otherwise the proposer is told the outcome instead of a vote (D6).
+    // If the learned value was performed at the request's ballot, it is the value of this write, so
+    // the acceptor may repeat its vote.  Otherwise the reply carries the learned action and is not
+    // a vote (D6).
     step.reply.answer = Answer::kAccept;
     const bool stolen = view.mesos.d3 && *view.action->value != request.value;
     if (view.action->performed != request.ballot || stolen) step.reply.learned = view.action;
@@ -134,8 +136,8 @@ WriteStep on_write(const AcceptorView& view, const WriteRequest& request) {
   }
   step.reply.answer = Answer::kAccept;
   if (view.action && view.action->performed == request.ballot) {
-    // A resend.  Two values under one ballot would mean that a proposer broke its promise never to
-    // use a ballot twice, and nothing said so far could be trusted.
+    // The acceptor has already voted at this ballot, so the request must be a resend.  A different
+    // value would mean that a proposer has used a ballot twice, which breaks Paxos.
     const bool resend = *view.action->value == request.value;
     HOLDFAST_CHECK(resend || view.mesos.d3, request.position, request.ballot);
     if (resend) return step;

@@ -26,7 +26,8 @@ Value entry(std::uint64_t n) {
   return Value::append(std::make_shared<const std::string>("v" + std::to_string(n)), {1, n});
 }
 
-// VOTING, promised 5 implicitly, [3, 9] with records, truncated at 3 by the TRUNCATE at 4.
+// Returns a VOTING acceptor with the implicit promise 5 and records in [3, 9].  The TRUNCATE at
+// position 4 has moved its `begin` to 3.
 AcceptorView voting(std::optional<Action> action = std::nullopt) {
   return {.status = Status::kVoting,
           .promised = b(5),
@@ -84,7 +85,7 @@ TEST(Acceptor, NonVotersIgnoreEvenWhatIsTruncatedOrLearned) {
   EXPECT_EQ(on_write(view, {b(6), slot(1), entry(1)}).reply.answer, Answer::kIgnored);
 }
 
-// --- implicit promises (3.3, D4)
+// --- implicit promises (docs/internals/protocol.md, 4; D4)
 
 TEST(Acceptor, ImplicitPromiseBelowTheOneGivenIsRefused) {
   const PromiseStep step = on_promise(voting(), {b(4), {}});
@@ -154,7 +155,7 @@ TEST(Acceptor, AnImplicitPromiseSettlesNothing) {
   EXPECT_FALSE(on_promise(voting(), {b(6), {}}).settled);
 }
 
-// --- explicit promises (3.4, D4, D11)
+// --- explicit promises (docs/internals/protocol.md, 4; D4, D11)
 
 TEST(Acceptor, ExplicitPromiseBelowBeginIsToldTruncatedWhateverItsBallot) {
   for (const std::uint64_t ballot : {1, 5, 100}) {
@@ -203,7 +204,8 @@ TEST(Acceptor, ExplicitPromiseOnAPromisedPosition) {
 }
 
 TEST(Acceptor, ARecordBelowTheImplicitPromiseIsJudgedByItsOwnPromise) {
-  // The coordinator that holds the implicit promise was told of the record by `end`.
+  // This is safe, because the coordinator that holds the implicit promise got an `end` that covers
+  // this record, and so fills the position instead of writing to it.
   const PromiseStep step = on_promise(voting(promised_only(2)), {b(3), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.record, promised_only(3));
@@ -243,7 +245,7 @@ TEST(Acceptor, ExplicitPromiseOnALearnedPositionIsToldTheOutcomeWhateverItsBallo
   }
 }
 
-// --- writes (3.5, D1, D4, D6, D11)
+// --- writes (docs/internals/protocol.md, 4; D1, D4, D6, D11)
 
 TEST(Acceptor, WriteBelowBeginIsToldTruncated) {
   const WriteStep step = on_write(voting(), {b(9), slot(2), entry(1)});
@@ -260,7 +262,7 @@ TEST(Acceptor, WriteOnAPositionNeverSeenIsJudgedByTheImplicitPromise) {
   EXPECT_FALSE(low.record);
 
   EXPECT_EQ(on_write(voting(), {b(5), slot(7), entry(1)}).record, voted(5, 5));
-  // D1: Mesos would leave 5 here.
+  // A write raises the position's promise (D1), where Mesos would leave it at 5.
   EXPECT_EQ(on_write(voting(), {b(6), slot(7), entry(1)}).record, voted(6, 6));
 }
 
@@ -281,7 +283,8 @@ TEST(Acceptor, WriteReplacesAnOlderVoteAndRaisesThePromise) {
 }
 
 TEST(Acceptor, AVoteForFiveKeepsOutAWriteOfThree) {
-  // Mesos' gap G1: promised 3, accepts 5, then the delayed write of 3 arrives.
+  // This is Mesos's gap G1: the acceptor promises 3 and votes at 5, and then a delayed write at 3
+  // arrives.
   AcceptorView view = voting();
   view.promised = b(3);
   view.action = on_write(view, {b(5), slot(7), entry(1)}).record;
@@ -291,7 +294,7 @@ TEST(Acceptor, AVoteForFiveKeepsOutAWriteOfThree) {
   EXPECT_FALSE(late.record);
 }
 
-// The same with Mesos' rule: what D1 is for.
+// Under Mesos's rule the delayed write replaces the higher vote, which is the reason for D1.
 TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
   AcceptorView view = voting();
   view.mesos.d1 = true;
@@ -309,7 +312,8 @@ TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
   EXPECT_EQ(late.record->value, entry(2));
 }
 
-// What D3 is for: the ballot that a deposed coordinator takes was used before.
+// A deposed Mesos coordinator continues under a ballot that was already used, which is the reason
+// for D3.
 TEST(Acceptor, WithD3SwitchedBackASecondValueUnderOneBallotReplacesTheFirst) {
   AcceptorView view = voting(voted(6, 6));
   view.mesos.d3 = true;
@@ -354,7 +358,8 @@ TEST(Acceptor, WriteOnALearnedPositionIsAVoteOnlyAtTheBallotItWasPerformedUnder)
 struct Model {
   AcceptorView view{.status = Status::kVoting};
   std::map<Position, Action> records;
-  // Per position, what was said: no write below may ever be accepted again.
+  // `said` holds the highest ballot promised at each position.  No lower write may be accepted
+  // there.
   std::map<Position, Ballot> said;
   Ballot said_implicitly;
   std::vector<Position> recorded_when_said;
@@ -411,7 +416,7 @@ struct Model {
   }
 
   void write(Ballot ballot, Position position) {
-    // One value per ballot, as proposers promise.
+    // The value is derived from the ballot, because a proposer writes only one value per ballot.
     const Value value = entry(mix(ballot.value, position.value));
     const AcceptorView before = at(position);
     const WriteStep step = on_write(before, {ballot, position, value});
@@ -451,7 +456,8 @@ RC_GTEST_PROP(AcceptorProperty, PromisesNeverFallAndNothingSaidIsTakenBack, ()) 
         model.promise(ballot, std::nullopt);
         break;
       case 1:
-        // Ballots of elections and of fills are never the same (D4).
+        // Fills often get ballots from another range, because they never share a ballot with an
+        // election (D4).
         model.promise({ballot.value + 100 * (step / 1024 % 2)}, position);
         break;
       case 2:

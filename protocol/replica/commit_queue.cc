@@ -46,7 +46,8 @@ std::vector<Action> CommitQueue::in_order(std::vector<Action> records) {
   return sorted;
 }
 
-// A status may say that all up to some position is learned.
+// A status can imply that every position up to some point is learned, so the records staged apart
+// must become durable no later than the metadata.
 void CommitQueue::stage(const Metadata& metadata) {
   join();
   stage_uncounted(metadata);
@@ -70,7 +71,8 @@ void CommitQueue::stage(const Action& record) {
 }
 
 void CommitQueue::stage_lazily(const Action& record) {
-  // Nothing waits for it, so it must be true wherever it is stored.
+  // No reply waits for a lazily staged record, so a crash may lose it.  That is safe only for a
+  // learned record.
   HOLDFAST_REQUIRE(record.learned, record.position);
   put(record);
   ++lazy_positions_;
@@ -152,7 +154,8 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
   in_flight_ = true;
   ++next_;
   finished_ = finished;
-  // The job owns what it touches: the node may be gone before it ends.
+  // The disk job shares ownership of its batch and of the store, because the node may be destroyed
+  // before the job ends.
   disk_.submit(
       Lane::kCommit,
       [job = job_, store = store_] {
@@ -181,7 +184,8 @@ void CommitQueue::on_written() {
   became_durable_.notify_all();
 }
 
-// Effects may hold further ones back, which then belong to later batches.
+// An effect may append further effects to `held_`, so the loop uses an index.  The new effects
+// belong to later batches.
 void CommitQueue::release_held() {
   std::size_t released = 0;
   while (released < held_.size() && held_[released].sequence <= durable_) {

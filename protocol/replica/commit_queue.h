@@ -168,7 +168,8 @@ class CommitQueue {
   std::size_t apart_bytes_ = 0;
   // True if the staged changes require a batch to be written.
   bool wanted_ = false;
-  // Whether they raise the count, and the count of the last batch that has begun.
+  // `is_counted_` is true if the staged changes raise the directory's count.  `count_` is the count
+  // of the last batch that has begun.
   bool is_counted_ = false;
   std::uint64_t count_ = 0;
   bool in_flight_ = false;

@@ -23,7 +23,7 @@ class StillClock final : public Clock {
   void set_alarm(Instant) override {}
 };
 
-// Ends a job when the test says so.
+// This disk runs a job only when the test calls complete().
 class HandDisk final : public Disk {
  public:
   void submit(Lane lane, Job job, Done done) override {
@@ -86,7 +86,7 @@ class CommitQueueTest : public ::testing::Test {
     return all;
   }
 
-  // So many of fetched() fill a piece.
+  // This many records from fetched() fill the buffer of records staged apart.
   static constexpr std::size_t kPieceRecords = 3;
   static constexpr std::size_t kPieceBytes = 3000;
 
@@ -208,7 +208,7 @@ TEST_F(CommitQueueTest, ManyLazyRecordsStartABatchOfTheirOwn) {
   EXPECT_EQ(image_.batches.at(0).actions.size(), CommitQueue::kLazyPositionsMax);
 }
 
-// No answer would wait for it.
+// A lazily staged vote would be unsafe, because its reply would not wait for the disk.
 TEST_F(CommitQueueTest, AVoteIsNeverStagedLazily) {
   EXPECT_DEATH(queue_.stage_lazily(vote(1)), "require failed.*learned");
   EXPECT_DEATH(queue_.stage_apart(vote(1)), "require failed.*learned");
@@ -314,7 +314,7 @@ TEST_F(CommitQueueTest, APieceNeedsNoCompany) {
   EXPECT_THAT(said_, ElementsAre("batch"));
 }
 
-// A member that says it votes has what it learned before.
+// A member whose metadata says VOTING must have everything that it learned before on its disk.
 TEST_F(CommitQueueTest, MetadataTakesAlongWhatIsGatheredApart) {
   queue_.stage_apart(fetched(1));
   queue_.stage(Metadata{});

@@ -16,8 +16,8 @@ std::optional<Action> tombstone_for(const Begin& begin, const Begin& local) {
   Value value = Value::nop();
   value.tombstone = true;
   value.begin_at = begin.made_at;
-  // The ballots of a tombstone decide nothing: no vote is ever taken below begin.  1 keeps the
-  // record of the form that every reader of the format expects of a stored value.
+  // The ballots of a tombstone decide nothing, because no replica votes below `begin`.  They are 1
+  // because readers of the format expect a record with a value to have ballots.
   return Action{.position = begin.position.previous(),
                 .promised = Ballot{1},
                 .performed = Ballot{1},

@@ -9,7 +9,8 @@ void LogImage::restore(Restored restored) {
   metadata_ = std::move(restored.metadata);
   begin_ = restored.begin;
   end_ = restored.end;
-  // A TRUNCATE of Mesos may name a first position past its own record; what lies below is settled.
+  // A TRUNCATE written by Mesos may put `begin` above its own position.  All positions below
+  // `begin` are decided, so the end is at least begin - 1.
   if (begin_.position > Position{0}) raise_end(begin_.position.previous());
   HOLDFAST_CHECK(begin_.position == Position{0} || end_->next() >= begin_.position,
                  begin_.position);
@@ -147,7 +148,8 @@ std::vector<Position> LogImage::accepted_at(Ballot ballot, Position upto) const 
 void LogImage::became_durable(const Action& record) {
   if (!record.learned) return;
   Entry* const entry = entries_.find(record.position);
-  // Memory has no tombstones, and what they replace only until begin has moved.
+  // A tombstone is never in `entries_`, and the record that it replaces stays there only until
+  // `begin` moves.  So the entry may be missing or unlearned.
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);

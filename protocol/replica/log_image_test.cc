@@ -163,7 +163,7 @@ TEST(LogImageDeathTest, BeginNeverMovesBack) {
   EXPECT_DEATH(image.put(vote_at(4, 9)), "log_image.cc");
 }
 
-// --- against a model that keeps everything in the plainest way
+// --- comparison with a naive model
 
 struct Naive {
   std::map<std::uint64_t, Action> records;

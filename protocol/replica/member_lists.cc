@@ -7,7 +7,7 @@ namespace {
 
 using Set = std::bitset<256>;
 
-// Ids are 1 to 255; 0 is none.
+// Member ids are 1 to 255, so 0 can stand for no id.
 constexpr std::size_t kNone = 0;
 constexpr std::size_t kIds = 256;
 
@@ -31,7 +31,8 @@ std::optional<std::vector<NodeId>> first_members(std::uint64_t digest) {
   return std::nullopt;
 }
 
-// Flips two ids of the list, or one, or none: more, less and exchanged members are all that.
+// Tries every list that differs from `set` in at most two ids.  This covers added, removed and
+// exchanged members.
 std::optional<std::vector<NodeId>> two_flips(std::uint64_t digest, Set set) {
   for (std::size_t one = kNone; one < kIds; ++one) {
     if (one != kNone) set.flip(one);

@@ -21,19 +21,22 @@ constexpr std::int64_t kHour = 3600 * kSecond;
 constexpr std::int64_t kWindowMax = 4096;
 constexpr std::int64_t kKeyPositionsMax = Restored::kKeyPositionsMax;
 
-// More than is under way between two syncs of a fast disk: then syncs set the pace, and not it.
+// The default window holds more appends than arrive between two syncs of a fast disk, so the syncs
+// limit the throughput, and the window does not.
 constexpr std::int64_t kWindow = 250;
-// When a full window is chosen at once, and nothing new is written with it, a sync for that alone
-// would make the next appends wait.
+// A full window that is chosen at once must not start a batch of learned records by itself, because
+// the next appends would wait for that extra sync.
 static_assert(kWindow < CommitQueue::kLazyPositionsMax);
-// Half of a full window of 1 KiB entries, with what surrounds them: the disks write it while the
-// other half is on its way.
+// A frame holds half of a full window of 1 KiB entries, including their overhead.  The disks can
+// then write one half while the other half is in transit.
 constexpr std::int64_t kFetchBytes = 136 << 10;
-// The pace of a catch-up without `catch_up_bytes`, which leaves most of the time to clients.
+// These defaults set the pace of a catch-up if `catch_up_bytes` is 0.  They leave most of the time
+// to clients.
 constexpr std::int64_t kFetchesInFlight = 1;
 constexpr std::int64_t kFetchPositions = 512;
 constexpr std::int64_t kFetchPause = 8 * kMs;
-// Much against what a table costs by itself.
+// A batch of fetched entries becomes a LevelDB table, so it should be large compared with the fixed
+// cost of a table.
 constexpr std::int64_t kFetchedApartBytes = 4 << 20;
 
 constexpr Setting number(std::string_view name,
@@ -61,7 +64,8 @@ constexpr Setting time(std::string_view name,
   return {name, field, Unit::kTime, numbers, text};
 }
 
-// In the order of the simulator's decision files, because a recorded one has a digest of all lines.
+// Keep this order.  The simulator's plan files list the settings in it, and a recorded plan has a
+// digest of all its lines.
 constexpr Setting kSettings[] = {
     number("window",
            &NodeOptions::window,
@@ -230,8 +234,8 @@ std::span<const NodeOptions::Setting> NodeOptions::settings() {
   return kSettings;
 }
 
-// With fewer keys at one member than at another an entry could be appended twice, before and after
-// the other became coordinator.
+// If one member remembered fewer keys than another, a repeated append could be written a second
+// time after that member became coordinator.
 NodeOptions NodeOptions::as_deployed() const {
   NodeOptions options = *this;
   options.key_positions = kKeyPositionsMax;
@@ -268,7 +272,8 @@ std::string NodeOptions::invalid() const {
 }
 
 std::string NodeOptions::invalid_elections() const {
-  // With fewer, one lost heartbeat and a little drift would look like silence.
+  // With fewer than three heartbeats per timeout, one lost heartbeat and a little clock drift would
+  // look like a failed coordinator.
   if (election_timeout < heartbeat_interval * 3) {
     return "election_timeout: must be at least 3 heartbeat_interval";
   }

@@ -8,8 +8,8 @@
 namespace holdfast {
 namespace {
 
-// What is true only as long as the disk of who says it is the one it was.  The rest (learned
-// values, "I do not vote") is true whoever says it.
+// Returns true if `message` is valid only while its sender keeps the same disk, as a vote or a
+// promise is.  Other replies, such as learned values and IGNORED, are true in any incarnation.
 bool speaks_for_its_disk(const Message& message) {
   if (const auto* promise = std::get_if<PromiseReply>(&message)) {
     return promise->answer != Answer::kIgnored;
@@ -35,8 +35,9 @@ void Peers::raise_chosen(const ChosenUpto& chosen) {
 }
 
 void Peers::set_known(const Incarnations& known) {
-  // Ids that have left would make every frame longer for good.  What the list says of them, a
-  // receiver under the same list knows, and any other counts nothing in the frame.
+  // The ids of removed members would lengthen every frame forever, so an entry that the member list
+  // already has is left out.  A receiver with the same list knows the entry, and a receiver with
+  // another list counts no vote in the frame.
   const MemberListPtr& list = members_.list();
   known_ = {};
   for (const Incarnations::Entry& entry : known.list()) {
@@ -138,8 +139,8 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
       ports_.tracer.reach(Point::kFrameForeign);
       return std::nullopt;
     }
-    // A member of another list, perhaps.  Only which list that is matters before both have the
-    // same.
+    // The sender may be a member under another version of the list.  Until both sides have the same
+    // list, the frame is used only to find out which list is newer.
     decoded->chosen = {};
     decoded->known = {};
     decoded->body = ChosenNotice{};
@@ -153,7 +154,8 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   spoken_.raise(envelope.sender, envelope.incarnation);
   if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
     ports_.tracer.reach(Point::kFormerIncarnation);
-    // Unless it is a late word of a life whose successor is here.
+    // Tell the sender that it is outdated, unless its newer incarnation has already been heard
+    // from.  In that case this frame is merely late.
     if (outdated(envelope.sender, spoken_.of(envelope.sender))) {
       tell_of_succession(envelope.sender);
     }
@@ -162,12 +164,13 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   return std::move(*decoded);
 }
 
-// The notice shows the sender that the logs differ.  A notice gets no answer, or two members would
-// never stop.
+// The notice carries this member's founding, which shows the sender that the logs differ.  A notice
+// is not answered, because two members would otherwise exchange notices forever.
 void Peers::refuse_another_log(const Envelope& envelope) {
   ports_.tracer.reach(Point::kFrameForeign);
   if (!members_.contains(envelope.sender)) return;
-  // Only voters have a count.  An empty directory has the founding that it has heard first.
+  // Only the frames of voters have a count.  A member with an empty directory proves nothing,
+  // because it adopts the first founding that it hears.
   if (envelope.count) note_another_log(envelope.sender);
   if (!std::holds_alternative<ChosenNotice>(envelope.body))
     ask(envelope.sender, RequestId{}, ChosenNotice{});
@@ -191,9 +194,9 @@ void Peers::settle_lists(const Envelope& envelope) {
   ports_.network.send(envelope.sender, codec_.encode(notice));
 }
 
-// It may be a life that goes on voting while a number of a lost one is told behind its back: by
-// somebody who is gone, or who has nothing to say to it.  This is no testimony, so that it is
-// hearsay does not matter.
+// `member` may still be voting without knowing that a higher incarnation is registered for it,
+// because the members that know this may be down or have nothing to send to it.  The notice never
+// counts as a reply, so it may carry `seen_`, which is second-hand and not durable.
 void Peers::tell_of_succession(NodeId member) {
   HOLDFAST_REQUIRE(member != options_.self, member);
   Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});

@@ -10,7 +10,8 @@ namespace holdfast {
 RecordEraser::RecordEraser(Wiring wiring) : wiring_(std::move(wiring)), wake_(wiring_.scheduler) {}
 
 void RecordEraser::start(std::optional<Position> first) {
-  // Also where no record is left: the store may not have given back their space.
+  // The eraser runs even if no truncated record is left, because the store may not have freed the
+  // space of the deleted records before the restart.
   bound_ = garbage_bound(wiring_.image.begin());
   has_garbage_ = is_pending_ = bound_ > Position{};
   if (first && *first < bound_) wiring_.ports.tracer.reach(Point::kEraseResumed);
@@ -24,11 +25,11 @@ void RecordEraser::erase_below(const Begin& begin) {
 }
 
 void RecordEraser::on_written(const WriteBatch& batch) {
-  // About what surrounds an entry on the disk.
+  // This is roughly the overhead of one entry on the disk.
   constexpr std::size_t kRecordBytes = 32;
   if (!has_garbage_ || wiring_.options.free_bytes == 0) return;
   for (const Action& record : batch.actions) {
-    // A chosen vote is not stored again.
+    // A vote that becomes learned is not stored again, so it is counted only once.
     if (!record.value || (record.learned && votes_.contains(record.position))) continue;
     if (!record.learned) votes_.add(record.position);
     growth_ += record.value->size() + kRecordBytes;

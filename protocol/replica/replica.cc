@@ -11,7 +11,8 @@
 namespace holdfast {
 namespace {
 
-// Before format 3, watermarks wait this long if so many bytes were appended since the last ones.
+// Before format 3, storing the other members' watermarks is delayed by kWitnessedDelay if more than
+// kFlowBytes were appended since they were last stored.
 constexpr Duration kWitnessedDelay = Duration::seconds(10);
 constexpr std::uint64_t kFlowBytes = 256 << 10;
 
@@ -25,7 +26,8 @@ std::string mismatch(const char* what, std::uint64_t stored, std::uint64_t confi
          ": correct the configuration, or configure the right directory";
 }
 
-// Quorums of two lists need not share a member, so nobody may start under an edited list.
+// Returns the error for a configuration whose member list was edited.  A member must not start with
+// such a list, because quorums of two unrelated lists need not intersect.
 std::string edited_list(std::uint64_t stored, const Membership& membership) {
   const Configuration& configured = membership.founders();
   const auto members = find_members(stored, configured);
@@ -92,12 +94,12 @@ std::optional<StoreError> Replica::restore(Restored restored) {
       return foreign(mismatch("cluster", metadata.cluster, options_.cluster));
     }
     if (metadata.log != options_.log) return foreign(mismatch("log", metadata.log, options_.log));
-    // A newcomer learns its id when it is to join.
+    // A newcomer gets its id only when it is about to join, so its stored id may still differ.
     const bool has_id = metadata.status != Status::kEmpty || metadata.directory == DirectoryId{};
     if (has_id && metadata.member != options_.self) {
       return foreign(mismatch("member", metadata.member.value, options_.self.value));
     }
-    // Since the members changed, their list is in the directory.
+    // Once the directory has a member list, that list replaces the configured one.
     if (!options_.newcomer && !metadata.list && metadata.config != options_.membership.digest()) {
       return foreign(edited_list(metadata.config, options_.membership));
     }
@@ -127,7 +129,8 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   if (const Metadata& found = image_.metadata(); found.status == Status::kVoting) {
     watermark_.restore({found.incarnation, found.promised, image_.voting_end()});
   }
-  // It heard of that under no id, and was started again under the right one.
+  // A newcomer may have stored the list that names it while it had no id.  It begins to vote now
+  // that it has been restarted with that id.
   if (membership_.is_named()) membership_.begin_to_vote();
   stage_boot();
   eraser_.start(first);
@@ -181,8 +184,9 @@ void Replica::begin_commit() {
   if (commits_.batch_positions() > 1) ports_.tracer.reach(Point::kBatchShared);
 }
 
-// Nothing may be stored below a begin that is on its way to the disk: it could take the place of
-// the tombstone.  Whoever asked asks again, and is then told TRUNCATED.
+// Nothing may be stored below a `begin` that is not durable yet, because the record could replace
+// the tombstone.  Requests for such positions are dropped; the proposer resends them and then gets
+// TRUNCATED.
 bool Replica::about_to_truncate(Position p) const {
   return begin_pending_ && p < *begin_pending_;
 }
@@ -192,7 +196,8 @@ bool Replica::about_to_truncate(Position p) const {
 AcceptorView Replica::view(std::optional<Position> p) const {
   AcceptorView view = image_.view(p);
   view.mesos = options_.mesos_compat;
-  // What a recovering member hears of would bind it as its own promises should have.
+  // Mesos's recovery (MesosCompat::d2) forgets promises.  A settled ballot that the recovering
+  // member hears from others would take their place and hide that gap.
   if (view.mesos.d2) view.settled = {};
   return view;
 }
@@ -218,11 +223,14 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
   if (request.whole && known.status == Status::kVoting) {
     if (step.reply.answer == Answer::kIgnored) {
       ports_.tracer.reach(Point::kSummaryIncomplete);
-      // What little is missing is on its way, and the question comes again; appends wait for it.
+      // If less than a window is missing, the entries are in transit, so the replica waits for the
+      // resent request.  After IGNORED it would not be asked again, and appends are waiting for the
+      // confirmation.
       const Position missing = image_.first_missing(Position{});
       if (missing + options_.window > *request.settles) return;
     }
-    // Also where the pair is nothing new: what is learned may be in memory only.
+    // The metadata is staged even if the settled pair is unchanged.  This forces a batch, so that
+    // entries learned only in memory are durable before the confirmation leaves.
     if (step.reply.answer == Answer::kAccept) {
       Metadata& metadata = image_.metadata();
       metadata.confirmed_format = std::max(metadata.confirmed_format, request.format);
@@ -254,8 +262,8 @@ void Replica::answer_promise(const Asker& asker, PromiseStep step, const Promise
   const auto position = word(reply.position);
   const auto ballot = reply.ballot.value;
   if (reply.answer == Answer::kReject || reply.answer == Answer::kIgnored) {
-    // A refusal does not wait for the disk, although a REJECT may rest on a promise that is not
-    // synced yet and that a crash would undo.  That is safe: the asker only retries or steps down.
+    // A refusal does not wait for the disk, although a REJECT may rest on a promise that a crash
+    // would undo.  That is safe, because the proposer only retries or steps down.
     ports_.tracer.record(EventKind::kRefused,
                          {static_cast<std::uint64_t>(reply.answer), position, ballot});
     send(asker, std::move(step.reply));
@@ -270,7 +278,7 @@ void Replica::answer_promise(const Asker& asker, PromiseStep step, const Promise
   });
 }
 
-// Votes for positions in a row, which are said together.
+// Collects votes for consecutive positions, so that one reply can report them all.
 struct Replica::Votes {
   struct Vote {
     std::uint64_t flags;
@@ -299,13 +307,15 @@ void Replica::on_write(const Asker& asker, const WriteRequest& request) {
       vote(asker, {request.ballot, request.position + i, request.at(i)}, votes);
   }
   say(asker, votes);
-  // The notice that it is chosen overtook the write.  After the answer: what this learns may move
-  // begin past the position, and below begin the only answer is TRUNCATED.
+  // The notice that this position is chosen may have overtaken the write.  The replica learns only
+  // after it has answered, because learning may move `begin` past the position, and below `begin`
+  // the only valid answer is TRUNCATED.
   const ChosenUpto& chosen = peers_.chosen();
   if (chosen.ballot == request.ballot && request.position <= chosen.upto) on_chosen(chosen);
 }
 
-// One answer for all positions: a coordinator under load would be sent as many as it has appends.
+// Sends one IGNORED for all positions of the request.  Otherwise a busy coordinator would receive
+// one reply for each append.
 void Replica::ignore(const Asker& asker, const WriteRequest& request) {
   const AcceptorView view = this->view(std::nullopt);
   WriteStep step = holdfast::on_write(view, request);
@@ -314,8 +324,9 @@ void Replica::ignore(const Asker& asker, const WriteRequest& request) {
   answer_write(asker, std::move(step), request);
 }
 
-// Above the end no position has a record, so the acceptor's answer for the first holds for all.
-// Returns false, and does nothing, unless that answer is a vote.
+// Votes for all positions of `request` at once.  No position above the end has a record, so the
+// acceptor's answer for the first position holds for all.  Returns false, and does nothing, unless
+// that answer is a vote.
 bool Replica::vote_run(const WriteRequest& request, Votes& votes) {
   if (request.rest.empty() || request.position <= image_.voting_end()) return false;
   if (about_to_truncate(request.position)) return false;
@@ -332,11 +343,11 @@ bool Replica::vote_run(const WriteRequest& request, Votes& votes) {
   return true;
 }
 
-// Of the first position of `request` only.
+// Handles only the first position of `request`, and ignores `request.rest`.
 void Replica::vote(const Asker& asker, const WriteRequest& request, Votes& votes) {
   if (about_to_truncate(request.position)) return;
   if (image_.on_disk_only(request.position)) {
-    // Without what goes to the positions above.
+    // The copy leaves out `request.rest`, whose values belong to the following positions.
     WriteRequest one{request.ballot, request.position, request.value};
     with_record(request.position,
                 [this, asker, request = std::move(one)](std::optional<Action> record) {
@@ -450,7 +461,8 @@ void Replica::answer(const Asker& asker, Message reply, Said said) {
                                            reply = std::move(reply),
                                            said = std::move(said),
                                            under = members_.version()]() mutable {
-    // The member that asked could not count it: no tally has answers under two lists.
+    // If the member list has changed meanwhile, the reply is dropped, because a tally must not mix
+    // replies given under two lists.
     if (under != members_.version()) return;
     said();
     send(asker, std::move(reply));
@@ -503,7 +515,9 @@ void Replica::on_learned(const Action& action, Source source) {
       ports_.tracer.reach(Point::kLearnedTwice);
       return;
     case LearnStep::kStore: {
-      // Others vote on while it catches up, and so does it; of a vote little is left to write.
+      // A voting member keeps voting on new entries while it catches up, so fetched entries go into
+      // batches of their own.  A position that already has a record here is staged as usual,
+      // because the store has little left to write for it.
       const bool apart = source == Source::kFetched &&
                          image_.metadata().status == Status::kVoting &&
                          !image_.find(action.position);
@@ -581,13 +595,14 @@ void Replica::record_learned(const Action& action) {
                         action.value->to.value});
 }
 
-// A TRUNCATE is learned at its own position at once; a tombstone is known only once begin moved
-// past it.  Both move begin when they are durable, not before.
+// A TRUNCATE is learned at once, but a tombstone is reported as learned only when `begin` moves
+// past it.  Both move `begin` only after their record is durable.
 void Replica::stage_begin(const Action& record) {
   HOLDFAST_REQUIRE(begin_from(record).has_value(), record.position);
   const Position begin = *begin_from(record);
   const bool tombstone = record.value->tombstone;
-  // Nothing may be stored below begin once that has moved.
+  // Records staged apart must join this batch, because nothing may be stored below `begin` after it
+  // has moved.
   commits_.join();
   if (!begin_pending_ || *begin_pending_ < begin) begin_pending_ = begin;
   if (tombstone) {
@@ -683,15 +698,15 @@ void Replica::when_durable(std::function<void()> then) {
 
 // --- statuses
 
-// What is known of the others goes with every answer from now on: the first vote of this status may
-// leave before the fiber that waits here runs again.
+// Peers gets the known incarnations before the wait, because the first vote under the new status
+// may leave before this fiber runs again, and that vote must carry them.
 void Replica::enter(Status status) {
   image_.metadata().status = status;
   commits_.stage(image_.metadata());
   membership_.record_known();
   peers_.set_known(image_.metadata().known);
   commits_.wait(commits_.last_staged());
-  // The members changed meanwhile, and this one's status with them.
+  // A new member list may have changed this member's status during the wait.
   if (image_.metadata().status != status) return;
   peers_.set_incarnation(image_.metadata().incarnation);
   membership_.record_status();
@@ -716,7 +731,8 @@ void Replica::become_recovering(Incarnation incarnation) {
   enter(Status::kRecovering);
 }
 
-// To know itself under a higher number makes it take a new one, also after a restart.
+// The replica stores a higher incarnation for its own id in `known`.  That makes recovery take a
+// new incarnation, even after a restart.
 void Replica::disown() {
   Metadata& metadata = image_.metadata();
   const std::uint16_t number = metadata.incarnation.value;
@@ -737,8 +753,8 @@ void Replica::become_voting_again(Ballot floor, const Incarnations& known) {
   Metadata& metadata = image_.metadata();
   HOLDFAST_REQUIRE(metadata.status == Status::kRecovering);
   metadata.promised = std::max(metadata.promised, floor);
-  // The registered answers carried what this disk had settled, or more:
-  // docs/internals/proofs.md, 7.
+  // The replies to the registration carried the pair that the lost disk had settled, or a higher
+  // one (docs/internals/proofs.md, 7).
   metadata.settled = std::max(metadata.settled, peers_.chosen());
   for (const Incarnations::Entry& entry : known.list())
     metadata.known.raise(entry);

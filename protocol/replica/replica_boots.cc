@@ -1,4 +1,5 @@
-// The count and the boots of a replica's directory (protocol/model/lineage.h).
+// This file maintains the count of synced batches and the list of boots of a replica's directory
+// (protocol/model/lineage.h).
 
 #include "protocol/replica/replica.h"
 
@@ -11,7 +12,8 @@ std::optional<std::uint64_t> Replica::count() const {
 }
 
 std::optional<Lineage> Replica::durable_lineage() const {
-  // The metadata in memory is ahead of the disk while the member takes a new number.
+  // The incarnation comes from Peers, because the metadata in memory is ahead of the disk while the
+  // member takes a new incarnation.
   if (count() > 0) return Lineage{peers_.incarnation(), count_, image_.metadata().boots};
   return std::nullopt;
 }
@@ -20,7 +22,8 @@ bool Replica::has_this_boot(const Metadata& metadata) const {
   return !metadata.boots.empty() && metadata.boots.back().nonce == peers_.boot();
 }
 
-// In the same batch as the status or the list that makes this directory count.
+// Adds this boot to the metadata.  begin_commit() calls this first, so the boot is in the same
+// batch as the status or the member list with which the directory starts to count.
 void Replica::stage_boot() {
   Metadata& metadata = image_.metadata();
   if (!count() || has_this_boot(metadata)) return;

@@ -20,10 +20,11 @@ DirectoryId ReplicaMembers::draw_directory() {
 }
 
 bool ReplicaMembers::has_membership() const {
-  // A newcomer may have got the id of a founder that left.
+  // A newcomer is never a founder, even if it has been given the id of a founder that left.
   if (!members_.list()) return !options_.newcomer && members_.contains(options_.self);
   const ListedMember* const seat = members_.list()->find(options_.self);
-  // An empty directory lost what it had; another one may be that of a former holder of the id.
+  // An empty directory under a listed id has lost its data, and may recover.  A directory with an
+  // incarnation below `first_life` belongs to a former holder of the id.
   return seat != nullptr && (image_.metadata().status == Status::kEmpty ||
                              seat->first_life <= image_.metadata().incarnation);
 }
@@ -37,7 +38,7 @@ void ReplicaMembers::hear_founders(std::uint64_t digest) {
 
 bool ReplicaMembers::take_over(const MemberListPtr& list) {
   if (!list || list->version <= members_.version()) return false;
-  // Not one of this log.
+  // A list with other founders belongs to another log.
   if (list->founders != members_.founders()) return false;
   ports_.tracer.reach(Point::kListLearned);
   Metadata& metadata = image_.metadata();
@@ -64,8 +65,8 @@ void ReplicaMembers::hear_founding(const Founding& founding) {
   commits_.stage(image_.metadata());
 }
 
-// The directory that the list names begins to vote; one that voted, and is not in the list or
-// belongs to a former holder of its id, never does so again.
+// A directory that `list` names begins to vote.  A directory that has voted never votes again if
+// `list` lacks its id, or has given the id to another machine.
 void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList& before) {
   Metadata& metadata = image_.metadata();
   const ListedMember* const seat = list.find(options_.self);
@@ -74,24 +75,25 @@ void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList
   if (is_named()) {
     begin_to_vote();
   } else if (is_empty && seat == nullptr && metadata.directory == DirectoryId{}) {
-    // It may join again, as a newcomer.
+    // The directory gets an id, so that the machine can join again as a newcomer.
     metadata.directory = draw_directory();
   } else if (!is_empty && !has_membership() && metadata.status != Status::kRecovering) {
     ports_.tracer.reach(Point::kRetired);
     metadata.status = Status::kRecovering;
-    // Names it among those that learn from others.
+    // The removed member goes on as a listener, and listeners are identified by directory ids.
     if (metadata.directory == DirectoryId{}) metadata.directory = draw_directory();
-    // It votes no more from now on; if the disk never has it, it voted for nothing that counts.
+    // The new status is reported before it is durable, because the member stops voting at once.  If
+    // a crash loses the status, the member has still cast no vote that counts.
     record_status();
   }
-  // The number of a recovery may be known to nobody, so that the next holder of the id has the
-  // same.
+  // An unfinished recovery may have taken an incarnation that no other member knows, and the next
+  // holder of the id may get the same one.  Resetting the incarnation keeps this directory from
+  // passing for that holder.
   const bool is_anothers =
       seat != nullptr && (had == nullptr || had->first_life != seat->first_life);
   if (metadata.status == Status::kRecovering && is_anothers) metadata.incarnation = {};
 }
 
-// The list is about this very directory, which has never voted.
 bool ReplicaMembers::is_named() const {
   const Metadata& metadata = image_.metadata();
   if (metadata.status != Status::kEmpty || metadata.directory == DirectoryId{}) return false;

@@ -1,4 +1,5 @@
-// How a replica reads its learned records, from memory and from the store.
+// This file has the functions with which a replica reads its learned records, from memory and from
+// the store.
 
 #include <algorithm>
 #include <utility>
@@ -79,7 +80,9 @@ std::vector<Action> Replica::read_store(Position from, Position to, std::size_t 
   return std::move(job->actions);
 }
 
-// A start has not seen the records under its summary.  One that is lost must not pass for a hole.
+// A start does not read the records that the store's summary covers, so it cannot notice a lost
+// one.  This function checks that every learned position was found, so that a lost record is not
+// mistaken for a hole.
 Replica::LearnedRange Replica::read_learned(Position from, Position to, std::size_t bytes_max) {
   const std::vector<Interval> learned = image_.learned_within(from, to);
   LearnedRange range = merge_learned(from, to, bytes_max);
@@ -94,7 +97,7 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
          "the directory has lost an entry among the positions " + std::to_string(first.value) +
              " to " + std::to_string(last.value) +
              ": run `holdfast check` on it, keep a copy, and replace the member's disk"});
-    // The node stops, which cancels this fiber.
+    // The failure stops the node, which cancels this fiber, so the wait never returns.
     progress_.await([] { return false; });
   }
   return range;
@@ -103,8 +106,8 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
 Replica::LearnedRange Replica::merge_learned(Position from, Position to, std::size_t bytes_max) {
   HOLDFAST_REQUIRE(from <= to && bytes_max > 0, from, to, bytes_max);
   LearnedRange range{.actions = {}, .upto = to};
-  // Taken before the disk is asked: a record that reaches the disk while the question waits there
-  // may leave memory meanwhile.
+  // The records in memory are copied before the disk is read, because a record that becomes durable
+  // during the read may be evicted from memory and be missing from both results.
   std::vector<Action> memory = image_.in_memory(from, to);
   std::erase_if(memory, [](const Action& action) { return !action.learned; });
   std::vector<Action> stored;
@@ -114,7 +117,7 @@ Replica::LearnedRange Replica::merge_learned(Position from, Position to, std::si
   range.actions.reserve(stored.size());
   auto disk = stored.begin();
   auto fresh = memory.begin();
-  // Beyond its last record a read that was cut short says nothing.
+  // A read that reached `bytes_max` says nothing about the positions after its last record.
   std::size_t stored_bytes = 0;
   for (const Action& action : stored)
     stored_bytes += action.value ? action.value->size() : 0;
@@ -146,9 +149,10 @@ void Replica::with_record(Position p, std::function<void(std::optional<Action>)>
   scheduler_.spawn([this, p, serve = std::move(serve)] {
     LearnedRange range = read_learned(p, p, 1);
     --reads_in_flight_;
-    // A begin that is on its way now would move before the answer could leave.
+    // A truncation that is not durable yet would move `begin` past `p` before the reply could
+    // leave, so the request is dropped.
     if (about_to_truncate(p)) return;
-    // Truncated while the disk was asked: the rules answer from begin, which has moved.
+    // If `p` was truncated during the read, the acceptor needs no record to answer TRUNCATED.
     const bool truncated = p < image_.begin().position;
     HOLDFAST_CHECK(truncated || range.actions.size() == 1, p);
     serve(truncated ? std::nullopt : std::optional(std::move(range.actions.front())));

@@ -7,9 +7,10 @@
 namespace holdfast {
 namespace {
 
-// Reads of clients wait for one step at most.
+// The scrub works in small steps, because a client's read may have to wait for one step.
 constexpr std::int64_t kStepsPerSecond = 8;
-// The store keeps its place with its next note.  An idle log gets one after so many steps.
+// The store saves the scrub's progress with its next note.  An idle log writes no notes, so the
+// scrubber causes one after this many steps.
 constexpr std::uint64_t kStepsPerNote = 60 * kStepsPerSecond;
 
 }  // namespace
