@@ -16,7 +16,8 @@ Ballot Ballots::next() {
 }
 
 void Ballots::observe(Ballot ballot) {
-  // Before the first ballot of this life the reserved rounds still have to be skipped.
+  // Until the first ballot of this boot, `round_` has not yet skipped the rounds that earlier boots
+  // reserved.
   if (round_ == 0) round_ = replica_.image().metadata().rounds_reserved;
   round_ = std::max(round_, ballot.round());
 }

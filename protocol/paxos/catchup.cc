@@ -10,8 +10,8 @@
 namespace holdfast {
 namespace {
 
-// Answers of more than this part of what one may carry are too many bytes to be sent by
-// everybody.
+// A reply larger than fetch_bytes_max / kHeavyShare is too large to be requested from all members
+// at once.
 constexpr std::size_t kHeavyShare = 8;
 
 std::size_t size_of(const FetchReply& reply) {
@@ -21,8 +21,8 @@ std::size_t size_of(const FetchReply& reply) {
   return bytes;
 }
 
-// The pause between two rounds keeps a catch-up out of the way of appends.  A long one goes at full
-// speed while nothing is appended.
+// Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
+// so there are none while nothing is appended.
 class Pace {
  public:
   // Returns the pause after a round, if there is one.
@@ -43,12 +43,13 @@ class Pace {
     hash.add(busy_until_);
   }
 
-  // So much is left to fetch, or came in one answer, where the pauses add up.
+  // A catch-up counts as long if more than kLongPositions are left to fetch, or if one reply had at
+  // least kLongBytes.  Only then do the pauses add up to a noticeable delay.
   static constexpr std::uint64_t kLongPositions = 256;
   static constexpr std::size_t kLongBytes = 64 << 10;
 
  private:
-  // For so many pauses after an append, more are expected.
+  // After an append, further appends are expected for this many times `fetch_pause`.
   static constexpr std::int64_t kBusyPauses = 8;
 
   std::optional<Position> chosen_;
@@ -130,7 +131,8 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     }
     window_.close();
     if (means == Means::kFetch) return false;
-    // Whoever has no time for a question has none for many ballots either.
+    // Members that were too busy to answer a fetch would not keep up with many ballots either, so
+    // after silence only one fill runs at a time.
     fill_round(to, patience, fetched == Fetched::kSilence ? 1 : w_.options.fills_in_flight);
   }
   silent_.clear();
@@ -155,13 +157,14 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means m
   const CopyWindow::Round round = window_.plan(w_.members.format());
   std::size_t questions = 0;
   for (const Interval& gap : gaps) {
-    // One long gap is asked for in several ranges at a time as well.
+    // A long gap is split into several ranges, which are fetched in parallel.
     for (Position first = gap.first; first <= gap.last;) {
       if (questions++ >= round.requests) break;
       const Position last = std::min(gap.last, first + (round.positions - 1));
       scope.spawn(
           [this, &learned, &silence, means, request = FetchRequest{first, last, round.bytes_max}] {
-            // Not one expression: the fiber waits inside.
+            // fetch_range() waits, and other fibers change `learned` meanwhile, so the call must
+            // not be part of the expressions below.
             const Fetched fetched = fetch_range(request, means);
             learned = learned || fetched == Fetched::kLearned;
             silence = silence || fetched == Fetched::kSilence;
@@ -204,7 +207,8 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     progressed = progressed || learned;
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
-  // What is much to send is asked of one member first: everybody's answer would be the same bytes.
+  // A large range is first requested from one member only, because all members would send the same
+  // bytes.
   const bool is_long = range.last.value - range.first.value > 2 * w_.options.window;
   const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
   if (is_much) {
@@ -232,38 +236,42 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
       asked + answer_time_,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        // What a quorum does not know is cheaper decided than waited for; a long range is not.
-        // Who may not decide waits for everybody: the one that knows may be the slowest, always.
+        // If a quorum has not learned a short range, filling it is cheaper than waiting for more
+        // replies.  For a long range, or if fills are not allowed, the fetch waits for all members,
+        // because the only member that has the entries may always be the slowest.
         const bool decide = means == Means::kFetchFill && !is_long;
         enough = sink(reply) || (is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;
       });
-  // Who has nothing answers at once, and tells nothing of how long others take that have something.
+  // A member with nothing to send answers at once, which says nothing about how long a member with
+  // entries takes.  So empty replies do not shorten the timeout while others are outstanding.
   const bool silence = !progressed && !enough && answers < others;
   note_answer_time(silence ? std::nullopt : std::optional(answered - asked));
-  // What came in by another way meanwhile is no reason for a ballot.
+  // If the range's first position was learned in another way meanwhile, no fill is needed.
   if (progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
-// Each request to a member that is down would hold up a whole round until its timeout.
+// Members that have not answered are avoided, because each request to a member that is down would
+// hold up a whole round until its timeout.
 NodeId CatchUp::choose_source() {
   std::vector<NodeId> sources = w_.members.now().members;
   std::erase(sources, w_.options.self);
   const auto is_silent = [this](NodeId id) { return silent_.contains(id); };
   if (std::ranges::all_of(sources, is_silent)) silent_.clear();
   std::erase_if(sources, is_silent);
-  // The coordinator has the most work already.
+  // The coordinator is the busiest member, so another member is asked if possible.  The low byte of
+  // a ballot is the id of its proposer.
   if (window_.is_on() && sources.size() > 1)
     std::erase(sources, NodeId{static_cast<std::uint8_t>(w_.peers.chosen().ballot.value)});
   return sources[w_.ports.random.below(RandomStream::kPeerChoice, sources.size())];
 }
 
-// A fetch that is closed before its answer can arrive is useless, and so is the next one: if the
-// setting is shorter than a read of a disk under load, the fetches themselves are the load.  When
-// several members recover, their fetches queue up at the same disks, so one may have to wait far
-// longer than a message takes.
+// Adapts the timeout of fetches to the time that replies take.  If the timeout were shorter than a
+// read on a busy disk, every fetch would expire, and the repeated fetches would keep the disk busy.
+// When several members recover, their fetches queue at the same disks, so a reply may take far
+// longer than a round trip.
 void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
   const Duration wanted = (last_answer ? *last_answer : answer_time_) * 2;
   const Duration longest = std::max(w_.options.resend_max, w_.options.recovery_deadline);
@@ -273,7 +281,8 @@ void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
 
 bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
   Replica& replica = w_.replica;
-  // An EMPTY replica drops what it is given.  If that counted, it would ask again without a pause.
+  // An EMPTY replica drops learned entries.  If a dropped entry counted as progress, the catch-up
+  // would fetch it again without a pause.
   const auto is_kept = [&](Position p) {
     return replica.begin_pending() || !replica.image().missing(p);
   };
@@ -308,8 +317,8 @@ void CatchUp::fill_round(Position to, const RetryLimit& patience, std::size_t fi
   scope.join();
 }
 
-// D8 switched back.  Mesos begins a position anew when it takes too long, since it sends nothing
-// twice; here messages are sent again, and this only keeps its pace.
+// Catches up as Mesos does (MesosCompat::d8).  Mesos never resends a message, and instead restarts
+// a position after a timeout.  holdfast resends, so the timeout here only imitates Mesos's pace.
 void CatchUp::fill_lowest(Position position, const RetryLimit& patience) {
   constexpr Duration kMesosTimeout = Duration::seconds(10);
   const Instant deadline = std::min(patience.deadline, w_.scheduler.now() + kMesosTimeout);
@@ -330,7 +339,7 @@ void CatchUp::follow() {
       chosen_rose_.wait();
       continue;
     }
-    // What is missing is usually on its way.
+    // The missing entries are usually in transit, so the replica waits before it fetches them.
     w_.scheduler.rest("behind");
     w_.scheduler.sleep_for(w_.options.fetch_delay);
     const Instant deadline = w_.scheduler.now() + w_.options.election_deadline;

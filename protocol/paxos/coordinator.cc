@@ -90,7 +90,8 @@ ElectResult Coordinator::elect() {
     return {.failure = Failure::kNotVoting};
   }
 
-  // Also when the caller's fiber is cancelled in the middle.
+  // This guard resets the state if the election does not succeed, even if the caller's fiber is
+  // cancelled.
   class Campaigning {
    public:
     explicit Campaigning(State& state) : state_(state) { state_ = State::kElecting; }
@@ -114,7 +115,8 @@ ElectResult Coordinator::elect() {
   }
   asked_ = true;
   ballot_ = ballot;
-  // While the round was made durable, others may have been promised lower and higher ballots.
+  // While ballots.next() waited for the disk, this replica may have promised other ballots.  Only a
+  // higher one supersedes this election.
   superseded_ = w_.replica.image().metadata().promised > ballot;
   w_.ports.tracer.record(EventKind::kElecting, {ballot.value});
   Position end;
@@ -132,7 +134,7 @@ ElectResult Coordinator::elect() {
   open_request();
   last_broadcast_ = w_.scheduler.now();
   w_.ports.tracer.record(EventKind::kElected, {ballot.value, end.value});
-  // Everything up to the end of the fill is chosen.
+  // The election has learned every position up to `end`, so all of them are chosen.
   w_.replica.on_chosen({ballot, end});
   work_.notify_all();
   return {.term = term_, .end = end};
@@ -140,7 +142,8 @@ ElectResult Coordinator::elect() {
 
 Failure Coordinator::campaign(Ballot ballot, Position& end) {
   Tracer& tracer = w_.ports.tracer;
-  // In which of its calls it is, those say.
+  // The note need not say which phase is running, because each call below adds its own note for the
+  // model checker.
   const StackNote note(w_.scheduler, "campaign", [&](StateHash& hash) {
     hash.add(ballot);
     hash.add(end);
@@ -165,14 +168,14 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
     case Phase::kAccepted:
       break;
   }
-  // Votes of this member's own replica count among what may have been chosen even when its answer
-  // was not among the first.
+  // `end` includes the end of this member's own replica, because its votes may be for chosen values
+  // even if its reply was not among the first quorum.
   promised_ = true;
   end = std::max(promised.end, w_.replica.image().voting_end());
   if (!w_.options.mesos_compat.d8) w_.replica.on_truncated(promised.begin);
   if (w_.replica.image().first_missing(Position{}) <= end) tracer.reach(Point::kElectFills);
-  // An election that cannot be won any more must not go on filling: its ballots would only stand in
-  // the way of the rival's.
+  // An election that can no longer be won stops filling, because its ballots would only obstruct
+  // the rival candidate.
   const auto lost = [this] { return superseded_ || abandoned_ != Failure::kNone; };
   const bool complete =
       catchup_.complete(end, CatchUp::Means::kFetchFill, RetryLimit{deadline_, lost});
@@ -230,7 +233,7 @@ Coordinator::Started Coordinator::start_append(std::uint64_t term,
   }
   Value value = Value::append(std::move(bytes), key);
   value.stamp.time_ms = time.ms;
-  // stamp() puts in the right position.
+  // Position::max() is a placeholder, which stamp() replaces once the entry has a position.
   if (time.is_unsure && w_.members.format() >= kFormat3) value.stamp.unsure_from = Position::max();
   return start(term, std::move(value));
 }
@@ -266,8 +269,8 @@ Coordinator::Started Coordinator::start(std::uint64_t term, Value&& value) {
   return pending;
 }
 
-// Each caller has its own share of what is pending: its fiber may be cancelled here, and another
-// may wait for the same.
+// Each caller shares ownership of the Pending, because one caller's fiber may be cancelled here
+// while another caller waits for the same write.
 WriteResult Coordinator::await(const Started& started) {
   if (const auto* const result = std::get_if<WriteResult>(&started)) return *result;
   const auto& pending = std::get<std::shared_ptr<Pending>>(started);
@@ -281,8 +284,8 @@ WriteResult Coordinator::not_elected(std::uint64_t term) const {
   return result;
 }
 
-// One for all writes of a term: that they are of this term is all an answer has to show.  Its
-// positions say which.
+// All writes of a term share one request id.  The id shows that a reply belongs to this term, and
+// the reply's positions say which writes it answers.
 void Coordinator::open_request() {
   HOLDFAST_REQUIRE(elected(), state_);
   request_ = w_.requests.open(
@@ -290,12 +293,14 @@ void Coordinator::open_request() {
         if (auto* written = std::get_if<WriteReply>(&reply)) on_write_reply(from.node, *written);
       },
       [this](NodeId member) { forget_votes(member); },
-      // on_members_changed() and go_on_with() see to the rest.
+      // A new member list needs no action here, because on_members_changed() and go_on_with()
+      // handle it.
       [] {});
 }
 
 void Coordinator::fill_window() {
-  // Without its own disk a coordinator can go on for as long as it has memory.
+  // A coordinator whose own disk stalls can go on with the votes of other members, but only until
+  // its unwritten entries reach the memory limit.
   if (changing_ || (w_.replica.overloaded() && !retiring_)) return;
   while (state_ == State::kElected && !queue_.empty() && window_.size() < w_.options.window) {
     put(std::move(queue_.front()));
@@ -303,8 +308,8 @@ void Coordinator::fill_window() {
   }
 }
 
-// Release 0.1.0 refuses stamps, so the first one waits for a list of members, which it refuses as
-// well.  Every entry after a stamped one is stamped.
+// Release 0.1.0 refuses both stamps and member lists, so the first stamp waits until the log has a
+// member list.  After the first stamped entry, every entry is stamped.
 void Coordinator::stamp(Value& value, Position position) {
   if (value.type != ValueType::kAppend) return;
   if (stamp_ || (value.stamp && w_.members.list())) {
@@ -320,7 +325,8 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.position = acknowledged_ + (window_.size() + 1);
   slot.pending = std::move(pending);
   const Instant now = w_.scheduler.now();
-  // The nap under way is counted as a whole when it ends.
+  // drive() adds its whole current sleep to `waited_`, including the part before this write, so the
+  // deadline gets one extra interval.
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
@@ -344,9 +350,10 @@ bool Coordinator::send_new() {
   return true;
 }
 
-// Not so much in one frame that what comes behind it waits for long, or that it is refused.
+// Sends the next unsent writes in one frame.  The frame's size is limited, because a large frame
+// would delay the messages behind it, or be refused by the receiver.
 void Coordinator::send_run() {
-  // More than what surrounds a value.
+  // This is an upper bound on the encoding overhead of one value.
   constexpr std::size_t kValueBytes = 64;
 
   HOLDFAST_REQUIRE(unsent_ > 0 && unsent_ <= window_.size(), unsent_, window_.size());
@@ -364,7 +371,7 @@ void Coordinator::send_run() {
   unsent_ -= request.rest.size() + 1;
   last_broadcast_ = w_.scheduler.now();
   request = w_.peers.broadcast_write(request_, std::move(request));
-  // Last: the replica may say something that makes this coordinator step down.
+  // The local replica is asked last, because its reply may make this coordinator step down.
   w_.replica.on_write({w_.options.self, w_.peers.boot(), request_}, request);
 }
 
@@ -386,7 +393,8 @@ Coordinator::Slot* Coordinator::slot_at(Position position) {
   return &window_[index];
 }
 
-// What was chosen with it stays chosen; a vote that still has to decide is asked for again.
+// Discards the votes of a member whose incarnation is outdated.  Chosen positions stay chosen.  For
+// the other positions, the next resend asks that member again.
 void Coordinator::forget_votes(NodeId member) {
   for (Slot& slot : window_) {
     if (slot.chosen) continue;
@@ -470,7 +478,8 @@ void Coordinator::count_vote(NodeId from, Slot& slot) {
   record(EventKind::kChosen, slot);
 }
 
-// Clients hear of their writes in the order of positions.
+// Acknowledges the chosen positions at the front of the window, so that clients get their results
+// in the order of positions.
 void Coordinator::acknowledge() {
   std::vector<std::shared_ptr<Pending>> done;
   done.reserve(window_.size());
@@ -495,14 +504,16 @@ void Coordinator::acknowledge() {
   if (window_.empty()) settled_.notify_all();
 }
 
-// Under the same ballot, which a quorum of the list before has promised:
-// docs/internals/proofs.md, 12.
+// Continues the term under the new member list.  No election is needed, because a quorum of the
+// previous list has promised the ballot (docs/internals/proofs.md, 12).
 void Coordinator::go_on_with(const MemberListPtr& list) {
-  // Its replica may hold no vote to learn it by.
+  // The local replica may not have voted for the list, in which case on_chosen() has not made it
+  // learn the list.
   w_.replica.take_over(list);
   decided_list_ = false;
   if (!w_.replica.has_membership()) {
-    // Nobody else may know yet that the list is chosen.
+    // This coordinator may be the only member that knows that the list is chosen, so it tells the
+    // others before it steps down.
     w_.peers.broadcast(RequestId{}, ChosenNotice{});
     step_down(Failure::kRemoved);
     return;
@@ -535,7 +546,8 @@ void Coordinator::step_down(Failure reason) {
   give_up_writes(reason);
 }
 
-// D3 switched back: only the refused write is over.
+// Imitates Mesos (MesosCompat::d3): after a rejection the coordinator gives up its writes, but
+// stays elected and continues under the winner's ballot.
 void Coordinator::go_on_as(Ballot winner) {
   give_up_writes(Failure::kRejected);
   w_.requests.close(request_);
@@ -544,7 +556,8 @@ void Coordinator::go_on_as(Ballot winner) {
 }
 
 void Coordinator::give_up_writes(Failure reason) {
-  // Never sent: these did not happen.
+  // A write that was sent has an unknown outcome.  A write that was never sent has certainly
+  // failed.
   const std::size_t sent = window_.size() - unsent_;
   for (std::size_t i = 0; i < window_.size(); ++i) {
     const Outcome outcome = i < sent ? Outcome::kUnknown : Outcome::kFailed;
@@ -586,8 +599,8 @@ ChangeResult Coordinator::change_members(MemberList next, const std::vector<Node
     hash.add(next.digest());
   });
 
-  // Also when the caller's fiber is cancelled in the middle; what is in the window stays alone
-  // there.
+  // This guard admits appends again, even if the caller's fiber is cancelled.  If the new list is
+  // already in the window, appends stay blocked, because the list must be alone there.
   class Changing {
    public:
     Changing(Coordinator& coordinator, std::uint64_t term) : of_(coordinator), term_(term) {
@@ -612,7 +625,7 @@ ChangeResult Coordinator::change_members(MemberList next, const std::vector<Node
     const Failure written = write_list(std::move(next));
     if (written != Failure::kNone) return {.failure = written};
   }
-  // An entry of the new list is chosen by a quorum that has the list on its disks.
+  // Once a NOP is chosen under the new list, a quorum of the new members has that list on disk.
   const Failure done = write(term, Value::nop()).failure;
   return {.failure = done == Failure::kNotElected ? stepped_down_for_ : done};
 }
@@ -621,10 +634,10 @@ bool Coordinator::writes_list() const {
   return !window_.empty() && window_.front().pending->value.list;
 }
 
-// By a quorum of the next list as well, as far as its members are there already: without one
-// nothing could be decided afterwards.
+// The members that confirm, together with the newcomers, must also be a quorum of `next`.
+// Otherwise nothing could be chosen after the change.
 ChangeResult Coordinator::confirm(const MemberList& next, const std::vector<NodeId>& required) {
-  // Appends wait, so not for as long as a write may take.
+  // Appends are blocked during the confirmation, so it gets only a part of `write_deadline`.
   const Duration patience = w_.options.write_deadline / 4;
   const std::uint64_t term = term_;
   std::size_t newcomers = 0;
@@ -679,10 +692,11 @@ bool Coordinator::retire() {
   return true;
 }
 
-// --- what happens around it
+// --- other events
 
 void Coordinator::close(Position upto) {
-  // More than any window: such a request is not about a write under way.
+  // No window is larger than this, so a request that reaches further cannot be about writes in
+  // flight, and is ignored.
   constexpr std::uint64_t kClosedMax = 4096;
   if (!elected()) return;
   const Position planned = acknowledged_ + (window_.size() + queue_.size());
@@ -717,7 +731,7 @@ void Coordinator::drive() {
     }
     resend_overdue(now);
     if (!elected()) continue;
-    // The disk may have taken what was too much.
+    // Appends that were queued while the replica was overloaded may fit into the window now.
     fill_window();
     if (last_broadcast_ + w_.options.chosen_interval <= now) {
       w_.peers.broadcast(RequestId{}, ChosenNotice{});
@@ -749,7 +763,8 @@ void Coordinator::on_implicit_promise(Ballot ballot) {
 }
 
 void Coordinator::on_learned(Position position) {
-  // Its own positions leave the window before the replica learns them.
+  // This coordinator acknowledges its own positions before the replica learns them.  So a learned
+  // position above `acknowledged_` was decided by another proposer.
   if (!elected() || position <= acknowledged_ || w_.options.mesos_compat.d3) return;
   w_.ports.tracer.reach(Point::kStepDownLearned);
   step_down(Failure::kLearned);

@@ -11,7 +11,8 @@ CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
   const std::size_t answer =
       std::min(bytes_, is_sized ? options_.catch_up_answer_bytes() : options_.fetch_bytes_max);
   const std::size_t each = last_.bytes / last_.positions;
-  // A little less than would fit, because an answer that is cut short leaves a gap.
+  // A request asks for slightly fewer positions than would fit, because a reply that is cut short
+  // leaves a gap.
   std::size_t positions = std::max<std::size_t>((answer - answer / 8) / each, 1);
   if (!is_sized) positions = std::min(positions, options_.fetch_positions_max);
   return {std::clamp<std::size_t>(bytes_ / (positions * each), 1, kRequestsMax),
@@ -29,14 +30,16 @@ void CopyWindow::on_reply(const FetchReply& reply) {
 bool CopyWindow::on_round(Duration taken) {
   if (present_.positions == 0) return false;
   last_ = std::exchange(present_, {});
-  // A timeout is made of this, and a round may have spanned a pause of the whole process.
+  // The time is capped because the timeout of fetches is derived from it, and the whole process may
+  // have been paused during the round.
   last_round_ = std::min(taken, options_.recovery_deadline);
   const Duration fastest = std::min(fastest_.value_or(taken), taken);
   const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / 2;
   const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
-  // If even the smallest window is slow, the window is not the cause.
+  // If even the smallest window is slow, the window is not the cause, so this round's time becomes
+  // the new baseline.
   fastest_ = is_slow && bytes_ == least ? taken : fastest;
-  // A window grows only as far as it is used.
+  // The window grows to at most twice the bytes that the last round really brought.
   const std::size_t wanted = is_slow ? bytes_ / 2 : std::max(bytes_, last_.bytes * 2);
   const std::size_t before =
       std::exchange(bytes_, std::clamp(wanted, least, options_.catch_up_bytes));
@@ -52,7 +55,8 @@ void CopyWindow::close() {
 Duration CopyWindow::pause(std::uint64_t appended) const {
   if (last_.positions < 2 * appended) return {};
   const auto share = static_cast<std::int64_t>(std::min<std::size_t>(options_.catch_up_share, 100));
-  // A round that waited for a silent member has cost the clients nothing.
+  // The time is capped because a long round has probably waited for a silent member, which did not
+  // slow the clients down.
   return std::min(last_round_, options_.heartbeat_interval) * (100 - share) / share;
 }
 

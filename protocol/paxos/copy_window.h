@@ -21,7 +21,7 @@ class CopyWindow {
 
   struct Round {
     std::size_t requests = 0;
-    // Of each request.
+    // These two limits apply to each request.
     std::size_t positions = 0;
     std::uint64_t bytes_max = 0;
   };
@@ -55,7 +55,7 @@ class CopyWindow {
   // 0 until a round has been answered.
   std::size_t bytes_ = 0;
 
-  // What the present round has brought so far, and what the last one did.
+  // Counts the data that a round has received.
   struct Received {
     std::size_t positions = 0;
     std::size_t bytes = 0;

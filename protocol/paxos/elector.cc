@@ -10,19 +10,19 @@ namespace holdfast {
 
 namespace {
 
-// A preferred member is healthy when it was ready for so many election timeouts on end.  Doubles
-// with every hand-over that this member has made, up to a limit: whoever does not keep what it was
-// given is not given it again soon.
+// The coordinator hands over to a preferred member that has been ready for this many election
+// timeouts in a row.  The number doubles with each hand-over by this member, up to a limit, so that
+// a member that keeps losing the role is offered it less often.
 constexpr std::uint64_t kHealthyTimeouts = 4;
 constexpr unsigned kHealthyDoublingsMax = 6;
 
-// A disk that has finished nothing for so many election timeouts, and has something to do, does not
-// count on being there.
+// A disk counts as stalled if it has had work, but has finished no batch, for this many election
+// timeouts.
 constexpr std::uint64_t kStalledTimeouts = 2;
 
-// Where the connection to the coordinator ended, those who run are kept apart by times between
-// these parts of an election timeout: all others notice within the first, and an election takes
-// less than the second.
+// After the connection to the coordinator has ended, a member waits between 1/32 and 1/8 of an
+// election timeout before it canvasses, so that candidates do not collide.  All members notice the
+// disconnection within the first time, and an election takes less than the second.
 constexpr std::int64_t kDisconnectedLeast = 32;
 constexpr std::int64_t kDisconnectedMost = 8;
 
@@ -44,16 +44,17 @@ std::optional<NodeId> Elector::coordinator() const {
   return known_coordinator_.node;
 }
 
-// --- what is heard
+// --- incoming messages
 
-// By the same rule for this member's own election and for others'.
+// Returns true if this member would support an election.  The same rule applies to its own
+// candidacy and to that of another member.
 bool Elector::supports() const {
   return voting() && silent_ >= patience_ && !coordinator_.elected() && !coordinator_.electing();
 }
 
-// One candidate at a time, so that of two that canvass at once one runs, and no more.  Only for
-// half a timeout, and no longer for being asked again: a candidate that cannot hear the answers
-// must not keep others from running.
+// A member supports one candidate at a time, so that at most one of two simultaneous canvasses
+// succeeds.  The support lasts half a timeout, and repeated requests do not extend it, because a
+// candidate that cannot receive the replies must not block other candidates.
 bool Elector::supports_only(NodeId candidate) {
   if (!supports()) return false;
   if (favoured_for_ == 0) {
@@ -64,14 +65,16 @@ bool Elector::supports_only(NodeId candidate) {
 }
 
 void Elector::heard(const KnownCoordinator& belief) {
-  // Deposed: this replica has promised a higher ballot since.
+  // The sender has been deposed if this member has promised, or heard of, a higher ballot.
   if (belief.ballot < promised() || belief.ballot < known_coordinator_.ballot) return;
-  // Sent before the hand-over, and overtaken by it.
+  // Messages that a coordinator sent before it handed over may arrive late, and are not signs of
+  // life.
   if (belief.ballot <= over_) return;
   known_coordinator_ = belief;
   silent_ = 0;
   disconnected_ = false;
-  // Where the application decides, an election is its own affair.
+  // An election that the application has started is not abandoned for a sign of another
+  // coordinator.
   if (on()) coordinator_.forgo();
   state_changed_.notify_all();
 }
@@ -87,19 +90,21 @@ void Elector::on_heartbeat(const Asker& asker, const Heartbeat& heartbeat) {
     w_.ports.tracer.reach(Point::kStepDownPromise);
     coordinator_.abandon(Failure::kHigherPromise);
   }
-  // A quorum of those that cannot vote would be of no use to a coordinator.
+  // Only voters answer, because a coordinator that reaches only members without a vote cannot
+  // write, and should step down.
   if (voting()) w_.peers.answer(asker, HeartbeatReply{promised(), ready()});
 }
 
-// A candidate that this replica has promised is given the time to finish.
+// A promise to another candidate counts as a sign of life, so that the candidate has time to finish
+// its election.
 void Elector::on_implicit_promise(Ballot ballot) {
   const bool own = coordinator_.electing() && coordinator_.ballot() == ballot;
   if (!own) heard({NodeId{}, ballot});
 }
 
-// A process that ends closes its connections, so nobody needs to wait for its silence.  That the
-// connection ended and the process did not costs a few questions: whoever hears the coordinator
-// still does not support an election.
+// A process that ends closes its connections, so this member need not wait for the election
+// timeout.  If the coordinator is in fact alive, the only cost is a canvass, because the members
+// that still hear the coordinator refuse their support.
 void Elector::on_disconnect(NodeId member) {
   if (!on() || known_coordinator_.node != member || coordinator_.claims()) return;
   w_.ports.tracer.reach(Point::kDisconnected);
@@ -109,7 +114,7 @@ void Elector::on_disconnect(NodeId member) {
   state_changed_.notify_all();
 }
 
-// The envelope that asks has said what is chosen.
+// `peers.chosen()` is up to date here, because the envelope of the heartbeat has just raised it.
 bool Elector::ready() const {
   const Position missing = w_.replica.image().first_missing(Position{});
   return !disk_lags_ && !unfit() &&
@@ -188,8 +193,8 @@ void Elector::beat() {
         [](NodeId) {},
         [] {});
   }
-  // A member whose disk lags for a moment says that it is not ready, like one without space.  It
-  // gets as long to be ready again as at the start of a term.
+  // A member whose disk lags for a moment reports "not ready", just like a member without space.
+  // Resetting `beats_` gives it as long to become ready again as at the start of a term.
   beats_ = fittest_other() ? 0 : std::min(beats_ + 1, kBeatsToAnswer);
   known_coordinator_ = {w_.options.self, ballot};
   silent_ = 0;
@@ -208,8 +213,8 @@ void Elector::beat() {
   consider_hand_over();
 }
 
-// One request for the whole term: an answer that takes longer than an interval still says that its
-// sender is there.
+// All heartbeats of a term share one request id, so a reply that takes longer than an interval
+// still shows that its sender is alive.
 void Elector::on_heartbeat_reply(NodeId from, const HeartbeatReply& reply) {
   if (!coordinator_.claims() || coordinator_.ballot() != heartbeat_ballot_) return;
   if (reply.promised > heartbeat_ballot_) {
@@ -244,7 +249,8 @@ std::size_t Elector::rank(NodeId id) const {
   return static_cast<std::size_t>(std::find(order.begin(), order.end(), id) - order.begin());
 }
 
-// The first in the order of preference; the others in the order of their ids.
+// Returns the most preferred of the other members that are ready.  Among members of equal rank, the
+// lowest id wins.
 std::optional<NodeId> Elector::fittest_other() const {
   std::optional<NodeId> best;
   for (const NodeId id : configuration().members) {
@@ -254,7 +260,8 @@ std::optional<NodeId> Elector::fittest_other() const {
   return best;
 }
 
-// One that lags or is short of space is better than an election.
+// If no member is ready, any member that answers is chosen, because handing over to a member that
+// lags or is short of space is better than waiting for an election.
 std::optional<NodeId> Elector::successor() const {
   if (const auto fit = fittest_other()) return fit;
   std::optional<NodeId> best;
@@ -291,7 +298,7 @@ void Elector::hand_over_soon(NodeId to) {
 
 bool Elector::hand_over(NodeId to) {
   HOLDFAST_REQUIRE(to != w_.options.self, to);
-  // It may have been removed since the caller looked.
+  // The member `to` may have been removed since the caller chose it.
   if (!configuration().contains(to)) return false;
   const Ballot ballot = coordinator_.ballot();
   if (!coordinator_.retire()) return false;
@@ -308,7 +315,8 @@ void Elector::run() {
   if (!on()) return;
   while (true) {
     if (!told_to_run() && !(wait_for_turn() && canvass())) continue;
-    // Others learn at once whom to send their clients to.
+    // A new coordinator sends a heartbeat at once, so that the other members know where to redirect
+    // their clients.
     if (coordinator_.elect().ok()) beat();
   }
 }
@@ -316,7 +324,7 @@ void Elector::run() {
 bool Elector::told_to_run() {
   const auto ballot = std::exchange(told_by_, std::nullopt);
   if (!ballot) return false;
-  // A copy of the message that came late; what it speaks of is over.
+  // The HandOver is late or a duplicate if an election has taken place since it was sent.
   if (promised() > *ballot || coordinator_.elected()) {
     w_.ports.tracer.reach(Point::kHandOverLate);
     return false;
@@ -324,8 +332,8 @@ bool Elector::told_to_run() {
   return true;
 }
 
-// Each rank has its part of a timeout, so that a preferred member's turn comes first; those of one
-// rank are kept apart by chance.
+// Each rank gets its own part of the timeout, so that a preferred member canvasses first.  Members
+// of the same rank are separated by a random delay.
 Duration Elector::draw_pause() {
   const auto& order = w_.options.preference;
   const bool all_named = std::ranges::all_of(configuration().members, [&](NodeId id) {
@@ -337,7 +345,7 @@ Duration Elector::draw_pause() {
   const Duration timeout = w_.options.election_timeout;
   const Duration least = disconnected_ ? timeout / kDisconnectedLeast : Duration();
   const Duration part = ((disconnected_ ? timeout / kDisconnectedMost : timeout) - least) / ranks;
-  // Behind everybody who could take appends.
+  // An unfit member waits until all members that could take appends have had their turn.
   if (unfit()) {
     return least +
            w_.ports.random.between(RandomStream::kElection, part * ranks, part * (2 * ranks));
@@ -345,8 +353,9 @@ Duration Elector::draw_pause() {
   return least + w_.ports.random.between(RandomStream::kElection, part * mine, part * (mine + 1));
 }
 
-// Waits until no coordinator was heard of for an election timeout, and then for this member's turn.
-// False: somebody was heard of meanwhile, or another member runs, or this one is told to.
+// Waits until no coordinator has been heard for an election timeout, and then for this member's
+// turn.  Returns false if a coordinator or candidate is heard meanwhile, if this member supports
+// another candidate, or if a HandOver arrives.
 bool Elector::wait_for_turn() {
   while (!supports()) {
     const NotedWait wait(w_.scheduler, "for silence");
@@ -366,7 +375,7 @@ bool Elector::wait_for_turn() {
 bool Elector::canvass() {
   HOLDFAST_REQUIRE(supports(), silent_);
   w_.ports.tracer.record(EventKind::kCanvassing, {promised().value});
-  // What others said in the canvass before may be over.
+  // The coordinator that other members named in the previous canvass may be gone by now.
   known_coordinator_.node = NodeId{};
   Gather<CanvassReply> gather(w_.scheduler);
   bool ended = false;
@@ -408,8 +417,8 @@ bool Elector::canvass() {
                         : refusals > 0 ? Point::kCanvassRefused
                                        : Point::kCanvassUnanswered);
   w_.ports.tracer.record(EventKind::kCanvassed, {supporters, won ? 1u : 0u});
-  // Others follow one that is alive: only this member's connection has ended, and to ask again at
-  // once would be noise.
+  // If the other members still follow a coordinator, only this member's connection to it has ended.
+  // The next canvass then waits the normal time, not the short time after a disconnection.
   if (!won && known_coordinator_.node != NodeId{}) disconnected_ = false;
   return won;
 }
@@ -422,8 +431,9 @@ Quorum::Verdict Elector::count(const std::vector<std::pair<NodeId, CanvassReply>
   return configuration().quorum().decide(supporters, replies.size() + 1 - supporters);
 }
 
-// What others promised, for this member's next ballot; and whom they follow, for redirects.  That
-// is hearsay, and no sign of life.
+// Takes two things from a reply: the sender's promise, which this member's next ballot must exceed,
+// and the coordinator that the sender follows.  That coordinator is used only for redirects, and
+// does not count as a sign of life.
 void Elector::observe(const CanvassReply& reply) {
   w_.ballots.observe(reply.promised);
   if (reply.coordinator == NodeId{} || reply.coordinator == w_.options.self ||

@@ -38,7 +38,8 @@ class Steps {
       if (!contains(now_.goal, member) && member.id != self_) return without(member);
     for (const ListedMember& member : now_.members) {
       if (contains(now_.goal, member)) continue;
-      // A coordinator that cannot hand over writes the list instead, and steps down.
+      // The coordinator leaves last, after a hand-over.  If it cannot hand over, it writes
+      // `step.next` itself and then steps down.
       MemberStep step = without(member);
       if (step.kind == MemberStep::Kind::kWrite) step.kind = MemberStep::Kind::kHandOver;
       return step;
@@ -88,7 +89,7 @@ class Steps {
       return wait("id " + std::to_string(newcomer.id.value) + " has been used too often");
     }
     if (next.find(newcomer.id) != nullptr) {
-      // The holder of its id leaves first.
+      // The member that has the newcomer's id must leave first.
       return newcomer.id == self_ ? wait("this member has the id of a newcomer")
                                   : without(*next.find(newcomer.id));
     }
@@ -97,7 +98,8 @@ class Steps {
     return write(std::move(next));
   }
 
-  // The goal goes with the last step, and brings the addresses that are wanted.
+  // Returns the step that writes `next`, or waits if `next` would have no quorum of voters.  The
+  // last step also copies the addresses from the goal, and clears the goal.
   MemberStep write(MemberList next) const {
     const Quorum quorum(next.members.size());
     std::size_t ready = 0;
@@ -146,7 +148,8 @@ bool give_ids(MemberList& list) {
   for (ListedMember& member : list.goal) {
     if (member.id != NodeId{}) continue;
     NodeId best;
-    // An id's number rises whenever a member joins or leaves under it, and is 0 until then.
+    // The incarnation of an id starts at 0 and rises whenever a member joins or leaves under the
+    // id, so the lowest incarnation marks the least used id.
     for (NodeId id{1}; id != NodeId{}; ++id.value) {
       if (is_free(id) && (best == NodeId{} || list.known.of(id) < list.known.of(best))) best = id;
     }

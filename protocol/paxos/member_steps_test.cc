@@ -13,7 +13,7 @@ using StepKind = MemberStep::Kind;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-// A founder, or with a directory somebody who joins or joined later.
+// Returns a founder or, if `directory` is given, a newcomer or a member that joined later.
 ListedMember member(std::uint8_t id, std::uint64_t directory = 0) {
   return {.id = {id}, .first_life = {}, .directory = {directory}};
 }
@@ -68,7 +68,8 @@ TEST(MemberSteps, silent_members_leave_first) {
   EXPECT_THAT(ids(step.next), ElementsAre(1, 2));
 }
 
-// {1, 2} with 1 on its way back from a lost disk could never bring it back.
+// In the list {1, 2}, member 1 could never finish its recovery, because it needs a quorum of other
+// members.
 TEST(MemberSteps, no_step_leads_to_a_list_without_a_quorum_that_votes) {
   const MemberList now = list({member(1), member(2), member(3)}, {member(1), member(2)});
   auto standing = all_ready(now);

@@ -10,7 +10,7 @@
 namespace holdfast {
 namespace {
 
-// How many answers of each kind, and whether they decide the phase.
+// Counts the replies of each kind, and says whether they decide the phase.
 struct Tally {
   Quorum quorum;
   std::size_t accepts = 0;
@@ -36,8 +36,9 @@ struct Tally {
     }
   }
 
-  // None: wait for more.  A refusal decides only with a quorum of votes or when no quorum of
-  // accepts can come any more, so that one far-sighted member cannot stop the others at once.
+  // Returns nullopt if more replies are needed.  A rejection decides the phase only once a quorum
+  // has accepted or rejected, or once a quorum of accepts is impossible.  So a single member with a
+  // higher promise cannot end the phase at once.
   std::optional<Phase> decided() const {
     if (learned) return Phase::kLearned;
     if (truncates > 0) return Phase::kTruncated;
@@ -54,7 +55,7 @@ Tally tally(Quorum quorum, const std::vector<std::pair<NodeId, Reply>>& replies,
   HOLDFAST_REQUIRE(replies.size() <= quorum.members(), replies.size(), quorum.members());
   Tally tally{.quorum = quorum};
   for (const auto& [from, reply] : replies) {
-    // An outcome instead of a vote (D6): no vote is counted, none is needed.
+    // A reply with the learned value is not a vote (D6), but it decides the phase by itself.
     if (learned(reply)) {
       tally.learned = true;
     } else {
@@ -92,8 +93,9 @@ std::vector<NodeId> accepted_by(const std::vector<std::pair<NodeId, PromiseReply
   return members;
 }
 
-// Appends wait for the confirmation before a new list, and a member that misses a few entries does
-// not answer until it has them.
+// Returns the delay before the first resend.  It is short for the confirmation before a new member
+// list, because appends wait for it, and a member that lacks a few entries answers only when it is
+// asked again.
 Duration first_resend(const Message& message, const NodeOptions& options) {
   const auto* const promise = std::get_if<PromiseRequest>(&message);
   if (promise == nullptr || !promise->whole) return options.resend_min;
@@ -235,8 +237,9 @@ void Proposer::skip_truncated(Position position, const Begin& begin) {
 }
 
 bool Proposer::fill(Position position, const RetryLimit& patience) {
-  // Rivals for one position get in each other's way until one of them finishes between two attempts
-  // of the others.  How long that takes depends on how many there are, so the pauses grow.
+  // Proposers that compete for one position obstruct each other, until one finishes between two
+  // attempts of the others.  More competitors need longer pauses, so the backoff doubles up to this
+  // factor.
   constexpr std::int64_t kBackoffGrowthMax = 64;
   std::int64_t growth = 1;
   const StackNote note(w_.scheduler, "fill", [&](StateHash& hash) {
@@ -247,7 +250,8 @@ bool Proposer::fill(Position position, const RetryLimit& patience) {
   while (w_.replica.image().missing(position)) {
     if (patience.over(w_.scheduler.now())) return false;
     if (fill_once(position, patience)) {
-      // Learned; or truncated, which is known once the tombstone is durable.
+      // The position is now learned or truncated.  A truncation takes effect only when its
+      // tombstone is durable, so the fiber may have to wait.
       const NotedWait wait(w_.scheduler, "until it is known");
       maybe(w_.replica.progress().await_until(
           patience.deadline, [&] { return !w_.replica.image().missing(position); }));
@@ -262,20 +266,21 @@ bool Proposer::fill(Position position, const RetryLimit& patience) {
   return true;
 }
 
-// A later election found nothing chosen here, and none of its quorum votes below its ballot any
-// more: what an earlier coordinator wrote is void.  Its client may have appended it again since.
+// A vote is void if a later election found nothing chosen at its position, because that election's
+// quorum no longer votes at lower ballots.  A fill must not adopt such a vote, since the client may
+// have appended the entry again (docs/internals/proofs.md, 7).
 bool Proposer::is_void(Position position, const Action& vote) const {
   if (w_.options.mesos_compat.d14) return false;
   const ChosenUpto& settled = w_.peers.chosen();
   return position > settled.upto && vote.performed < settled.ballot;
 }
 
-// One attempt under a ballot of its own.
+// Runs both Paxos phases once, under a fresh ballot.  Returns true if the position is decided.
 bool Proposer::fill_once(Position position, const RetryLimit& patience) {
   Tracer& tracer = w_.ports.tracer;
   const Ballot ballot = w_.ballots.next();
-  // The disk may have taken longer than anybody waits for the outcome: then the ballot would only
-  // stand in somebody else's way.
+  // The caller may have given up while ballots.next() waited for the disk.  The ballot would then
+  // only obstruct other proposers.
   if (patience.over(w_.scheduler.now())) return false;
   const Instant deadline = patience.deadline;
   const StackNote note(w_.scheduler, "ballot", [&](StateHash& hash) { hash.add(ballot); });
@@ -308,7 +313,8 @@ bool Proposer::fill_once(Position position, const RetryLimit& patience) {
     tracer.reach(Point::kFillVoid);
     promised.action.reset();
   }
-  // PMS P2c: the value of the highest ballot among a quorum's answers, or any if there is none.
+  // Rule P2c of "Paxos Made Simple": propose the value of the highest vote that the quorum
+  // reported.  If there is no vote, any value is allowed, so propose a NOP.
   tracer.reach(promised.action ? Point::kFillAdopts : Point::kFillNop);
   const Value value = promised.action ? *promised.action->value : Value::nop();
   WriteOutcome written = write(ballot, position, value, deadline);
@@ -356,7 +362,7 @@ std::vector<Proposer::PeerStatus> Proposer::interview(const RecoverRequest& requ
   }
 }
 
-// Until the members change: then `heard` is empty.
+// Asks the members under one member list.  If the list changes, this returns with `heard` empty.
 void Proposer::interview_once(const RecoverRequest& request,
                               Instant deadline,
                               const Until& enough,
@@ -378,7 +384,7 @@ void Proposer::interview_once(const RecoverRequest& request,
           w_.ports.tracer.reach(Point::kDuplicateAnswer);
           return;
         }
-        // By member, so that nothing depends on who was faster.
+        // `heard` is sorted by member id, so that no decision depends on the order of arrival.
         const auto after =
             std::ranges::find_if(heard, [&](const PeerStatus& t) { return from.node < t.member; });
         heard.insert(after, {from.node, from.boot, from.incarnation, from.knows_voting, *reply});
@@ -459,7 +465,8 @@ void Proposer::fetch(const FetchRequest& request,
     enough = sink(*reply) || enough;
     answered.notify_all();
   };
-  // What is learned is true whoever says it: nothing is forgotten.
+  // Learned values are true in every incarnation and under every member list, so no reply is ever
+  // discarded.
   OpenRequest open(w_.requests, take, [](NodeId) {});
   w_.peers.broadcast(open.id(), request, wanted);
   const StackNote note(w_.scheduler, "fetch", [&](StateHash& hash) {

@@ -12,12 +12,12 @@ void Requests::on_reply(const ReplySender& from, RequestId id, Message& reply) {
     tracer_.reach(Point::kStaleAnswer);
     return;
   }
-  // A copy, because the sink may close its request.
+  // The sink is copied because it may close its own request, which destroys the original.
   const Sink sink = it->second.sink;
   sink(from, reply);
 }
 
-// Forgetting closes no request.
+// A `forget` callback never closes a request, so the loop may iterate over `open_` directly.
 void Requests::on_succession(NodeId member) {
   for (auto& [id, open] : open_)
     open.forget(member);
