@@ -6,14 +6,16 @@
 namespace holdfast {
 namespace {
 
-// More than one, since both histories may have the same at a position: a NOP, or what a client has
-// appended again.
+// Several positions are compared, because diverged logs may agree at a single position, for example
+// on a NOP or on an entry that a client appended again.
 constexpr std::uint64_t kPositions = 8;
 
-// Rounds of questions in which others may turn up who share this member's history.
+// A difference must persist for this many rounds, because members that share this member's log may
+// answer late.
 constexpr int kRounds = 3;
 
-// Of one position.  A tombstone stands for whatever was there.
+// Compares two learned records of the same position.  A tombstone replaces a truncated value, so it
+// matches any value.
 bool same(const Action& a, const Action& b) {
   return a.value->tombstone || b.value->tombstone || *a.value == *b.value;
 }
@@ -54,7 +56,8 @@ void Comparison::run() {
   }
 }
 
-// The same positions each time: above them a catch-up takes over what the others have.
+// Every round compares the same positions.  Later ones would hide the difference, because a
+// catch-up copies them from the other members.
 Comparison::Result Comparison::compare_often(Position first, Position last) {
   for (int round = 1;; ++round) {
     const Result result = compare(first, last);
@@ -66,10 +69,10 @@ Comparison::Result Comparison::compare_often(Position first, Position last) {
 Comparison::Result Comparison::compare(Position first, Position last) {
   HOLDFAST_REQUIRE(first <= last, first, last);
   if (w_.members.count() == 1) return Result::kSame;
-  // An answer has a limit in bytes, so large entries take several questions.
+  // The size of a reply is limited, so large entries need several requests.
   while (true) {
     std::vector<FetchReply> others;
-    // The first position that is neither in an answer nor truncated by its sender.
+    // `unanswered` is the first position that no member has either sent or truncated.
     Position unanswered = first;
     proposer_.fetch(
         {first, last},

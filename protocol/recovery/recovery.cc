@@ -17,8 +17,8 @@ std::size_t count(const std::vector<Proposer::PeerStatus>& heard, Status status)
       heard, status, [](const Proposer::PeerStatus& t) { return t.reply.status; }));
 }
 
-// Two answers of one boot of a member, in two rounds of which one was asked after the other was
-// over: in between, the member was what it said.
+// Returns true if the member of `t` also answered in the round `first`, from the same boot.  If the
+// second round began after the first had ended, the member had its reported state in between.
 bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer::PeerStatus& t) {
   const auto before = std::ranges::find(first, t.member, &Proposer::PeerStatus::member);
   return before != first.end() && before->boot == t.boot;
@@ -94,7 +94,8 @@ void Recovery::run() {
         attend_first_start();
         break;
       case Status::kRecovering:
-        // A directory that Mesos left in the middle of its recovery has no number to register yet.
+        // A directory that Mesos left in the middle of a recovery has no incarnation yet, so it
+        // starts like an empty one.
         if (report_.incarnation == Incarnation{} && !w_.options.mesos_compat.d2) {
           attend_first_start();
         } else {
@@ -133,8 +134,9 @@ void Recovery::vote_until_outnumbered() {
   }
 }
 
-// A directory that was renumbered votes under a number that the others take for one of a life that
-// was lost.  Only an old copy of it could be harmed: it would be taken for the last that voted.
+// Tells the other members that this member's incarnation votes.  After a renumbering they know the
+// new incarnation only as registered, as if it had been lost before it voted.  An old copy of this
+// directory could then pass for the last one that voted.
 void Recovery::announce() {
   constexpr std::int64_t kPauseGrowthMax = 64;
   const Incarnation mine = w_.replica.image().metadata().incarnation;
@@ -164,14 +166,16 @@ void Recovery::announce() {
   }
 }
 
-// Of this member's own answer too much would be made: it knows no number but its own.
+// This member's own reply is not counted, because it knows only its own incarnation and would
+// always vouch for itself.
 template <typename Which>
 std::size_t Recovery::count_others(const PeerStatuses& heard, Which which) const {
   return static_cast<std::size_t>(std::ranges::count_if(
       heard, [&](const PeerStatus& t) { return t.member != w_.options.self && which(t); }));
 }
 
-// It may be known under a higher number itself: that of a life that was lost before it voted.
+// A member that is itself outnumbered still counts as voting, unless a higher incarnation of it has
+// been confirmed to vote.
 bool Recovery::votes(const PeerStatus& t) const {
   return t.reply.status == Status::kVoting && t.incarnation >= w_.peers.seen().voted(t.member);
 }
@@ -180,9 +184,10 @@ bool Recovery::vouches(const PeerStatus& t) const {
   return votes(t) && t.knows_voting <= w_.replica.image().metadata().incarnation;
 }
 
-// Whether a later life of this member may have voted: that takes a quorum of others that were told
-// so before.  If so many know of none that the rest are no quorum, there was none.  A life that was
-// lost on its way to vote may have told its number to anybody.
+// Finds out whether a later incarnation of this member may have voted.  Before it votes, an
+// incarnation is confirmed by a quorum of the other members.  So if q - 1 of them know of no such
+// confirmation, none has voted.  A mere registration proves nothing, because that incarnation may
+// have been lost before it voted.
 Recovery::Current Recovery::ask_whether_current() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
   const auto doubts = [mine](const PeerStatus& t) { return t.knows_voting > mine; };
@@ -201,16 +206,17 @@ Recovery::Current Recovery::ask_whether_current() {
       Proposer::Witnesses::kAny));
 }
 
-// Nobody ever voted under a higher number: a life of this member that was lost in turn has told a
-// few.  Those few must be able to count this one again, and it has lost nothing.  Any quorum of
-// others that a later life asks meets one of these, so with this member they need to be no more
-// than a quorum.
+// Gives this member a new incarnation while it keeps voting.  The higher incarnation that some
+// members know was lost before it voted, but makes them discard this member's votes.  Registering
+// with q - 1 other members is enough, because any quorum that a later incarnation asks includes one
+// of them.
 void Recovery::renumber() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
   if (too_often()) return;
   w_.ports.tracer.reach(Point::kRenumberedVoting);
   const Incarnation seen = w_.peers.seen().of(w_.options.self);
-  // Unless it is the one that was registered with some already.
+  // If the highest known incarnation is the one that an earlier attempt began to register, this
+  // attempt uses it again.
   if (seen != next_) {
     if (!countable(seen)) return;
     next_ = {static_cast<std::uint16_t>(seen.value + 1)};
@@ -221,9 +227,10 @@ void Recovery::renumber() {
   w_.replica.renumber(next_);
 }
 
-// With this member, which takes note at once, as many as may be needed to vouch for each other: two
-// that are both outnumbered could not wait for a consistent quorum.  So that it is one all the same
-// they are asked twice: between the rounds all of them, in lives that go on, know the number.
+// Registers `number` with q - 1 other members, which form a quorum together with this member.
+// Their replies need not be consistent (docs/internals/proofs.md, 10), or two outnumbered members
+// would wait for each other forever.  Instead they are asked twice in the same boots, which proves
+// that all of them knew the number at one moment between the rounds.
 bool Recovery::register_twice(Incarnation number) {
   HOLDFAST_REQUIRE(number > w_.replica.image().metadata().incarnation, number);
   const RecoverRequest request{.registering = number};
@@ -249,8 +256,8 @@ bool Recovery::register_twice(Incarnation number) {
       .has_value();
 }
 
-// The directory is an old copy of one that was lost since.  What it still has is as true as ever,
-// but its promises may be out of date: it comes back as if it had lost its disk.
+// The directory is an old copy of one that was lost later.  Its records are still true, but it may
+// lack promises, so the member recovers as if it had lost its disk.
 void Recovery::start_over() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
   if (too_often()) return;
@@ -277,14 +284,15 @@ bool Recovery::countable(Incarnation above) {
   return false;
 }
 
-// The node stops, which cancels this fiber.
+// Stops the node.  That cancels this fiber, so the function does not return.
 void Recovery::give_up(std::string why) {
   listener_.on_store_failed({StoreError::Kind::kForeign, std::move(why)});
   outnumbered_.wait();
 }
 
-// Requires: a quorum of other VOTING members has answered this boot, so that the number is above
-// every one that was ever registered: a number that ran ballots must not run others again.
+// Takes the next incarnation.  Requires: a quorum of other VOTING members has answered this boot,
+// so that the new incarnation is above all registered ones.  Otherwise ballots, which contain the
+// incarnation, could be used twice.
 void Recovery::take_number() {
   if (w_.options.mesos_compat.d2) {
     w_.ports.tracer.reach(Point::kRecoveryBegins);
@@ -309,7 +317,8 @@ void Recovery::attend_first_start() {
   if (is_over()) return;
   const std::size_t voting = count(heard, Status::kVoting);
   const bool all = heard.size() == members().members.size();
-  // A number of its own is a life that was lost: it may have voted.
+  // A STARTING member may vote as soon as another member does, unless its id is outnumbered.  In
+  // that case a lost directory of this member may have voted, and the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
     w_.replica.become_voting();
@@ -320,7 +329,8 @@ void Recovery::attend_first_start() {
     return;
   }
   const bool nobody = voting == 0 && count(heard, Status::kRecovering) == 0;
-  // Later there are entries, whatever those who answer remember.
+  // A log whose member list has changed already has entries, so this cannot be its first start,
+  // whatever the members report.
   const bool first_start = w_.options.auto_initialise == AutoInitialise::kOn && all && nobody &&
                            !outnumbered() && w_.members.version() == 0;
   using Wait = RecoveryReport::Wait;
@@ -345,9 +355,9 @@ void Recovery::attend_first_start() {
   pause();
 }
 
-// One round of answers is not enough: while it lasts, members may lose their disks and come back in
-// turn, each seen at the moment it was EMPTY.  Two rounds in which every member is EMPTY or
-// STARTING in the same boot have a moment between them at which all were, together.
+// One round of replies is not enough, because members may lose their disks and recover in turn, and
+// each may happen to answer while it is EMPTY.  If every member is EMPTY or STARTING in two rounds
+// and in the same boot, all of them were so at one moment between the rounds.
 bool Recovery::confirm_all_empty(const PeerStatuses& first) {
   const auto unborn = [](const PeerStatus& t) {
     return t.reply.status == Status::kEmpty || t.reply.status == Status::kStarting;
@@ -422,7 +432,8 @@ void Recovery::recover() {
   w_.ports.tracer.reach(Point::kRecoveryDone);
 }
 
-// False: the number has to be taken anew.
+// Learns every position up to `end`.  Returns false if the recovery must begin again, for example
+// because this member was outnumbered meanwhile.
 bool Recovery::learn_up_to(Position end) {
   constexpr std::int64_t kSpanGrowthMax = 64;
   const LogImage& image = w_.replica.image();
@@ -442,8 +453,8 @@ bool Recovery::learn_up_to(Position end) {
       heard = w_.peers.chosen();
       quiet_since = now;
     }
-    // Where everything is chosen a ballot deposes nobody; where nobody coordinates, there is
-    // nobody.
+    // Ballots could depose a coordinator, so they run only if the whole range is known to be
+    // chosen, or if no coordinator has made progress for `close_deadline`.
     const bool settled = heard.ballot != Ballot{} && heard.upto >= end;
     const bool alone = quiet_since + w_.options.close_deadline <= now;
     if (alone && !settled) w_.ports.tracer.reach(Point::kRecoveryBallots);
@@ -451,7 +462,8 @@ bool Recovery::learn_up_to(Position end) {
     const RetryLimit patience{now + span, [this] { return outnumbered() || is_over(); }};
     if (catchup_.complete(end, means, patience)) return !outnumbered() && !is_over();
     if (means == CatchUp::Means::kFetchFill) {
-      // Ballots that are given up before they can be answered only keep the disks busy.
+      // The next attempt gets more time, because ballots that expire before they are answered only
+      // keep the disks busy.
       span = std::min(span * 2, w_.options.recovery_deadline * kSpanGrowthMax);
       continue;
     }
@@ -462,9 +474,9 @@ bool Recovery::learn_up_to(Position end) {
   }
 }
 
-// From its first vote on this life must not be taken for one that was lost: q others that know of
-// it meet any q - 1 that an old copy of a directory could ask.  False: the number has to be taken
-// anew.
+// Tells q other members that this incarnation is about to vote.  Any q - 1 members that an old copy
+// of the directory asks then include one that knows it.  Returns false if the recovery must begin
+// again.
 bool Recovery::confirm() {
   report_.wait = RecoveryReport::Wait::kConfirmation;
   const RecoverRequest request{.registering = w_.replica.image().metadata().incarnation,
@@ -479,7 +491,7 @@ bool Recovery::confirm() {
   return false;
 }
 
-// --- asking
+// --- status requests
 
 Recovery::PeerStatuses Recovery::ask(const RecoverRequest& request) {
   const std::size_t all = members().members.size();
@@ -502,7 +514,8 @@ void Recovery::note(const PeerStatuses& heard) {
   report_.empty = count(heard, Status::kEmpty);
 }
 
-// At random, so that members that change their status together do not ask each other in step.
+// The pause is random, so that members that change their status together do not keep asking each
+// other at the same moment.
 void Recovery::pause() {
   const Duration pause = w_.options.recovery_pause;
   const NotedWait wait(w_.scheduler, "pause");

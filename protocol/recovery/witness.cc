@@ -8,10 +8,11 @@
 namespace holdfast {
 namespace {
 
-// Questions within `witness_deadline`, at least.
+// A silent member is asked at least this many times within `witness_deadline`.
 constexpr std::int64_t kQuestions = 8;
-// Marks a question that another one prompted.  It prompts none itself: where questions overtake
-// answers, two members would never stop asking each other.
+// This request id marks a recall that was sent in response to another recall.  Such a recall
+// prompts no further one, or two members whose requests overtake their replies would ask each other
+// forever.
 constexpr RequestId kInReturn{1};
 
 }  // namespace
@@ -59,7 +60,8 @@ void Witness::disown() {
   w_.replica.disown();
 }
 
-// At once after a quiet time, so that the last few votes before a snapshot is put back are known.
+// After a quiet period a new watermark is announced at once, so that the other members know even
+// the last few votes if this member's disk is then replaced by an older copy.
 void Witness::announce() {
   while (true) {
     while (!w_.replica.watermark() || *w_.replica.watermark() == announced_) {
@@ -73,8 +75,8 @@ void Witness::announce() {
   }
 }
 
-// Votes tell nothing of the watermark: an ACCEPT may confirm a position that is learned in memory
-// only.
+// Watermarks are taken only from notices and never from votes, because an ACCEPT may confirm a
+// position that is learned only in memory.
 bool Witness::hear(const Envelope& envelope) {
   if (envelope.count && is_marked(envelope)) {
     VoterMark& known = marks_.at(envelope.sender);
@@ -83,8 +85,9 @@ bool Witness::hear(const Envelope& envelope) {
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
     if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
-    // The watermark of a running copy would make its original look old, also to a member that
-    // has lost its disk, and with it the list.
+    // The watermark of an unmarked boot is ignored, because it may come from a running copy and
+    // would make the original directory look old.  `envelope.count` shows that marks are in use
+    // even if this member has lost its disk, and with it the list that names the format.
     const bool has_marks = envelope.count || w_.members.format() >= kFormat3;
     if (has_marks && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
@@ -111,7 +114,8 @@ std::optional<VoterMark> Witness::mark_of(NodeId member) const {
   return known == marks_.end() ? std::nullopt : std::optional(known->second);
 }
 
-// Under different lists no vote counts, and an id may mean different members.
+// Marks apply only if both members have the same list.  Under different lists no vote counts
+// anyway, and one id may mean different members.
 bool Witness::shares_marks(const Envelope& envelope) const {
   return w_.members.format() >= kFormat3 && envelope.version == w_.members.version();
 }
@@ -183,8 +187,9 @@ void Witness::recall(NodeId member, RequestId request, Position from) {
   w_.peers.ask(member, request, RecallRequest{mark_of(member), from});
 }
 
-// A proposer counts its own vote without a frame that could raise its mark.  So it gets back the
-// votes that this member cast with it, once no earlier boot can add another.
+// Answers a recall.  A proposer counts its own vote without sending a frame, so no mark covers that
+// vote.  The reply therefore returns the votes that this member cast under the sender's ballots,
+// but only once the sender's boot is marked, when no earlier boot can add another vote.
 void Witness::answer(const Envelope& envelope, Position from) {
   constexpr std::size_t kVoteBytes = 128;
   RecallReply reply{.watermark = {}, .mark = mark_of(envelope.sender)};
@@ -215,21 +220,23 @@ void Witness::on_request(const Envelope& envelope, const RecallRequest& request)
   const NodeId member = envelope.sender;
   check_self(member, request.mark);
   answer(envelope, request.from);
-  // It has just started: it may have missed this member's question, and forgotten what it was told.
+  // The sender has just started, so it may have missed this member's recall.  Ask it again.
   if ((awaited_.contains(member) || !is_checked(envelope)) && envelope.request != kInReturn)
     recall(member, kInReturn);
-  // From format 3 on, a notice could prompt another question.
+  // The sender may have forgotten this member's watermark in its restart.  From format 3 on the
+  // watermark is not repeated here, because the notice could prompt another recall.
   if (announced_ != Watermark{} && w_.members.format() < kFormat3)
     w_.peers.ask(member, RequestId{}, WatermarkNotice{announced_});
 }
 
-// Only a reply gives a mark: it comes from the process at the member's address, and not from a
-// copy that runs elsewhere.
+// A boot is marked only from a reply, because a reply comes from the process at the member's
+// address.  A request could come from a copy that runs elsewhere.
 void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
   const NodeId member = envelope.sender;
   if (reply.watermark && awaited_.contains(member)) {
     const Watermark& known = *reply.watermark;
-    // Only voters announce one, so a directory that does not vote yet has not come as far.
+    // Only voters announce watermarks.  So a directory that does not vote is an older copy, unless
+    // its incarnation is above the remembered one.
     const auto& own = w_.replica.watermark();
     const bool shows_less =
         own ? own->is_below(known) : w_.replica.image().metadata().incarnation <= known.incarnation;
@@ -238,7 +245,7 @@ void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
   check_self(member, reply.mark);
   if (objection_) return;
   if (shares_marks(envelope)) {
-    // The other member waits until it hears that its boot is marked.
+    // The other member waits to hear that its boot is marked, so it is told at once.
     if (reply.lineage && !is_marked(envelope) && mark(member, *reply.lineage)) answer(envelope, {});
     if (reply.mark && reply.mark->boot == w_.peers.boot()) take_votes(member, reply);
     if (w_.replica.count() && !marked_by_.contains(member)) return;
@@ -255,7 +262,7 @@ void Witness::take_votes(NodeId witness, const RecallReply& reply) {
   marked_by_.insert(witness);
 }
 
-// To the acceptor they are writes that arrive late.
+// Passes the returned votes to the acceptor, which treats them as writes that arrive late.
 void Witness::repeat_votes() {
   for (const auto& [key, value] : std::exchange(returned_, {})) {
     const auto [position, ballot] = key;
