@@ -12,7 +12,7 @@ namespace {
 // A member that has not answered for this many election timeouts is considered dead.
 constexpr std::int64_t kSilentTimeouts = 4;
 
-// Why this newcomer cannot join; empty: it can.
+// Returns the reason why `newcomer` cannot join, or an empty string if it can.
 std::string wrong_with(const ListedMember& newcomer, const std::vector<ListedMember>& members) {
   if (newcomer.address.empty()) {
     return "member " + std::to_string(newcomer.id.value) + " is new, and has no address";
@@ -48,7 +48,8 @@ std::string wrong_with(const MemberList& list) {
 
 }  // namespace
 
-// Ends also when a cancelled fiber unwinds.
+// Sets `stepping_` for its lifetime, so that the flag is also cleared when a cancelled fiber
+// unwinds.
 class Changer::Stepping {
  public:
   explicit Stepping(Changer& changer) : changer_(changer) {
@@ -101,7 +102,7 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
     return {.failure = Failure::kBadMembers, .why = std::move(wrong)};
   }
   if (ChangeResult begun = begin(list, patience); !begun.ok()) return begun;
-  // The rest is for drive().
+  // drive() takes the remaining steps, and this call only waits for them.
   const auto is_over = [&] { return !stepping_ && (!has_open_goal() || !coordinator_.elected()); };
   if (!news_.await_until(deadline, is_over)) return {.failure = Failure::kDeadline};
   if (!coordinator_.elected()) return {.failure = coordinator_.stepped_down_for()};
@@ -133,7 +134,8 @@ ChangeResult Changer::change_settings(const ListEdit& edit, Instant deadline) {
   return coordinator_.change_members(std::move(next), required);
 }
 
-// The first step, which brings the goal into the log.  The goal gets what the newcomers say.
+// Takes the first step of a change, which stores the goal in the log.  Before that, it completes
+// `list.goal` with the ids and addresses that the newcomers report.
 ChangeResult Changer::begin(MemberList& list, Duration patience) {
   const Stepping stepping(*this);
   const Instant deadline = w_.scheduler.now() + patience;
@@ -189,7 +191,8 @@ void Changer::drive() {
   }
 }
 
-// Asks the newcomers and the members who they are, each for an election timeout at most.
+// Asks the newcomers and then the members for their status, and waits at most an election timeout
+// for each group.
 std::vector<MachineStatus> Changer::look(MemberList& list, Instant deadline) {
   const Duration timeout = w_.options.election_timeout;
   const Duration patience = std::min(timeout, std::max(deadline - w_.scheduler.now(), Duration()));
@@ -257,7 +260,8 @@ ChangeResult Changer::take(MemberStep step, const MemberList& list) {
   const bool leaves = step.kind == MemberStep::Kind::kHandOver;
   if (leaves && w_.options.elections == Elections::kByElector) {
     if (w_.members.describe().goal == list.goal) return hand_over(step.next);
-    // The successor has to find the goal.
+    // Before it hands over, the coordinator writes a list with the same members and the new goal,
+    // so that its successor can continue the change.
     step.next = list;
     ++step.next.version;
   }
@@ -274,8 +278,8 @@ ChangeResult Changer::hand_over(const MemberList& next) {
   return {.failure = elector_.hand_over(to->id) ? Failure::kHandedOver : Failure::kNotElected};
 }
 
-// A founder that did not take part in the first change could be one that does not know of lists,
-// and would be left behind.
+// Returns the founders that stay, all of which must confirm the first change.  A founder that does
+// not confirm may run a release without member lists, and would be left behind.
 std::vector<NodeId> Changer::founders_kept(const MemberList& list) const {
   std::vector<NodeId> kept;
   if (w_.members.version() > 0) return kept;

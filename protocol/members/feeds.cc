@@ -9,12 +9,13 @@
 namespace holdfast {
 namespace {
 
-// A listener that has not asked for so many holds has left.
+// A listener that has sent no request for this many holds (see feed_hold()) loses its place.
 constexpr std::int64_t kHoldsKept = 4;
-// Where the application elects, a machine that is this many holds old may be cut off.
+// If the application starts elections, a machine whose age exceeds this many holds may be cut off,
+// and accepts listeners only as their last resort.
 constexpr std::int64_t kHoldsOld = 15;
 constexpr Duration kSentAwayFor = Duration::seconds(60);
-// Higher ages are reported as this.
+// A machine reports at most this age.
 constexpr Duration kAgeTold = Duration::seconds(24 * 3600);
 
 }  // namespace
@@ -46,7 +47,7 @@ bool Feeds::kick(std::string_view address) {
   return true;
 }
 
-// None for a member.
+// Returns the listeners from the top of the tree down to this machine.  A member's path is empty.
 std::vector<DirectoryId> Feeds::path() const {
   if (votes()) return {};
   std::vector<DirectoryId> path = listener_.path();
@@ -56,11 +57,12 @@ std::vector<DirectoryId> Feeds::path() const {
 
 Duration Feeds::age() const {
   if (coordinator_.elected()) return {};
-  // Clocks jump.
+  // The age is clamped because the clock may jump.
   return std::clamp(w_.scheduler.now() - freshness_.complete_at(), Duration(), kAgeTold);
 }
 
-// In an idle cluster, each machine above a listener delays the news by one hold.
+// The limit grows with the depth, because in an idle cluster each machine above a listener delays
+// the coordinator's news by one hold.
 bool Feeds::is_out_of_touch() const {
   const auto depth =
       static_cast<std::int64_t>(listener_.listens() ? listener_.path().size() + 1 : 0);
@@ -71,7 +73,8 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   const auto kicked = kicked_.find(request.directory);
   if (kicked != kicked_.end() && w_.scheduler.now() < kicked->second) return FeedRefusal::kSentAway;
   const bool is_known = places_.contains(line);
-  // Those that learn from it already wait until it has found another upstream.
+  // A listener that has lost its upstream takes no new listeners, but keeps its present ones while
+  // it searches.
   const bool has_log = votes() || (is_known ? listener_.was_fed() : listener_.is_fed());
   if (!has_log) return FeedRefusal::kNotVoting;
   if (coordinator_.claims() && !request.last_resort) return FeedRefusal::kCoordinates;
@@ -87,7 +90,7 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   return places_.size() < w_.options.feeds_max ? FeedRefusal::kNone : FeedRefusal::kFull;
 }
 
-// Its own listeners may have a place.
+// The refusal lists this machine's own listeners, because one of them may have room.
 void Feeds::refuse(ConnectionId line, FeedRefusal refusal) {
   w_.ports.tracer.reach(Point::kFeedRefused);
   places_.erase(line);
@@ -108,7 +111,7 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   place.asked = w_.scheduler.now();
   place.listener = {request.address, request.client_address, request.http_address};
   place.directory = request.directory;
-  // One at a time.
+  // A listener has only one open request at a time, so a second one is not served.
   if (std::exchange(place.is_open, true)) return;
   w_.scheduler.spawn([this, line, version, from = request.from, bytes_max = request.bytes_max] {
     answer(line, version, from, bytes_max);
@@ -143,7 +146,8 @@ void Feeds::answer(ConnectionId line,
   } else if (const Position own = image.first_missing(Position{});
              own < from && own > reply.begin.position && age() < feed_hold(w_.options) &&
              w_.options.comparisons == Comparisons::kOn) {
-    // The listener is ahead of the coordinator, perhaps with another log.  It compares this entry.
+    // The listener is ahead of this up-to-date machine, so it may have another log.  It gets this
+    // machine's last entry, to compare with its own.
     reply = w_.replica.read_for({own.previous(), own.previous(), bytes_max});
   }
   const auto place = places_.find(line);

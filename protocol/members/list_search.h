@@ -1,11 +1,10 @@
 #pragma once
 
 // A member that hears no coordinator may have missed its own removal, or a change of all members
-// that it knows.  Nobody then calls it, and members refuse its calls.  ListSearch asks for the
-// member list as a machine without a vote would, at one known address after the other.
-//
-// The member ignores refusals.  It accepts a newer list from any machine, because machines send
-// only lists that a quorum has committed.
+// that it knows.  No machine then calls it, and members refuse its calls.  ListSearch asks for the
+// member list as a machine without a vote would, at one known address after the other.  The member
+// ignores refusals.  It accepts a newer list from any machine, because machines send only lists
+// that a quorum has committed.
 
 #include <cstdint>
 #include <map>

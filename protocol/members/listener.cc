@@ -10,12 +10,14 @@
 namespace holdfast {
 namespace {
 
-// After so many holds without a word the upstream is gone.
+// An upstream that has not replied for this many holds (see feed_hold()) is considered gone.
 constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
-// Answers in a row that lack entries which are known to be chosen.
+// The listener leaves its upstream after more than this many replies in a row that lack entries
+// known to be chosen.
 constexpr std::uint64_t kBehindMax = 2;
-// In one round; then it begins again with the members.
+// One search for an upstream asks at most this many machines, and then begins again with the
+// members.
 constexpr std::size_t kAskedMax = 256;
 
 std::string text_of(FeedRefusal refusal) {
@@ -40,13 +42,14 @@ std::string text_of(FeedRefusal refusal) {
   return "it refuses";
 }
 
-// Returns true if the replica has learned another value at that position.  May wait for the disk.
+// Returns true if the replica has learned a different value at the position of `theirs`.  May wait
+// for the disk.
 bool contradicts(Replica& replica, const Action theirs) {
   const Position position = theirs.position;
   if (position < replica.image().begin().position || replica.image().missing(position))
     return false;
   const std::vector<Action> own = replica.read_learned(position, position, 1).actions;
-  // A tombstone stands for whatever was there.
+  // A tombstone replaces a truncated value, so it matches any value.
   return !own.empty() && !own.front().value->tombstone && !theirs.value->tombstone &&
          *own.front().value != *theirs.value;
 }
@@ -98,18 +101,21 @@ void Listener::begin_again() {
   last_resort_ = false;
 }
 
-// False: all have been asked, and it has waited.
+// Connects to the next candidate for an upstream.  Returns false if there is none, or after a pause
+// when all candidates have been asked.
 bool Listener::find_next() {
-  // The refusals from before the lost upstream are outdated.  But in release 0.2.0, and without the
-  // elector, a member that is cut off accepts each listener at first.  Then the search must go on
-  // to the last resort.
+  // After losing an upstream, the listener normally begins a new search, because the earlier
+  // refusals are outdated.  But in release 0.2.0, and without the elector, a member that is cut off
+  // accepts every listener at first.  The search must then go on, or it would never reach the last
+  // resort.
   const bool may_be_cut_off = w_.options.elections != Elections::kByElector ||
                               behind_ > kBehindMax ||
                               (reply_ && reply_->refusal == FeedRefusal::kOutOfDate);
   if (std::exchange(is_fed_, false) && !may_be_cut_off) begin_again();
   if (next_ == round_.size()) {
     const bool is_first = round_.empty();
-    // A refused connection says nothing about how slow the network is.
+    // Only a timeout lengthens the next timeout.  A refused connection says nothing about the speed
+    // of the network.
     if (has_timed_out_ && !is_answered_) patience_ = std::min(patience_ * 2, kPatienceMax);
     has_timed_out_ = is_answered_ = false;
     last_resort_ = !is_first && !last_resort_;
@@ -165,7 +171,8 @@ FeedRequest Listener::request() const {
           .http_address = w_.options.http_address};
 }
 
-// Any place is better than the last resort, which may coordinate or be cut off.
+// Moves to a place closer to the members, or starts a search for one.  Any place is better than the
+// last resort, which may be the coordinator or be cut off.
 void Listener::move_up() {
   if (auto better = probe_.take()) {
     non_voter_channel_.hang_up(std::exchange(line_, better->line));
@@ -185,13 +192,14 @@ void Listener::move_up() {
   }
 }
 
-// One question, and its answer.
+// Sends one request to the upstream, and handles the reply.
 void Listener::ask() {
   move_up();
   FeedRequest question = request();
   question.last_resort = last_resort_;
   question.bytes_max = window_.plan(w_.members.format()).bytes_max;
-  // An upstream first sends the last entry of this log, so that store() can compare it.
+  // The listener first asks an upstream for the last entry that it already has, so that store() can
+  // compare the two.
   const bool is_compared = is_fed_ && reply_ &&
                            std::max(reply_->learned.upto.value + 1,
                                     reply_->learned.begin.position.value) >= question.from.value;
@@ -205,7 +213,8 @@ void Listener::ask() {
   const Instant deadline = asked + least * patience_;
   const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });
   {
-    // Also when it votes meanwhile: the answer has the entries that the next change waits for.
+    // The listener keeps waiting even if it gets a vote meanwhile, because the reply has the
+    // entries that the next step of the membership change waits for.
     const NotedWait wait(w_.scheduler, "for an answer");
     const bool heard =
         news_.await_until(deadline, [&] { return reply_ || line_ == ConnectionId{}; });
@@ -249,7 +258,8 @@ void Listener::take(FeedReply& reply) {
   const bool is_news = learned.upto >= wanted || learned.begin.position > wanted;
   const bool is_chosen = w_.peers.chosen().upto >= wanted;
   behind_ = is_news || !is_chosen ? 0 : behind_ + 1;
-  // What it fetches itself may be on its way.
+  // A few replies without news are tolerated, because the upstream may be fetching the entries
+  // itself.
   if (behind_ > kBehindMax) return leave("it misses entries itself");
   refused_for_.clear();
   store(reply.learned);
@@ -261,7 +271,8 @@ void Listener::store(FetchReply& learned) {
     if (contradicts(w_.replica, learned.actions.front())) return w_.replica.give_up(position);
   }
   maybe(catchup_.take({.from = learned.from, .to = Position::max()}, learned));
-  // It has no votes on its disk, and may be all that is left of the log one day.
+  // The entries are written at once, because a listener has no votes on its disk, and its copy may
+  // one day be the only one left.
   w_.replica.write_learned();
   const Instant deadline = w_.scheduler.now() + w_.options.recovery_deadline;
   const NotedWait wait(w_.scheduler, "to store it");

@@ -50,7 +50,7 @@ class Listener {
   void on_line_end(ConnectionId line, std::string_view why);
 
   // Call for a reply from another log with the same ids.  Stops the node once a quorum's number of
-  // machines, or all that it may ask, have answered like that.
+  // machines, or all the machines that it may ask, have answered like that.
   void on_another_log(ConnectionId line);
 
   // Restricts the listener to these upstream addresses, and stores them in the data directory so

@@ -10,9 +10,9 @@
 namespace holdfast {
 namespace {
 
-// After this many silent intervals another member is asked.
+// If a member is silent for this many times `chosen_interval`, the listener asks another one.
 constexpr std::int64_t kIntervalsSilent = 8;
-// But links may be slow: it has at least this part of the time that is left.
+// Links may be slow, so each member gets at least 1 / kParts of the time that is left.
 constexpr std::int64_t kParts = 4;
 
 }  // namespace

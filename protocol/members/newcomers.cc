@@ -12,21 +12,23 @@ bool never_voted(const StandingReply& reply) {
   return reply.status == Status::kEmpty && reply.directory != DirectoryId{};
 }
 
-// Whatever it learns, it cannot be this one.
+// Returns true if the machine that replied can never be this newcomer, because it has voted before
+// or has another directory.
 bool is_another(const ListedMember& newcomer, const StandingReply& reply) {
   const bool is_named =
       newcomer.directory == DirectoryId{} || newcomer.directory == reply.directory;
   return !never_voted(reply) || !is_named;
 }
 
-// From its first answer on the goal is about this very directory.
+// Fills in the newcomer from its first reply.  From then on the goal names this particular
+// directory.
 void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& reply) {
   newcomer.directory = reply.directory;
   newcomer.client_address = reply.client_address;
   newcomer.http_address = reply.http_address;
   newcomer.grpc_address = reply.grpc_address;
-  // It keeps an id that it names, which its configuration may demand.  It names none that a member
-  // had before if it can take another (Node::reply_with_status).
+  // A newcomer keeps the id that it reports, because its configuration may require that id.  It
+  // reports no id of a former member if it can take another (Node::reply_with_status).
   const bool is_taken =
       list.find(reply.id) != nullptr ||
       std::ranges::find(list.goal, reply.id, &ListedMember::id) != list.goal.end();
@@ -83,7 +85,7 @@ std::vector<MachineStatus> Newcomers::look(MemberList& list, Duration patience) 
 }
 
 void Newcomers::ask(const std::string& address, NewcomerState& visit) {
-  // That a line has ended may never be heard.
+  // A connection may end without notice, so it is replaced after this many unanswered requests.
   constexpr int kUnansweredMax = 8;
   if (visit.unanswered++ >= kUnansweredMax) {
     non_voter_channel_.hang_up(visit.line);
@@ -146,7 +148,8 @@ Newcomers::NewcomerState* Newcomers::visit_on(ConnectionId line) {
   return found == visits_.end() ? nullptr : &found->second;
 }
 
-// An answer under another list says nothing of what it will do under this one.
+// A reply under another version of the member list is ignored, because it says nothing about the
+// newcomer's state under the present list.
 void Newcomers::on_reply(ConnectionId line, std::uint64_t version, const StandingReply& reply) {
   NewcomerState* const visit = visit_on(line);
   if (visit == nullptr || version != w_.members.version()) return;

@@ -76,7 +76,7 @@ std::optional<LineMessage> NonVoterChannel::accept(const Frame& frame) {
     ports_.tracer.reach(Point::kFrameCorrupt);
     return std::nullopt;
   }
-  // A listener that has yet to hear who founded its log says 0.
+  // A listener sends 0 for `founders` until it has heard which members founded its log.
   const bool is_ours = decoded->cluster == options_.cluster && decoded->log == options_.log &&
                        (decoded->founders == 0 || members_.may_be_of(decoded->founders));
   if (!is_ours) {
