@@ -13,16 +13,16 @@ tl::unexpected<std::string> bad_address(std::string_view text, std::string_view 
                         std::string(why) + "; write HOST:PORT, like 127.0.0.1:7000 or [::1]:7000");
 }
 
-// Of a name in the DNS, with a dot at its end.
+// This is the maximum length of a DNS name, including a final dot.
 constexpr std::size_t kHostBytesMax = 254;
 
-// Of a name, or of an IP address with its zone.
+// Returns true if `c` may occur in a host name, or in an IP address with a zone.
 bool is_of_host(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
          std::string_view(".-_:%").find(c) != std::string_view::npos;
 }
 
-// Four numbers, of which one is too high.
+// Returns true if `host` looks like an IPv4 address, but has a part above 255.
 bool is_impossible(std::string_view host) {
   std::size_t parts = 0;
   bool too_high = false;

@@ -11,7 +11,8 @@
 namespace holdfast::protocol_link {
 namespace {
 
-// Also tells a hello from an answer, so that a port that only echoes is not taken for a member.
+// A hello and a welcome begin differently, so that a server that only echoes is not mistaken for a
+// member.
 constexpr std::string_view kHelloMagic = "hfhello\n";
 constexpr std::string_view kWelcomeMagic = "hfreply\n";
 constexpr std::string_view kProofMagic = "hfproof\n";
@@ -67,7 +68,7 @@ std::string encode(const Hello& hello) {
 }
 
 std::optional<Hello> decode_hello(std::string_view bytes) {
-  // A later version may add fields in front of the checksum.
+  // A longer hello is accepted, because a later version may add fields in front of the checksum.
   if (bytes.size() < kHelloBytes || !bytes.starts_with(kHelloMagic)) return std::nullopt;
   std::string_view sum = bytes.substr(bytes.size() - 8);
   if (hash_bytes(bytes.substr(0, bytes.size() - 8)) != take_number(sum, 8)) return std::nullopt;
@@ -102,7 +103,7 @@ std::string encode(const Welcome& welcome) {
 }
 
 std::optional<Welcome> decode_welcome(std::string_view bytes) {
-  // A later version may add fields.
+  // A longer welcome is accepted, because a later version may add fields.
   if (bytes.size() < kWelcomeBytes || bytes.size() > kHelloBytesMax ||
       !bytes.starts_with(kWelcomeMagic)) {
     return std::nullopt;
@@ -151,9 +152,10 @@ Verdict judge(const Hello& hello, const Hello& own) {
   if (hello.party != own.party && !is_guest) return Verdict::kParty;
   if (hello.cluster != own.cluster) return Verdict::kCluster;
   if (hello.log != own.log) return Verdict::kLog;
-  // It knows an address, and perhaps not yet who founded the log.
+  // A machine without a vote needs no further checks.  It knows only an address, and may not yet
+  // know the founders of the log.
   if (is_guest) return Verdict::kWelcome;
-  // A client may know a machine by its address only.
+  // A client that knows only a machine's address sends the receiver 0, which matches any machine.
   const bool is_any = hello.party == Party::kClient && hello.receiver == NodeId{};
   if (hello.receiver != own.sender && !is_any) return Verdict::kWrongReceiver;
   if (hello.party == Party::kMember && hello.config != own.config) return Verdict::kMemberList;

@@ -20,7 +20,7 @@ TEST(OncePerMinute, HoldsBackTheSameAndCounts) {
   EXPECT_FALSE(quiet.allows("a", now, held_back));
 }
 
-// The first 1024 keys have a line each, and all others one together, which counts.
+// The first 1024 keys get a line each.  All further keys share one line and one count.
 TEST(OncePerMinute, RemembersABoundedNumber) {
   OncePerMinute quiet;
   std::uint64_t held_back = 0;
@@ -41,7 +41,7 @@ TEST(OncePerMinute, OthersAreToldOfInTheirNextLine) {
   std::uint64_t held_back = 0;
   for (int minute = 0; minute < 2; ++minute) {
     const Instant now = Instant::at(minute * Duration::seconds(60).ns());
-    // They hold their places, because something of theirs is held back each minute.
+    // These keys stay in the table, because each has a suppressed line in every minute.
     for (int twice = 0; twice < 2; ++twice)
       for (int i = 0; i < 1024; ++i)
         quiet.allows(std::to_string(i), now, held_back);

@@ -10,11 +10,12 @@
 namespace holdfast::protocol_link {
 namespace {
 
-// A link that comes and goes says so this often in a minute, and then only how the minute ended.
+// A link that keeps connecting and failing logs at most this many lines a minute.  After that it
+// logs only its last line, when the minute ends.
 constexpr std::size_t kLinesPerMinute = 20;
 
-// A member that lost a connection calls again at once.  If its calls replace a living connection
-// twice in a row within this time, two processes take turns.
+// A member that loses a connection calls again at once.  So if its calls replace a live connection
+// twice within this time, two processes with the same id must be displacing each other.
 constexpr Duration kTurns = Duration::seconds(5);
 
 std::string text_of(NodeId id) {
@@ -23,7 +24,7 @@ std::string text_of(NodeId id) {
 
 }  // namespace
 
-// The way to one member: a connection, or the attempt at one, or the pause between two.
+// The outgoing connection to one member, which is opened again after a pause whenever it ends.
 //
 //     pause ---> calling ---> greeting ---> up
 //       ^           |            |           |
@@ -53,13 +54,14 @@ class Mesh::Link {
                                .closed = [this](const std::string& why) { lost(why); }});
   }
 
-  // The member is there again, and may wait for an answer.
+  // Reconnects at once.  The member has just called, so it is up and may be waiting for a reply.
   void cut_pause_short() {
     if (again_.is_set()) again_.set(mesh_.loop_.now());
   }
 
-  // Another process than the connected one calls from `from`.  Either the connection is dead, and
-  // this end has not noticed, or the caller is a copy.
+  // Probes the member's address, because a process other than the connected one has called from
+  // `from`.  Either the member has restarted and this link has not noticed yet, or the caller is a
+  // copy.
   void verify(std::uint64_t caller, const std::string& from) {
     probed_for_ = caller;
     probe_late_.set(mesh_.loop_.now() + mesh_.options_.call_deadline);
@@ -81,7 +83,8 @@ class Mesh::Link {
 
   bool up() const { return up_; }
 
-  // True if `caller` is known to run beside the connected process.
+  // Returns true if the process `caller` is known to be a copy that runs beside the connected
+  // process.
   bool is_copy(std::uint64_t caller) const { return up_ && caller == copy_; }
 
   // Requires: up().
@@ -89,7 +92,7 @@ class Mesh::Link {
 
   const Address& address() const { return to_.address; }
 
-  // Where the member answers; empty: it does not.
+  // Returns the host at which the member answers, or an empty string if the link is down.
   std::string host() const { return up_ ? connection_->remote_host() : ""; }
 
   LinkState state() const {
@@ -100,7 +103,7 @@ class Mesh::Link {
 
   bool send(Frame frame) {
     if (up_) return pass_on(std::move(frame));
-    // A connection may be about to stand.
+    // The frame is queued, because the connection may be established soon.
     const std::size_t max = mesh_.options_.limits.queue_bytes_max;
     if (!waiting_.empty() && waiting_bytes_ + frame->size() > max) return false;
     waiting_bytes_ += frame->size();
@@ -168,7 +171,7 @@ class Mesh::Link {
     forget_waiting();
   }
 
-  // What was counted when it began to wait.
+  // A queued frame was counted as sent, so the counters are corrected when it is dropped.
   void did_not_send(std::size_t kind) {
     mesh_.count(kind, &FrameCounts::sent, -1);
     mesh_.count(kind, &FrameCounts::dropped);
@@ -186,7 +189,7 @@ class Mesh::Link {
     for (const Frame& frame : waiting_)
       did_not_send(mesh_.kind_of(frame));
     forget_waiting();
-    // Once per reason: a member that is down for a day is called all day.
+    // Each reason is logged only once, because a member that is down for a day is called all day.
     if (std::exchange(complained_, why) != why) {
       say(Level::kWarning,
           "member_unreachable",
@@ -228,9 +231,10 @@ class Mesh::Link {
   std::optional<WelcomeProbe> probe_;
   std::uint64_t probed_for_ = 0;
   std::optional<std::uint64_t> copy_;
-  // If the probe gets no answer, the caller has to call again, which starts another.
+  // If the probe gets no answer, the caller's connection is closed.  Its next call starts another
+  // probe.
   Timer probe_late_{mesh_.loop_, [this] { drop_impostors(); }};
-  // What the other side reads.
+  // The other member accepts frames up to this size.
   std::size_t frame_bytes_max_ = 0;
   std::string complained_;
   std::deque<Frame> waiting_;
@@ -238,7 +242,7 @@ class Mesh::Link {
   Timer again_;
   Timer late_;
 
-  // Of this minute, and the last one that was held back.
+  // `lines_` counts this minute's log lines, and `last_` is the latest line that was suppressed.
   std::size_t lines_ = 0;
 
   struct Line {
@@ -250,13 +254,14 @@ class Mesh::Link {
   Timer minute_;
 };
 
-// Somebody who called: a stranger until it has proved its hello, then a member.
+// An incoming connection.  The caller is a stranger until it has echoed the challenge in the
+// welcome, and a member afterwards.
 //
 //     stranger ---> welcomed ---> member
 //         |   hello     |   proof
-//         +-------------+-----------------> gone: in time, or by garbage
+//         +-------------+-----------------> closed: after a timeout, or an invalid frame
 //
-// One of a version without proofs is a member at once.
+// A caller whose protocol version has no challenge becomes a member at once.
 class Mesh::Caller {
  public:
   Caller(Mesh& mesh, std::uint64_t number, ConnectionPtr connection)
@@ -279,13 +284,14 @@ class Mesh::Caller {
                         .closed = [this](const std::string& why) { gone(why); }});
   }
 
-  // Requires: this member speaks the version.
+  // Requires: this member supports `version`.
   void admit(NodeId id, std::uint16_t version) {
     claimed_ = id;
     version_ = version;
     Welcome answer = welcome(Verdict::kWelcome, version);
     if (version >= kProvenVersion) {
-      // Whatever it is drawn for, nobody can have heard it before.
+      // The challenge is random, so a recorded handshake cannot be replayed.  Any random stream
+      // serves for that.
       challenge_ = mesh_.random_.draw(RandomStream::kBootNonce) | 1;
       answer.challenge = challenge_;
     } else {
@@ -294,7 +300,8 @@ class Mesh::Caller {
     say(answer);
   }
 
-  // What it says from now on comes on that line.
+  // Welcomes a machine without a vote.  Its later frames go to the NonVoterPort, under the id
+  // `line`.
   void welcome_non_voter(ConnectionId line, std::uint16_t version) {
     line_ = line;
     version_ = version;
@@ -309,16 +316,17 @@ class Mesh::Caller {
     connection_->set_limits(mesh_.options_.limits);
   }
 
-  // It replaces a connection of the same member that had not ended.
+  // Notes that this connection replaces `old`, a connection of the same member that was still open.
   void take_place_of(const Caller& old) {
     const Instant now = mesh_.loop_.now();
     is_contested_ = old.replaced_at_ && now - *old.replaced_at_ < kTurns;
     replaced_at_ = now;
   }
 
-  // Whether this one keeps its place, because `rival` is a second process with the member's id.
-  // The right one calls from where the member answers.  If that tells nothing, they take slow
-  // turns: to keep the wrong one would shut the member out for good.
+  // Returns true if this connection keeps its place against `rival`, a second process with the same
+  // member id.  The real member is the one that calls from the host at which the member answers.
+  // If the hosts do not settle it, the two take turns slowly, because always keeping the wrong one
+  // would shut the member out forever.
   bool holds_out_against(const Caller& rival) const {
     if (!is_contested_) return false;
     mesh_.note_two_processes(member_, connection_->remote(), rival.connection_->remote());
@@ -329,7 +337,8 @@ class Mesh::Caller {
     return mesh_.loop_.now() - *replaced_at_ < kTurns;
   }
 
-  // The answer is still sent, after this object's end.
+  // Sends the refusal and gives the connection away, so that the refusal still leaves after this
+  // object is destroyed.
   void say_goodbye(Verdict verdict) {
     say(welcome(verdict, mesh_.options_.hello.version_max));
     mesh_.lingering_connections_.say(std::exchange(connection_, nullptr));
@@ -383,7 +392,7 @@ class Mesh::Caller {
     }
   }
 
-  // Ends this object.
+  // Reports the end of the connection, and destroys this object.
   void gone(const std::string& why) {
     if (stranger()) mesh_.note_refusal(*this, "silence", why);
     Mesh& mesh = mesh_;
@@ -397,21 +406,22 @@ class Mesh::Caller {
   Mesh& mesh_;
   std::uint64_t number_;
   ConnectionPtr connection_;
-  // Whose hello it said; who it is.
+  // `claimed_` is the member id from the hello.  `member_` is set once the handshake is complete.
   NodeId claimed_;
   NodeId member_;
-  // Of a guest.
+  // `line_` is set only if the caller is a machine without a vote.
   ConnectionId line_;
   std::uint16_t version_ = 0;
   std::uint64_t process_ = 0;
   std::uint64_t challenge_ = 0;
   std::optional<Instant> replaced_at_;
-  // It replaced a connection that had just replaced another.
+  // `is_contested_` is true if this connection replaced one that had itself just replaced another.
   bool is_contested_ = false;
   Timer deadline_;
 };
 
-// Their processes have ended, or call again.
+// Closes the member's incoming connections that come from another process than the connected one.
+// Such a process has either ended, or will call again.
 void Mesh::Link::drop_impostors() {
   std::erase_if(mesh_.callers_, [this](const auto& entry) {
     return entry.second->member() == to_.id && entry.second->is_impostor();
@@ -456,9 +466,10 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
   options_.hello.config = founders;
   const bool is_member = std::ranges::find(members, self, &MemberAddress::id) != members.end();
   if (!is_member) links_.clear();
-  // Who left may have made room for another one at the same address.
+  // The link to a removed member is dropped if a present member now has its address.
   std::erase_if(links_, [&](const auto& entry) {
-    // Two members may have exchanged their addresses, which the list does not have yet.
+    // The link to a present member always stays.  Two members may have exchanged their addresses
+    // before the list says so.
     const bool stays = std::ranges::count(members, entry.first, &MemberAddress::id) != 0;
     return !stays && std::ranges::any_of(members, [&](const MemberAddress& member) {
       return member.id != entry.first && member.address == entry.second->address();
@@ -537,7 +548,8 @@ void Mesh::accept(ConnectionPtr connection) {
   callers_.emplace(number, std::move(caller)).first->second->start();
 }
 
-// Members say their hello at once, so the caller silent for longest is the least likely one.
+// A member sends its hello at once, so the caller that has been silent longest is the least likely
+// to be a member.
 void Mesh::make_room_for_stranger() {
   while (strangers_.size() >= options_.strangers_max) {
     Caller& oldest = *callers_.at(*strangers_.begin());
@@ -567,8 +579,8 @@ void Mesh::admit_non_voter(Caller& caller, std::uint16_t version) {
   caller.welcome_non_voter(*line, version);
 }
 
-// A member calls again when its old connection is dead, whether or not this end knows it yet.  What
-// is left in that must not come after what the new one brings.
+// A member calls again when its old connection is dead, even if this end has not noticed yet.  The
+// old connection is closed, so that its remaining frames cannot arrive after those of the new one.
 void Mesh::let_in(Caller& caller, NodeId member) {
   std::erase_if(callers_, [&](const auto& entry) {
     const Caller& old = *entry.second;
@@ -584,7 +596,8 @@ void Mesh::let_in(Caller& caller, NodeId member) {
   if (const auto link = links_.find(member); link != links_.end()) link->second->cut_pause_short();
 }
 
-// True if another process answers at the member's address, as far as this machine knows.
+// Returns true if this machine is connected to `member`, and the process at the other end is not
+// `process`.
 bool Mesh::is_impostor(NodeId member, std::uint64_t process) const {
   const auto link = links_.find(member);
   return link != links_.end() && link->second->up() && link->second->process() != process;

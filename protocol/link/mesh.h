@@ -94,14 +94,12 @@ struct LinkState {
   std::size_t queued_bytes = 0;
 };
 
-// Implements the Network interface on top of connections.
-//
-// Each member opens a connection to every other member and uses it only for sending; it receives on
-// the connections that the others have opened.  When a connection ends, its queued frames are lost
-// and the member connects again.
+// Implements the Network interface on top of connections.  Each member opens a connection to every
+// other member and uses it only for sending; it receives on the connections that the others have
+// opened.  When a connection ends, its queued frames are lost and the member connects again.
 //
 // If two processes call under one id, the one that answers at that member's address is heard.  The
-// other displaces nobody, and its frames are dropped.
+// other process displaces no connection, and its frames are dropped.
 class Mesh : public Network {
  public:
   // The mesh's dependencies.  The referenced objects must outlive the mesh.

@@ -9,7 +9,7 @@
 
 namespace holdfast::protocol_link {
 
-// A line that this machine called.
+// A Call is a connection that this machine has opened.
 class NonVoterPort::Call {
  public:
   Call(NonVoterPort& port, ConnectionId line)
@@ -24,7 +24,8 @@ class NonVoterPort::Call {
   void dial(const std::string& address) {
     const auto to = Address::parse(address);
     if (!to) {
-      // Not inside the call.
+      // The error is reported from the timer, because no callback may run inside
+      // NonVoterPort::call().
       problem_ = to.error();
       late_.set(port_.loop_.now());
       return;
@@ -46,7 +47,7 @@ class NonVoterPort::Call {
     }
   }
 
-  // What was sent still leaves.
+  // The connection lingers, so that the frames already queued are still sent.
   void hang_up() {
     if (is_up_) port_.lingering_connections_.say(std::exchange(connection_, nullptr));
   }
@@ -82,7 +83,7 @@ class NonVoterPort::Call {
     end(problem_.empty() ? why : problem_);
   }
 
-  // Ends this object.
+  // Destroys this object, so the callback's arguments are copied first.
   void end(const std::string& why) {
     NonVoterPort& port = port_;
     const ConnectionId line = line_;

@@ -6,7 +6,8 @@
 namespace holdfast::protocol_link {
 namespace {
 
-// The bytes of the first character, or 0 if it is a control character or not UTF-8.
+// Returns the length in bytes of the first character of `text`, or 0 if it is a control character
+// or not UTF-8.
 std::size_t printable_length(std::string_view text) {
   const auto first = static_cast<unsigned char>(text.front());
   if (first < 0x80) return first >= 0x20 && first != 0x7f ? 1 : 0;
@@ -19,7 +20,8 @@ std::size_t printable_length(std::string_view text) {
     if ((next & 0xc0) != 0x80) return 0;
     code = code << 6 | (next & 0x3fu);
   }
-  // By length.  Anything smaller is an overlong form or, with two bytes, a C1 control.
+  // This is the smallest printable code point for each length.  A smaller one is an overlong
+  // encoding or, with two bytes, a C1 control character.
   constexpr std::uint32_t kSmallest[] = {0, 0, 0xa0, 0x800, 0x10000};
   const bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
   return code < kSmallest[length] || code > 0x10ffff || is_surrogate ? 0 : length;

@@ -24,13 +24,14 @@ constexpr std::int64_t kMin = 60 * kSec;
 constexpr std::int64_t kHr = 60 * kMin;
 constexpr std::int64_t kDays = 24 * kHr;
 
-// These are written, and every release reads them.
+// holdfast writes only these units, because every release can read them.
 constexpr Unit kTimes[] = {
     {"us", kUs}, {"ms", kMs}, {"s", kSec}, {"m", kMin}, {"h", kHr}, {"d", kDays}};
 constexpr Unit kSizes[] = {
     {"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"TiB", std::int64_t{1} << 40}};
 
-// These are only read, also with a plural s if they have three letters or more.
+// These units are accepted, but never written.  A name of three or more letters may have a plural
+// s.
 constexpr Unit kOtherTimes[] = {{"\xc2\xb5s", kUs},
                                 {"sec", kSec},
                                 {"min", kMin},
@@ -52,7 +53,7 @@ constexpr Unit kTimeWords[] = {{"day", kDays},
                                {"millisecond", kMs},
                                {"microsecond", kUs}};
 
-// 0: there is no such unit.
+// Returns the factor of the unit `name`, or 0 if there is no such unit.
 std::int64_t factor_in(std::span<const Unit> units, std::string_view name) {
   const bool is_plural = name.size() > 3 && name.ends_with('s');
   for (const Unit& unit : units)
@@ -72,14 +73,14 @@ std::int64_t size_factor(std::string_view name) {
 
 constexpr std::string_view kDecimalDigits = "0123456789";
 
-// Removes the first `count` characters, or all, and returns them.
+// Removes the first `count` characters of `text`, or all if there are fewer, and returns them.
 std::string_view take(std::string_view& text, std::size_t count) {
   const std::string_view taken = text.substr(0, count);
   text.remove_prefix(taken.size());
   return taken;
 }
 
-// "1.5 GiB"
+// A Term is one number with its unit, such as "1.5 GiB".
 struct Term {
   std::string_view whole;
   std::string_view fraction;
@@ -100,7 +101,7 @@ std::optional<Term> take_term(std::string_view& text) {
   return term.whole.empty() ? std::nullopt : std::optional(term);
 }
 
-// Rounded down.  False: the sum does not fit.
+// Adds the term's value, rounded down, to `sum`.  Returns false if the sum overflows.
 bool add_term(const Term& term, std::int64_t factor, std::int64_t& sum) {
   std::int64_t whole = 0;
   const char* const end = term.whole.data() + term.whole.size();
@@ -114,7 +115,7 @@ bool add_term(const Term& term, std::int64_t factor, std::int64_t& sum) {
 
 struct Quantity {
   std::int64_t (*factor_of)(std::string_view name);
-  // Values are rounded down to a multiple of it.
+  // Parsed values are rounded down to a multiple of this unit.
   Unit smallest;
   std::size_t terms_max;
   std::string_view how;
@@ -142,14 +143,15 @@ tl::expected<std::int64_t, std::string> parse(std::string_view text, const Quant
   for (std::size_t terms = 0; terms == 0 || !rest.empty(); ++terms) {
     const auto term = take_term(rest);
     const std::int64_t factor = term ? quantity.factor_of(term->unit) : 0;
-    // "1m1d" could mean a month and a day.
+    // Units must come in descending order, because a reader could take "1m1d" for a month and a
+    // day.
     if (factor == 0 || factor >= last_factor || terms == quantity.terms_max)
       return refuse("not valid");
     if (!add_term(*term, factor, sum)) return refuse("too large");
     last_factor = factor;
   }
   sum -= sum % quantity.smallest.factor;
-  // 0 often turns a limit off.
+  // A positive value must not be rounded down to 0, because 0 often turns a limit off.
   if (sum == 0 && text.find_first_of("123456789") != std::string_view::npos)
     return refuse("less than 1" + std::string(quantity.smallest.name));
   return sum;
@@ -204,7 +206,7 @@ std::string size_text(std::uint64_t bytes) {
     ++unit;
   const auto factor = static_cast<std::uint64_t>(unit->factor);
   std::string text = std::to_string(bytes / factor);
-  // Two digits at least, where there are more.
+  // A size with a single digit gets one decimal place, unless that would be 0.
   const std::uint64_t tenths = bytes % factor * 10 / factor;
   if (text.size() == 1 && tenths > 0) text.append(".").append(std::to_string(tenths));
   return text.append(" ").append(unit->name);

@@ -69,7 +69,7 @@ TEST(Units, AnythingElseIsRefusedWithTheWayToWriteIt) {
   }
 }
 
-// Of any order of magnitude.
+// Returns a random amount whose order of magnitude is random too.
 std::int64_t any_amount() {
   const auto bits = *rc::gen::resize(100, rc::gen::arbitrary<std::uint64_t>());
   return static_cast<std::int64_t>(bits >> *rc::gen::resize(100, rc::gen::inRange(1, 64)));
@@ -84,7 +84,7 @@ RC_GTEST_PROP(Units, EveryPrintedDurationReadsBack, ()) {
 RC_GTEST_PROP(Units, EveryPrintedSizeReadsBack, ()) {
   const auto bytes = static_cast<std::uint64_t>(any_amount());
   RC_ASSERT(parse_size(write_size(bytes)).value() == bytes);
-  // It has two digits at least, and is rounded down.
+  // size_text() rounds down to at least two digits, so it loses at most a tenth.
   const std::uint64_t rounded = parse_size(size_text(bytes)).value();
   RC_ASSERT(rounded <= bytes);
   RC_ASSERT(bytes - rounded <= bytes / 10);
