@@ -18,8 +18,8 @@
 #include "protocol/fiber/coroutine.h"
 #include "protocol/fiber/sanitizer.h"
 
-// The waits of Event, Fiber and Scheduler are at the end of this file, not in files of their own,
-// so that they become one function each, down to the switch (see Context).
+// The waiting functions of Event, Fiber and Scheduler are defined at the end of this file, so that
+// everything down to the stack switch is inlined into them (see Context).
 #define HOLDFAST_ACROSS_SWITCH [[gnu::always_inline]] inline
 
 namespace holdfast {
@@ -30,10 +30,10 @@ namespace {
 
 using Phase = FiberState::Phase;
 
-// A switch saves and loads the floating-point control word, and loading one that differs from the
-// present costs about 90 ns (measured: Xeon, 2 GHz), ten times the switch itself.  They differ as
-// soon as one side has rounded any result, for that leaves a sticky flag.  Nobody reads the flags,
-// so they are cleared on both sides; the modes stay.
+// A switch saves and loads the floating-point control word.  Loading a word that differs from the
+// present one costs about 90 ns (on a Xeon at 2 GHz), ten times as much as the switch itself.  The
+// words differ as soon as one side has rounded a result, because that sets a sticky flag.  No code
+// reads the flags, so both sides clear them and keep only the modes.
 HOLDFAST_ACROSS_SWITCH void clear_float_flags() {
 #ifdef __SSE__
   constexpr unsigned kFlags = 0x3f;
@@ -43,7 +43,7 @@ HOLDFAST_ACROSS_SWITCH void clear_float_flags() {
 #endif
 }
 
-// The stack belongs to whoever called Context::start().
+// Boost must not free the stack, because the caller of Context::start() owns it.
 struct NoDeallocation {
   boost::context::stack_context allocate() { HOLDFAST_UNREACHABLE("the stack is given"); }
 
@@ -70,18 +70,20 @@ void leave_list(FiberState& fiber) {
 
 // ---------------------------------------------------------------------------------- the switch
 
-// Lives at the top of the stack that it describes: starting a context allocates nothing.
+// An Execution is placed at the top of the stack that it describes, so that starting a context
+// allocates nothing.
 struct Context::Execution {
-  boost::context::fiber suspended;  // the context, while it does not run
-  boost::context::fiber resumer;    // who runs it, while it does
-  ExceptionGlobals exceptions;      // the context's, while it does not run
+  boost::context::fiber suspended;  // the context itself, while it is suspended
+  boost::context::fiber resumer;    // the caller of resume(), while the context runs
+  ExceptionGlobals exceptions;      // the context's exceptions, while it is suspended
   StackBounds stack;
   StackBounds resumer_stack;
   void* fake_stack = nullptr;
 };
 
 Context::~Context() {
-  // Boost would unwind the stack by an exception of its own, which our rules do not allow for.
+  // Boost would unwind a live context with an exception of its own, but fibers may be unwound only
+  // by Cancelled (fiber.h).
   HOLDFAST_CHECK(!alive());
 }
 
@@ -118,7 +120,8 @@ void Context::start(std::span<std::byte> stack, Entry entry, void* argument) {
 HOLDFAST_ACROSS_SWITCH void Context::resume(ExceptionGlobals& globals) {
   HOLDFAST_REQUIRE(alive() && execution_->suspended);
   Execution& execution = *execution_;
-  // Member by member: a copy of the whole at once would wait for the two stores before it.
+  // The fields are exchanged one by one, because loading the whole struct at once would stall on
+  // the two separate stores that last wrote it.
   void* const own_caught = std::exchange(globals.caught, execution.exceptions.caught);
   const unsigned own_uncaught = std::exchange(globals.uncaught, execution.exceptions.uncaught);
   clear_float_flags();
@@ -137,7 +140,8 @@ const void* Context::put_away() const {
   if (!execution_) return nullptr;
   const boost::context::fiber& idle =
       execution_->suspended ? execution_->suspended : execution_->resumer;
-  // A fiber of Boost is the address at which the switch put it away, and tells nobody.
+  // A Boost fiber consists only of the address at which the switch saved its registers.  Boost has
+  // no accessor for that address, so it is copied out.
   static_assert(sizeof idle == sizeof(void*));
   const void* address = nullptr;
   std::memcpy(&address, static_cast<const void*>(&idle), sizeof address);
@@ -165,7 +169,7 @@ StackPool& Engine::pool() {
   return *own_pool_;
 }
 
-// ------------------------------------------------------------------------------- lives of fibers
+// -------------------------------------------------------------------- starting and ending fibers
 
 std::shared_ptr<FiberState> Engine::spawn(std::function<void()> body) {
   HOLDFAST_REQUIRE(body != nullptr);
@@ -191,7 +195,7 @@ void Engine::run_body(FiberState& fiber) {
   try {
     fiber.body();
   } catch (const Cancelled&) {
-    // The end that cancel() asked for.
+    // The fiber was cancelled, which is a normal way to end.
   } catch (...) {  // lint: allow(catch-all) carried over to the stack of run(), which rethrows it
     if (!failure_) failure_ = std::current_exception();
   }
@@ -208,7 +212,7 @@ void Engine::finish(FiberState& fiber) {
   --fibers_;
   HOLDFAST_CHECK((fibers_ == 0) == (oldest_ == nullptr), fibers_);
   notify_all(fiber.joiners);
-  // May be the last owner.
+  // This reference may be the last one, so `fiber` must not be used afterwards.
   const std::shared_ptr<FiberState> self = std::move(fiber.self);
 }
 
@@ -241,7 +245,8 @@ HOLDFAST_ACROSS_SWITCH void Engine::run_one(FiberState& fiber) {
   if (!fiber.started()) finish(fiber);
 }
 
-// False if the fiber ended instead: it was cancelled before it ever ran.
+// Gives the fiber a stack.  Returns false, and ends the fiber, if it was cancelled before it ever
+// ran.
 bool Engine::start(FiberState& fiber) {
   if (fiber.cancelled) {
     fiber.body = nullptr;
@@ -302,7 +307,8 @@ HOLDFAST_ACROSS_SWITCH void Engine::run() {
 void Engine::shut_down() {
   HOLDFAST_REQUIRE(!in_fiber());
   if (std::exchange(shut_down_, true)) return;
-  // All leave their events before the first one unwinds: its frame may hold what others wait on.
+  // All fibers leave their wait lists before the first one unwinds, because its stack may hold an
+  // event on which other fibers wait.
   first_ready_ = last_ready_ = nullptr;
   for (FiberState* fiber = oldest_; fiber; fiber = fiber->younger) {
     fiber->cancelled = true;
@@ -319,7 +325,8 @@ void Engine::shut_down() {
 
 HOLDFAST_ACROSS_SWITCH FiberState& Engine::begin_wait() {
   HOLDFAST_REQUIRE(in_fiber());
-  // A wait may throw, and what unwinds the stack already must not meet a second exception.
+  // A wait may throw Cancelled, and a second exception during unwinding would terminate the
+  // process.
   HOLDFAST_CHECK(exceptions_->uncaught == 0, "a destructor waits while its fiber unwinds");
   if (current_->cancelled) throw Cancelled{};
   current_->phase = Phase::kWaiting;
@@ -341,7 +348,7 @@ HOLDFAST_ACROSS_SWITCH void Engine::make_ready(FiberState& fiber) {
   last_ready_ = &fiber;
 }
 
-// Ends the wait in which the fiber stands, for whatever reason.
+// Takes the fiber out of its wait list and the timer queue, and makes it ready.
 void Engine::end_wait(FiberState& fiber) {
   leave_list(fiber);
   timers_.disarm(fiber);
@@ -379,7 +386,7 @@ HOLDFAST_ACROSS_SWITCH bool Engine::wait_until(WaitList& list, Instant deadline)
     timers_.arm(self, deadline);
   }
   suspend(self);
-  // Still in the list only if the deadline was past from the start.
+  // The fiber is still in the list only if the deadline had already passed when the wait began.
   leave_list(self);
   return self.notified;
 }
@@ -405,7 +412,8 @@ void Engine::cancel(FiberState& fiber) {
   HOLDFAST_REQUIRE(!is_current(fiber));
   if (fiber.cancelled || fiber.phase == Phase::kDone) return;
   fiber.cancelled = true;
-  // The one notification that woke it would be lost with it, while others wait for it.
+  // If notify_one() has woken this fiber, the notification is passed on to the next waiter.
+  // Otherwise it would be lost.
   WaitList* const notified_by = std::exchange(fiber.notified_by, nullptr);
   end_wait(fiber);
   if (notified_by) notify_one(*notified_by);
@@ -413,7 +421,7 @@ void Engine::cancel(FiberState& fiber) {
 
 }  // namespace internal
 
-// -------------------------------------------------------------------------- what the headers offer
+// ---------------------------------------------------------------------- Fiber, Event and Scheduler
 
 using internal::FiberState;
 

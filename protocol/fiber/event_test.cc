@@ -17,7 +17,8 @@ using ::testing::IsEmpty;
 
 class EventTest : public ::testing::Test {
  protected:
-  // Says `name` when notified, "name late" when the deadline came first.
+  // Spawns a fiber that records `name` if it is notified, and "name late" if the deadline comes
+  // first.
   Fiber wait_until(const std::string& name, Instant deadline) {
     return scheduler_.spawn(
         [=, this] { said_.push_back(event_.wait_until(deadline) ? name : name + " late"); });
@@ -111,7 +112,8 @@ TEST_F(EventTest, ANotificationInTheStepOfTheDeadlineIsInTime) {
   EXPECT_THAT(said_, ElementsAre("a"));
 }
 
-// What arrives in a step is often handed on by a fiber: it must run before the deadline strikes.
+// A reply that arrives in a step is often passed on by a fiber, so ready fibers must run before the
+// deadline expires.
 TEST_F(EventTest, ReadyFibersRunBeforeDeadlinesOfTheStep) {
   wait_until("a", clock_.now() + kTick);
   scheduler_.run();
@@ -150,8 +152,8 @@ TEST_F(EventTest, ACancelledWaiterLeavesAtOnce) {
   EXPECT_THAT(said_, ElementsAre("b"));
 }
 
-// Two wait; the first is notified and, before it runs, cancelled.  Were the notification lost with
-// it, the second would wait for ever although there is something for it.
+// The first waiter is notified, and cancelled before it runs.  If the notification were lost with
+// it, the second waiter would wait forever.
 TEST_F(EventTest, ANotificationOfACancelledWaiterGoesToTheNext) {
   Fiber a = wait("a");
   wait("b");

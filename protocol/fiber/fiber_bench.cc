@@ -1,4 +1,4 @@
-// What fibers cost.  `ninja fiber_bench && bin/fiber_bench`.
+// Measures the cost of fibers.  Run it with `ninja fiber_bench && bin/fiber_bench`.
 
 #include <cstdint>
 #include <optional>
@@ -28,7 +28,7 @@ class BenchClock : public Clock {
   Instant alarm_ = Instant::never();
 };
 
-// The cheapest possible step: one event wakes one fiber, which waits again.
+// Measures the cheapest possible step: one event wakes one fiber, which waits again.
 void step_of_one_fiber(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -47,7 +47,7 @@ void step_of_one_fiber(benchmark::State& state) {
 
 BENCHMARK(step_of_one_fiber);
 
-// Per iteration every fiber yields once; the figure that counts is items per second.
+// Every fiber yields once per iteration, so compare the items per second.
 void yield_round(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -107,7 +107,8 @@ void channel_round_trip(benchmark::State& state) {
 
 BENCHMARK(channel_round_trip);
 
-// A request that is answered in time: a timer is armed and disarmed, among `range` others.
+// Imitates a request that is answered in time: one timer is armed and disarmed, while range(0)
+// other timers are pending.
 void wait_with_deadline(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -128,7 +129,7 @@ void wait_with_deadline(benchmark::State& state) {
 
 BENCHMARK(wait_with_deadline)->Arg(0)->Arg(30)->Arg(1'000);
 
-// A step in which one timer fires and is armed again, among `range` others.
+// Measures a step in which one of range(0) timers fires and is armed again.
 void sleep_and_wake(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -159,7 +160,8 @@ void make_scheduler(benchmark::State& state) {
 
 BENCHMARK(make_scheduler);
 
-// A node's life: a scheduler, `range` fibers that wait, and the crash that unwinds them.
+// Imitates one boot of a node: it creates a scheduler and range(0) waiting fibers, and a crash
+// unwinds them.
 void live_and_die(benchmark::State& state) {
   BenchClock clock;
   StackPool stacks;

@@ -19,7 +19,7 @@ class GatherTest : public ::testing::Test {
  protected:
   ~GatherTest() override { scheduler_.shut_down(); }
 
-  // Answers `reply` in the name of `node` after so many ticks.
+  // Offers `reply` from `node` after `ticks` ticks.
   void answer(int ticks, std::uint8_t node, const std::string& reply) {
     scheduler_.spawn([=, this] {
       scheduler_.sleep_for(kTick * ticks);
@@ -27,7 +27,8 @@ class GatherTest : public ::testing::Test {
     });
   }
 
-  // What a quorum call of two answers within ten ticks comes to, and how many ticks it took.
+  // Waits up to ten ticks for two replies.  Sets `enough_` to the result, and `took_` to the time
+  // taken.
   void call() {
     scheduler_.spawn([this] {
       const Instant start = scheduler_.now();

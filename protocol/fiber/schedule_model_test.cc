@@ -1,5 +1,5 @@
-// Random programs of fibers, run twice: by the scheduler, and by a model of it that knows no
-// stacks, no intrusive lists and no heap.  Both must do the same things in the same order.
+// Runs random programs of fibers twice: on the scheduler, and on a model of it without stacks,
+// intrusive lists or a heap.  Both must do the same things in the same order.
 
 #include <algorithm>
 #include <array>
@@ -34,7 +34,7 @@ enum class Verb : std::uint8_t {
 
 struct Action {
   Verb verb = Verb::kYield;
-  std::uint8_t object = 0;  // which event, fiber or program
+  std::uint8_t object = 0;  // the index of an event, a fiber or a program
   std::uint8_t ticks = 0;
 };
 
@@ -61,14 +61,14 @@ Instant after(Instant now, std::uint8_t ticks) {
   return now + Duration::milliseconds(ticks);
 }
 
-// What both sides write: "3.1 late" is fiber 3, action 1, deadline first.
+// Both sides write such a log.  The line "3.1 late" means that action 1 of fiber 3 timed out.
 using Log = std::vector<std::string>;
 
 std::string line(std::size_t fiber, std::size_t action, const std::string& outcome) {
   return std::to_string(fiber) + "." + std::to_string(action) + " " + outcome;
 }
 
-// ------------------------------------------------------------------------------- the real thing
+// --------------------------------------------------------------------------- the real scheduler
 
 class Real {
  public:
@@ -167,19 +167,19 @@ class Model {
  private:
   struct ModelFiber {
     std::size_t program = 0;
-    std::size_t next = 0;  // the action it will do next, or stands in
+    std::size_t next = 0;  // the action that the fiber does next, or waits in
     bool started = false;
-    bool waits = false;  // not ready
+    bool waits = false;  // the fiber is not in `ready_`
     bool done = false;
     bool cancelled = false;
     bool notified = false;
-    bool in_action = false;                  // stands in the wait of action `next`
-    std::optional<std::size_t> notified_by;  // by notify_one
+    bool in_action = false;                  // the fiber has begun the wait of action `next`
+    std::optional<std::size_t> notified_by;  // the line whose notify_one() woke the fiber
   };
 
   using Line = std::vector<std::size_t>;
 
-  // Lines of waiters: the events, then the joiners of each fiber.
+  // `lines_` has one line of waiters for each event, followed by one for the joiners of each fiber.
   Line& line_of_event(const Action& action) { return lines_[action.object % kEvents]; }
 
   Line& joiners(std::size_t fiber) { return lines_[kEvents + fiber]; }
@@ -207,7 +207,7 @@ class Model {
     return any;
   }
 
-  // Whatever it waits for, it does no longer.
+  // Ends any wait of the fiber `id`, and makes the fiber ready.
   void leave(std::size_t id) {
     for (Line& line : lines_)
       std::erase(line, id);
@@ -276,7 +276,8 @@ class Model {
     ++fibers_[id].next;
   }
 
-  // Stands in line, if any, until a notification or, if any, the time.
+  // Makes the fiber wait for a notification on `line`, or until the time `until`.  Each is
+  // optional.
   bool wait(std::size_t id, Line* line, std::optional<Instant> until) {
     ModelFiber& self = fibers_[id];
     self.in_action = true;
@@ -291,7 +292,7 @@ class Model {
     return true;
   }
 
-  // True if the fiber waits.
+  // Performs `action`, and returns true if the fiber now waits.
   bool perform(std::size_t id, const Action& action) {
     const std::size_t other = action.object % fibers_.size();
     const Instant at = after(now_, action.ticks);
@@ -356,7 +357,7 @@ RC_GTEST_PROP(Schedule, IsTheModels, ()) {
   std::vector<Program> programs;
   for (int i = 0; i < 5; ++i)
     programs.push_back(draw_program());
-  // A first program that starts all others, so that most runs are not over at once.
+  // The first program starts all the others, so that most runs do not end at once.
   for (std::uint8_t i = 1; i < 5; ++i)
     programs[0].insert(programs[0].begin(), {Verb::kSpawn, i, 0});
   const Log real = Real(programs).run();

@@ -24,7 +24,7 @@ class SchedulerTest : public ::testing::Test {
  protected:
   void say(const std::string& what) { said_.push_back(what); }
 
-  // Says its name in the destructor: what a frame leaves behind when it unwinds.
+  // Records its name in the destructor, so that a test can see when a stack frame unwinds.
   class Farewell {
    public:
     Farewell(SchedulerTest& test, std::string name) : test_(test), name_(std::move(name)) {}
@@ -231,7 +231,8 @@ TEST_F(SchedulerTest, CancelEndsEveryKindOfWait) {
       wait();
       reached = true;
     });
-    // Behind the waiter, so that it finds even one that only yields in its wait.
+    // The cancelling fiber runs right after the waiter, so that it catches even a wait that only
+    // yields.
     scheduler_.spawn([&] { waiter.cancel(); });
     scheduler_.run();
     EXPECT_TRUE(waiter.done());

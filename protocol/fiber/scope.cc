@@ -27,7 +27,8 @@ Fiber Scope::spawn(std::function<void()> body) {
 }
 
 void Scope::join() {
-  // From the back, looking again after every wait: children may spawn others meanwhile.
+  // The loop looks at `children_` again after every wait, because a child may spawn further
+  // children meanwhile.
   while (!children_.empty()) {
     Fiber youngest = children_.back();
     youngest.join();
@@ -42,7 +43,8 @@ void Scope::cancel_and_join() {
   join();
 }
 
-// A scope may live as long as its node and see any number of short children.
+// Finished children are dropped, because a scope may live as long as its node and spawn any number
+// of short-lived fibers.
 void Scope::forget_done() {
   std::erase_if(children_, [](const Fiber& child) { return child.done(); });
   forget_at_ = std::max<std::size_t>(16, 2 * children_.size());

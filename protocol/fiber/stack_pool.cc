@@ -14,20 +14,20 @@ namespace holdfast {
 
 namespace {
 
-// Frames that are hot lie at the top of a stack.  Were the tops all at one offset in their pages,
-// the stacks would share a handful of cache sets: switching among 1,000 fibers took four times as
-// long (measured).  So each stack ends a little lower in its last page than the one before.
+// The busiest frames lie at the top of a stack.  If all tops had the same offset in their pages,
+// the stacks would share a few cache sets, and switching among 1,000 fibers would take four times
+// as long (measured).  So each stack ends a little lower in its last page than the one before.
 constexpr std::size_t kStaggerBytes = 320;
 constexpr std::size_t kStaggerRange = 4096;
 static_assert(kStaggerBytes % 64 == 0);
-// A context keeps its own state at the top (Context::start).
+// The top of a stack must be aligned, because Context::start() puts the context's state there.
 static_assert((StackPool::kStackBytes + kStaggerRange) % 64 == 0);
 static_assert((StackPool::kSmallStackBytes + kStaggerRange) % 64 == 0);
 
 constexpr const char* kNoStack =
     "no fiber stack: run fewer fibers at once, or raise ulimit -v or vm.max_map_count; errno";
 
-// kStackBytes or kSmallStackBytes.
+// Returns the nominal size of `stack`, which is kStackBytes or kSmallStackBytes.
 std::size_t promised_bytes(std::span<std::byte> stack) {
   return stack.size() >= StackPool::kStackBytes ? StackPool::kStackBytes
                                                 : StackPool::kSmallStackBytes;
@@ -41,7 +41,7 @@ std::size_t mapped_bytes(std::size_t bytes) {
   return guard_bytes(bytes) + bytes + kStaggerRange;
 }
 
-// `nth` counts the stacks of the pool.
+// `nth` is the number of stacks that the pool has mapped before, and determines the stagger.
 std::span<std::byte> map_stack(std::size_t bytes, std::size_t nth) {
   void* const mapping = ::mmap(nullptr,
                                mapped_bytes(bytes),
@@ -54,7 +54,8 @@ std::span<std::byte> map_stack(std::size_t bytes, std::size_t nth) {
   const std::size_t size = bytes + kStaggerRange;
   const int failed = ::mprotect(lowest, size, PROT_READ | PROT_WRITE);
   HOLDFAST_CHECK(failed == 0, kNoStack, errno);
-  // Else the first touch may take 2 MiB.  A kernel without huge pages refuses the call.
+  // With huge pages, the first touch of a stack could allocate 2 MiB.  The call may fail, because a
+  // kernel without huge pages refuses it.
   if (bytes == StackPool::kStackBytes) maybe(::madvise(lowest, size, MADV_NOHUGEPAGE) == 0);
   const std::size_t lowered = nth * kStaggerBytes % kStaggerRange / 64 * 64;
   return {lowest, size - lowered};
@@ -79,7 +80,7 @@ std::span<std::byte> StackPool::take_small() {
   return take_of(kSmallStackBytes);
 }
 
-// Nearly every pool has stacks of one size, so the search ends at once.
+// A linear search is enough, because nearly every pool has stacks of only one size.
 std::span<std::byte> StackPool::take_of(std::size_t bytes) {
   for (auto place = idle_.rbegin(); place != idle_.rend(); ++place) {
     if (promised_bytes(*place) != bytes) continue;
@@ -88,7 +89,7 @@ std::span<std::byte> StackPool::take_of(std::size_t bytes) {
     return stack;
   }
   const std::span<std::byte> stack = map_stack(bytes, mapped_++);
-  // Room for every stack at once, so that giving back never allocates.
+  // `idle_` gets room for all stacks now, so that give_back() never allocates.
   if (idle_.capacity() < mapped_) idle_.reserve(2 * mapped_);
   return stack;
 }
@@ -98,7 +99,8 @@ void StackPool::give_back(std::span<std::byte> stack) {
   HOLDFAST_REQUIRE(idle_.size() < mapped_, mapped_);
   HOLDFAST_REQUIRE(idle_.empty() || idle_.back().data() != stack.data(), "given back twice");
   HOLDFAST_CHECK(mapped_ <= idle_.capacity(), mapped_, idle_.capacity());
-  // Only the outermost frames of a fiber neither return nor unwind, and so stay poisoned.
+  // Only the top of the stack needs to be unpoisoned for the sanitizer, because all frames except a
+  // fiber's outermost ones have returned or unwound.
   internal::unpoison(stack.last(kSmallStackBytes));
   idle_.push_back(stack);
 }

@@ -46,8 +46,8 @@ void Engine::note_birth(FiberState& fiber) {
   if (current_) fiber.parent = current_->self;
 }
 
-// What is on the stack, at a wait: of a fiber and, since it may use their frames, of those that it
-// was spawned by.
+// Returns the hash of a waiting fiber's stack.  It includes the stacks of the fiber's ancestors,
+// because the fiber may use their local variables.
 StateName Engine::stack_name(const FiberState& fiber) {
   StateHash hash;
   hash.add(fiber.history);
@@ -79,14 +79,15 @@ void Engine::note_turn(FiberState& fiber) {
   fiber.turn_in_vain = false;
 }
 
-// The turn has done nothing but ask whether the wait is over.
+// The fiber only found that it must keep waiting, so this resumption is left out of its history.
 void Engine::still_waiting() {
   if (!watch_) return;
   current_->history = current_->history_before_turn;
   current_->turn_in_vain = true;
 }
 
-// May have written into frames of those that it was spawned by.  What they noted they name anew.
+// The fiber may have written to its ancestors' local variables, so their histories include this
+// resumption.  An ancestor in a NotedWait is skipped, because its notes hash the current values.
 void Engine::note_turn_over(FiberState& fiber) {
   if (fiber.turn_in_vain) return;
   for (auto parent = fiber.parent.lock(); parent; parent = parent->parent.lock())
@@ -95,7 +96,8 @@ void Engine::note_turn_over(FiberState& fiber) {
     }
 }
 
-// Also in which order those are woken that wait for one event, or for one instant.
+// The hash also covers the order in which fibers that wait for the same event, or for the same
+// instant, will be woken.
 void Engine::add_state(StateHash& hash) const {
   HOLDFAST_REQUIRE(!in_fiber());
   if (!watch_) return;
@@ -134,7 +136,8 @@ NotedWait::NotedWait(Scheduler& scheduler, std::string_view site) : StackNoteBas
   }
 }
 
-// A turn since then has named all that was on the stack when it began.
+// The old history is restored only if the fiber was not resumed during the wait.  A resumption has
+// already replaced the history by a hash of the noted stack.
 NotedWait::~NotedWait() {
   if (fiber() && fiber()->history == internal::FiberState::kNoted) {
     fiber()->history = history_before_;

@@ -15,7 +15,7 @@
 namespace holdfast {
 namespace {
 
-// A node with one number that everybody sees.
+// Imitates a node whose only state outside its fibers is `number`.
 class Watched final : public StateWatch {
  public:
   Watched() { scheduler.watch(*this); }
@@ -33,7 +33,7 @@ class Watched final : public StateWatch {
     scheduler.run();
   }
 
-  // Gives all that wait a turn while the number is another one.
+  // Wakes all waiting fibers while `number` is temporarily `other`.
   void wake_while(std::uint64_t other) {
     number = other;
     event.notify_all();
@@ -74,7 +74,7 @@ TEST(StateWatch, WhatWasOnceThereStaysOnTheStack) {
   a.number = 0;
   EXPECT_EQ(a.name(), b.name());
 
-  // The same, but one of them began when there was a 7.
+  // Node `c` has the same `number` now, but its fiber started while the number was 7.
   Watched c;
   c.number = 7;
   c.step(1, [&] { c.scheduler.spawn([&] { c.event.wait(); }); });
@@ -155,7 +155,7 @@ TEST(StateWatch, ChildrenWriteIntoTheFramesOfTheirParents) {
   EXPECT_NE(a.name(), b.name());
 }
 
-// What a fiber saw, a 7 or nothing, and then where it waits.
+// Spawns a fiber that is woken while `number` is `seen`, and then calls `wait`.
 void see_and_wait(Watched& node, std::uint64_t seen, const std::function<void()>& wait) {
   node.step(1, [&] {
     node.scheduler.spawn([&node, wait] {
@@ -184,7 +184,7 @@ TEST(StackNote, NamesAWaitInsteadOfWhatWasSeen) {
   EXPECT_NE(a.name(), c.name());
 }
 
-// Whether what a fiber saw is still in its name while it waits there.
+// Returns true if the number that a fiber saw earlier still affects its hash while it is in `wait`.
 bool counts_what_was_seen(const std::function<void(Watched&)>& wait) {
   Watched a;
   Watched b;
@@ -205,7 +205,8 @@ TEST(StackNote, LeavesAWaitThatIsNotNotedItsHistory) {
   }));
 }
 
-// What was seen may be on the stack of whoever goes on.
+// A NotedWait that never waited must restore the history, because the values that the fiber saw may
+// still be on its stack.
 TEST(StackNote, ForgetsNothingOverAWaitThatWasNone) {
   EXPECT_TRUE(counts_what_was_seen([](Watched& node) {
     { const NotedWait none(node.scheduler, "a"); }
@@ -227,7 +228,8 @@ TEST(StackNote, TellsWhereTheFiberWaits) {
   EXPECT_NE(a.name(), b.name());
 }
 
-// Also of what others write meanwhile.
+// A note is evaluated each time the fiber is hashed, so it sees values that other code writes
+// during the wait.
 TEST(StackNote, IsAskedAtTheWait) {
   Watched a;
   std::uint64_t value = 1;
@@ -245,8 +247,9 @@ TEST(StackNote, IsAskedAtTheWait) {
   EXPECT_EQ(a.name(), before);
 }
 
-// Two parents that wait for a child each, at `first` and at `second`, of which "x" has an event of
-// its own: who waits before whom must not tell them apart.
+// Spawns two parents, each of which waits for one child.  The children wait at the sites `first`
+// and `second`.  Site "x" has an event of its own, so that the order of waiting cannot tell the
+// children apart.
 void spawn_parents(Watched& node, std::string_view first, std::string_view second) {
   const auto parent = [&node](std::uint64_t value, std::string_view site) {
     const StackNote note(node.scheduler, "a", [&](StateHash& hash) { hash.add(value); });
@@ -266,7 +269,7 @@ void spawn_parents(Watched& node, std::string_view first, std::string_view secon
   });
 }
 
-// The same notes of parents and the same of children, but otherwise together.
+// Nodes `a` and `c` have the same notes, but pair the parents with different children.
 TEST(StackNote, OfAParentCountsForItsChildren) {
   Watched a;
   Watched b;
@@ -278,7 +281,8 @@ TEST(StackNote, OfAParentCountsForItsChildren) {
   EXPECT_NE(a.name(), c.name());
 }
 
-// What it wrote into the frames of its parent the parent names itself.
+// A child's resumption leaves the hash unchanged, because the parent's notes cover whatever the
+// child wrote into the parent's frames.
 TEST(StackNote, OfAParentNamesWhatAChildDid) {
   Watched a;
   spawn_parents(a, "x", "y");

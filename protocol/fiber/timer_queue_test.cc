@@ -35,7 +35,7 @@ struct ModelTimer {
   }
 };
 
-// Against a sorted vector: arm, disarm and pop in any order.
+// Arms, disarms and pops timers in a random order, and compares the queue with a sorted vector.
 RC_GTEST_PROP(TimerQueue, PopsInOrderWhateverHappened, (std::vector<std::uint32_t> choices)) {
   TimerQueue queue;
   std::array<Timer, 32> timers;
