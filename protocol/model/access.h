@@ -32,7 +32,7 @@ struct Access {
   RoleTable roles{};
   // The client that each hold belongs to, by the name of the hold.
   std::map<std::string, std::string> owners{};
-  // Who has last changed "roles", "limits", and each "hold NAME".
+  // The client that last changed "roles", "limits", and each "hold NAME".
   std::map<std::string, Author> authors{};
 
   bool operator==(const Access&) const = default;

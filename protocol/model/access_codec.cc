@@ -9,7 +9,8 @@ namespace {
 
 using AccessRecord = std::array<std::string, 4>;
 
-// Removes the digits at the front of `text`.  Returns 0 if there are none, or too many.
+// Removes the digits at the front of `text`, and returns their value.  Returns 0 if there are no
+// digits, or if the value overflows.
 std::uint64_t take_decimal(std::string_view& text) {
   std::uint64_t number = 0;
   const char* const end = std::from_chars(text.data(), text.data() + text.size(), number).ptr;
@@ -54,7 +55,7 @@ std::optional<Access> decode_access(const std::string& bytes) {
     if (std::string_view digits = time; kind == "author")
       access.authors[key] = {name, take_decimal(digits)};
   }
-  // This finds all other mistakes, such as unknown and repeated records.
+  // Encoding the result again detects all other mistakes, such as unknown or repeated records.
   if (encode_access(access) != bytes) return std::nullopt;
   return access;
 }

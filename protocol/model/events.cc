@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kWordsMax = 7;
 
-// The word may say that there is no position.
+// This flag marks a word that may hold kNoPosition instead of a position.
 constexpr bool kOrNone = true;
 
 struct NamedWord {
@@ -89,8 +89,8 @@ struct Words {
   std::size_t count = 0;
 };
 
-// What fails below fails to compile: an event has no words, a word that kEventWords lacks, or the
-// number of another event.
+// The checks below run at compile time.  The build fails if an event has no words, uses a word that
+// kEventWords lacks, or has the number of another event.
 
 constexpr EventWord typed(const NamedWord& named) {
   for (EventWord word : kEventWords) {

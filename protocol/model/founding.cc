@@ -16,7 +16,7 @@ std::size_t complete_size(std::string_view bytes) {
   return kFirstEntry + byte_at(bytes, 0) * kEntryBytes;
 }
 
-// Returns where the entry of founder `id` is, or would be.
+// Returns the offset in `bytes` at which the entry of founder `id` is, or would be inserted.
 std::size_t place_of(std::string_view bytes, std::size_t id) {
   std::size_t at = kFirstEntry;
   while (at < bytes.size() && byte_at(bytes, at) < id)

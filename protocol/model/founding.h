@@ -1,6 +1,6 @@
 #pragma once
 
-// What tells a log from another one that was founded with the same configuration
+// A Founding distinguishes a log from another one that was founded with the same configuration
 // (docs/internals/protocol.md, 9.5).
 //
 // Each founder's directory gets a random number when it is initialised.  A machine collects these

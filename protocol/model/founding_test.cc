@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::string_literals;
 
-// The founders of one log, which differ from those of another by `salt`.
+// Returns the founding of each founder of a new log.  A different `salt` gives a different log.
 std::vector<Founding> initialised(std::size_t founders, std::uint32_t salt) {
   std::vector<Founding> all;
   for (std::size_t i = 0; i < founders; ++i) {
@@ -21,7 +21,8 @@ std::vector<Founding> initialised(std::size_t founders, std::uint32_t salt) {
   return all;
 }
 
-// Random frames among them, and then one from each to the first.
+// Lets the founders exchange random frames, and then sends one frame from each founder to the
+// first.
 void exchange_frames(std::vector<Founding>& all) {
   for (int frames = *rc::gen::inRange(0, 20); frames > 0; --frames) {
     const Founding sent = *rc::gen::elementOf(all);

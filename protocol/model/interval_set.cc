@@ -11,7 +11,7 @@ void IntervalSet::add(Position first, Position last) {
   auto next = intervals_.upper_bound(first);
   if (next != intervals_.begin()) {
     const auto before = std::prev(next);
-    // An interval that starts at or before `first` takes the new one in if they touch.
+    // If the preceding interval touches or overlaps the new one, it is extended.
     if (before->second >= last) return;
     if (before->second.next() >= first) {
       before->second = last;
@@ -22,7 +22,7 @@ void IntervalSet::add(Position first, Position last) {
   absorb(intervals_.emplace_hint(next, first, last));
 }
 
-// Takes in the intervals behind `it` that it reaches.
+// Merges the following intervals into `it`, as long as they touch or overlap it.
 void IntervalSet::absorb(std::map<Position, Position>::iterator it) {
   auto next = std::next(it);
   while (next != intervals_.end() && next->first <= it->second.next()) {

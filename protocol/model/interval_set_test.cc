@@ -174,7 +174,8 @@ void compare(const IntervalSet& set, const PlainSet& model, std::uint64_t lowest
 }
 
 RC_GTEST_PROP(IntervalSet, IsASetOfPositions, (std::vector<std::uint32_t> choices)) {
-  // At both ends of the log and at the borders of 32 bits, where arithmetic would go wrong.
+  // The positions lie at both ends of the log and at the limits of 32 bits, where arithmetic could
+  // overflow.
   const std::uint64_t lowest =
       *rc::gen::element<std::uint64_t>(0,
                                        (std::uint64_t{1} << 31) - kSpan / 2,

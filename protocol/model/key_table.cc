@@ -16,7 +16,7 @@ bool continues(const auto& before, IdempotencyKey key, Position p) {
 
 void KeyTable::add(Position p, IdempotencyKey key) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{}, p);
-  // The usual case: an entry continues the span of the one before.
+  // Usually an entry continues the span of the previous entry, which needs no search.
   if (growing_.span != nullptr && key.sequence != 0 && continues(*growing_.span, key, p)) {
     ++growing_.span->second.count;
     highest_ = std::max(highest_, p);
@@ -24,14 +24,15 @@ void KeyTable::add(Position p, IdempotencyKey key) {
   }
   const std::optional<Position> known = find(key);
   if (known >= p) return;
-  // The key was appended again, long after: the older entry is not found any more.
+  // The key was appended again long after its first entry, so the new position replaces the old
+  // one.
   if (known) remove(key);
   insert({p, key});
 }
 
 void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complete_from) {
   complete_from_ = complete_from;
-  // A store that lists single keys may list a key twice.
+  // Single keys go through add(), because a store that lists single keys may list one twice.
   for (const KeyedPosition& span : spans)
     span.count == 1 ? add(span.position, span.key) : insert(span);
 }

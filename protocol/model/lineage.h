@@ -1,7 +1,7 @@
 #pragma once
 
-// What tells a voter's data directory from an older copy of it, and from a copy that has run
-// beside it (docs/internals/protocol.md, 9.2).
+// These types distinguish a voter's data directory from an older copy of it, and from a copy that
+// has run beside it (docs/internals/protocol.md, 9.2).
 //
 // A directory *counts* the synced batches that hold a vote, a promise or a boot.  A *boot* is one
 // run of the member's process.

@@ -124,7 +124,7 @@ struct Learned {
 
 // Asks for the learned actions in a range of positions.  Needs no ballot.
 struct FetchRequest {
-  // More than what surrounds a value in a reply.
+  // An upper bound on the encoding overhead of one value in a reply.
   static constexpr std::uint64_t kPositionBytes = 128;
   // The decoder refuses a higher `bytes_max`.
   static constexpr std::uint64_t kBytesMax = 64 << 20;

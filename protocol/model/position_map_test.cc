@@ -41,7 +41,8 @@ TEST(PositionMap, AValueStaysWhereItIs) {
   EXPECT_EQ(*one, "one");
 }
 
-// The same as a std::map under any calls, positions close together and far apart.
+// A PositionMap must behave like a std::map under random calls, with positions both close together
+// and far apart.
 RC_GTEST_PROP(PositionMap, IsAMap, ()) {
   PositionMap<std::string> map;
   std::map<std::uint64_t, std::string> model;

@@ -11,7 +11,7 @@ TEST(Quorum, table) {
   struct Row {
     std::size_t members;
     std::size_t size;
-    // The most that may be silent.
+    // `spare` is the largest number of members that may be silent.
     std::size_t spare;
     bool survives_a_loss;
     std::size_t witnesses;
@@ -48,12 +48,13 @@ TEST(Quorum, verdicts) {
   EXPECT_EQ(five.decide(3, 0), Verdict::kYes);
   EXPECT_EQ(five.decide(3, 2), Verdict::kYes);
   EXPECT_EQ(five.decide(2, 3), Verdict::kNo);
-  // Half of an even number is no majority, on either side.
+  // Two of four members are not a majority, so two refusals rule out a quorum.
   EXPECT_EQ(Quorum(4).decide(2, 1), Verdict::kOpen);
   EXPECT_EQ(Quorum(4).decide(2, 2), Verdict::kNo);
 }
 
-// Lists that differ by one member may be in use at the same time.
+// Member lists that differ by one member may be in use at the same time, so their quorums must
+// intersect.
 TEST(Quorum, those_of_neighbouring_lists_meet) {
   for (std::size_t n = 1; n < 255; ++n)
     EXPECT_GT(Quorum(n).size() + Quorum(n + 1).size(), n + 1) << n;

@@ -10,7 +10,8 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);
 
-// The low bits of an entry's first number say which fields follow.  The others are its size.
+// The low bits of an entry's first number say which fields follow.  The remaining bits hold the
+// size of the entry's payload.
 constexpr std::uint64_t kHasPosition = 1;
 constexpr std::uint64_t kHasKey = 2;
 constexpr std::uint64_t kHasStamp = 4;

@@ -22,7 +22,8 @@ struct ScrubPlace {
   bool operator==(const ScrubPlace&) const = default;
 };
 
-// What changes too often for the metadata record.  The newest note holds.
+// The state that changes too often to be stored in the metadata record.  The newest note is the
+// valid one.
 struct StoreNote {
   Position learned_below{};
   std::uint64_t count = 0;
@@ -31,7 +32,7 @@ struct StoreNote {
   ScrubPlace scrub{};
 };
 
-// What the learned records said when the summary was written.  See Restored for the fields.
+// The state of the learned records when the summary was written.  See Restored for the fields.
 struct StoreSummary {
   Position learned_below{};
   Begin begin{};

@@ -7,7 +7,7 @@
 namespace holdfast {
 namespace {
 
-// Of the bytes of a record.
+// The text of a record shows at most this many bytes of its payload.
 constexpr std::size_t kBytesShown = 40;
 
 std::string number(std::uint64_t value) {
