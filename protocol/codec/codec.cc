@@ -16,7 +16,7 @@ namespace holdfast {
 namespace {
 
 constexpr std::size_t kChecksumBytes = 8;
-// Protocol Buffers counts in int.
+// Protocol Buffers uses int for sizes, which limits the size of a message.
 constexpr std::size_t kMessageMax = std::numeric_limits<int>::max();
 
 void store_checksum(std::uint64_t sum, char* at) {
@@ -78,10 +78,11 @@ tl::expected<Message, CodecError> read_frame(std::string_view frame,
   return out;
 }
 
-// A varint may have more bytes than it needs.
+// A field's size is a varint padded to this length, so that it can be filled in afterwards.
 constexpr std::size_t kSizeBytes = 4;
 
-// Appends the tag of a field of bytes, and room for its size.  Returns where the bytes begin.
+// Appends the tag of a length-delimited field, and room for its size.  Returns the offset at which
+// the field's contents begin.
 std::size_t begin_field(unsigned number, std::string& out) {
   unsigned tag = number << 3 | 2;
   for (; tag >= 0x80; tag >>= 7)
@@ -193,8 +194,8 @@ void Codec::encode_run(std::span<const Action* const> actions,
   codec::print_ballots(*actions.front(), *record.mutable_run());
   print_record_mark(mark, record);
   serialize(record, out, 0);
-  // The entries are written in their place, as a second field `run` that a parser merges with the
-  // first.
+  // To avoid a copy, the entries are written directly into `out` as a second field `run`, which a
+  // parser merges with the first.
   const std::size_t run = begin_field(log::Record::kRunFieldNumber, out);
   const std::size_t entries = begin_field(log::Run::kEntriesFieldNumber, out);
   codec::print_entries(actions, out);
@@ -202,7 +203,7 @@ void Codec::encode_run(std::span<const Action* const> actions,
   end_field(run, out);
 }
 
-// The type is the first field.
+// The record's type is serialized first, so two bytes are enough to recognise a run.
 bool Codec::is_run(std::string_view record) {
   return record.size() >= 2 && record[0] == 0x08 && record[1] == log::Record::RUN;
 }

@@ -53,7 +53,7 @@ void decode(benchmark::State& state, const Message& body) {
     benchmark::DoNotOptimize(codec.decode(*frame));
 }
 
-// Alternating kinds, as a node sees them.
+// Decodes two kinds of message in turn, as a member does.
 void decode_mixed(benchmark::State& state) {
   Codec codec;
   const Frame frames[] = {codec.encode(around(write_request(100))),

@@ -1,5 +1,5 @@
-// Frames between members, and records.  Whatever the bytes: no crash, and what decodes encodes to
-// something that decodes again.
+// Fuzzes the decoders of frames and of records.  No input may crash them, and every decoded value
+// must encode to bytes that decode again.
 
 #include <cstdint>
 #include <string>
@@ -27,7 +27,8 @@ void check_record(Codec& codec, std::string_view bytes) {
   if (!again.empty()) HOLDFAST_CHECK(codec.decode_record(again).has_value());
 }
 
-// The checksum keeps nearly all mutations out; it is made right to test what lies behind it.
+// The frame's checksum would reject nearly all mutations, so the right one is added to reach the
+// parser.
 void check_frame(Codec& codec, std::string_view rest) {
   const std::uint64_t sum = hash_bytes(rest);
   std::string frame(reinterpret_cast<const char*>(&sum), sizeof sum);

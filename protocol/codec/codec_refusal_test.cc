@@ -1,4 +1,4 @@
-// One broken rule at a time: what the decoder must refuse, and the field its text must name.
+// Each case breaks one rule.  The decoder must refuse the input, and its error must name the field.
 
 #include <functional>
 

@@ -50,7 +50,8 @@ Action learned_action(Position at, Ballot ballot, Value value) {
   return action;
 }
 
-// Bytes that Mesos stores, from the appendix of the specification of its format.
+// These tests use the bytes that Mesos stores, taken from the appendix of the specification of its
+// format.
 struct Golden {
   std::string_view hex;
   Action action;
@@ -111,7 +112,7 @@ TEST(CodecGolden, ThePromiseRecordOfOldMesosIsRead) {
   EXPECT_EQ(std::get<LegacyPromise>(*record).promised, Ballot{9});
 }
 
-// A later release must not change what our fields look like either.
+// A later release must not change the encoding of holdfast's own fields either.
 TEST(CodecGolden, OurFieldsKeepTheirBytes) {
   Codec codec;
   std::string bytes;
@@ -137,7 +138,8 @@ TEST(CodecGolden, OurFieldsKeepTheirBytes) {
                      "b1060300000000000000 b80604 c00605 ca060408011006 d00607"));
 }
 
-// A release that did not tell them apart, and a number that was about to vote, have the same bytes.
+// A missing field `voted` means that the registered incarnation may have voted, as in records of
+// releases without that field.
 TEST(CodecGolden, ANumberThatMayHaveVotedNeedsNoWord) {
   Codec codec;
   const std::pair<std::string_view, Incarnations> golden[] = {
@@ -160,7 +162,7 @@ TEST(CodecGolden, ANumberThatMayHaveVotedNeedsNoWord) {
 
 TEST(Codec, AMesosWriteAboveItsPromiseReadsAsPromised) {
   Codec codec;
-  // Unlearned NOP at 0, promised 1, performed 5.
+  // These bytes are an unlearned NOP at position 0, with `promised` 1 and `performed` 5.
   const auto record = codec.decode_record(from_hex("0802 1a0a 08001001180528013200"));
   ASSERT_TRUE(record.has_value()) << record.error().text;
   EXPECT_EQ(std::get<Action>(*record).promised, Ballot{5});
@@ -285,7 +287,7 @@ RC_GTEST_PROP(Codec, ATruncatedFrameNeverDecodes, ()) {
     RC_ASSERT(!codec.decode(std::string_view(bytes).substr(0, size)));
 }
 
-// Appends that mostly continue each other, among other learned records.
+// Returns learned records, most of which are appends that continue the previous one.
 std::vector<Action> pick_neighbours() {
   std::vector<Action> all;
   IdempotencyKey key;

@@ -1,4 +1,4 @@
-// What is said on lines, in bytes and back.
+// Tests that the messages to and from machines without a vote survive encoding and decoding.
 
 #include <string>
 
@@ -89,7 +89,7 @@ RC_GTEST_PROP(LineCodec, every_message_comes_back_whole, ()) {
     RC_ASSERT(read->list == message.list);
     RC_ASSERT(read->chosen == message.chosen);
     RC_ASSERT(*codec.encode(*read) == *frame);
-    // It is not a frame between members.
+    // The decoder for frames between members must refuse this frame.
     RC_ASSERT(!codec.decode(*frame));
   }
 }

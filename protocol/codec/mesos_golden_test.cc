@@ -1,6 +1,6 @@
-// The bytes of the Apache Mesos log, in both directions and by two readers: the schema of Mesos
-// itself (mesos_log.proto) and our codec.  The vectors were made with protoc from the schema that
-// Mesos has had since 0.17, with its later fields.
+// Checks the bytes of the Apache Mesos log in both directions, with Mesos's own schema
+// (mesos_log.proto) and with our codec.  The vectors were made with protoc from the schema that
+// Mesos has had since 0.17, including its later fields.
 
 #include <functional>
 #include <memory>
@@ -123,7 +123,8 @@ TEST(MesosGolden, RecordsByOurCodecBothWays) {
     } else if (const auto* metadata = std::get_if<Metadata>(&*record)) {
       codec.encode_record(*metadata, again);
     } else {
-      // Nobody has written one since 0.16, and we write metadata in its place.
+      // Our codec cannot encode a PROMISE record.  Mesos stopped writing them after 0.16, and
+      // holdfast writes metadata instead.
       EXPECT_EQ(std::get<LegacyPromise>(*record).promised, Ballot{9});
       again = bytes;
     }
@@ -131,7 +132,7 @@ TEST(MesosGolden, RecordsByOurCodecBothWays) {
   }
 }
 
-// holdfast speaks another protocol on the wire, so the schema alone can be held to these.
+// holdfast has its own wire protocol, so these messages are checked only against Mesos's schema.
 template <typename M>
 void expect_message(std::string_view hex, const M& message) {
   const std::string bytes = from_hex(hex);
@@ -179,7 +180,7 @@ TEST(MesosGolden, MessagesBothWays) {
   expect_message("0801 1000 180a", recovered);
 }
 
-// ---- Whatever the one writes, the other reads
+// ---- each side reads the records that the other writes
 
 mesos::Record parsed(const std::string& bytes) {
   mesos::Record record;
@@ -201,7 +202,7 @@ void expect_same(const mesos::Action& theirs, const Action& ours) {
   RC_ASSERT(theirs.truncate().to() == value.to.value);
 }
 
-// Our fields are unknown to it, and it passes over them.
+// Mesos's schema does not know holdfast's fields, and skips them.
 RC_GTEST_PROP(MesosSchema, ReadsEveryRecordOfOurs, ()) {
   Codec codec;
   std::string bytes;
@@ -223,7 +224,7 @@ mesos::Record pick_record() {
   mesos::Record record = promise_only(codec::pick_position().value, any());
   if (!codec::pick_bool()) return record;
   mesos::Action& action = *record.mutable_action();
-  // A vote may lie above its promise, as Mesos leaves it (gap G1).
+  // Mesos may store a vote above its promise (gap G1).
   action.set_performed(any());
   if (codec::pick_bool()) action.set_learned(true);
   switch (codec::pick_of<int>({1, 2, 3})) {
@@ -245,7 +246,7 @@ RC_GTEST_PROP(Codec, ReadsEveryRecordOfMesosAndWritesItsBytes, ()) {
   const auto read = codec.decode_record(record.SerializeAsString());
   if (!read) RC_FAIL(read.error().text);
   const Action& action = std::get<Action>(*read);
-  // To have promised as much as was voted for is always safe.
+  // Our decoder raises the promise of an unlearned vote to the vote's ballot, which is always safe.
   mesos::Action& theirs = *record.mutable_action();
   if (!theirs.learned()) theirs.set_promised(std::max(theirs.promised(), theirs.performed()));
   expect_same(theirs, action);

@@ -1,4 +1,4 @@
-// Envelopes and messages.
+// This file parses envelopes and the messages between members.
 
 #include "protocol/codec/parse.h"
 
@@ -209,7 +209,7 @@ bool Parser::hand_over(const wire::HandOver& in, HandOver& out) {
   return understood(in, kWhere) && present(in.has_ballot(), kWhere, "ballot");
 }
 
-// What electors say to each other.
+// Parses the messages of the elector: heartbeats, canvasses and hand-overs.
 bool Parser::elector_body(const wire::Envelope& in, Envelope& out) {
   if (in.has_heartbeat()) return heartbeat(in.heartbeat(), out.body.emplace<Heartbeat>());
   if (in.has_heartbeat_reply()) {

@@ -1,11 +1,11 @@
-// What is said on lines.
+// This file parses the messages to and from machines that have no vote.
 
 #include "protocol/codec/parse.h"
 
 namespace holdfast::codec {
 namespace {
 
-// A year; no sum of two ages overflows.
+// An age is limited to a year, so that the sum of two ages cannot overflow.
 constexpr std::uint64_t kAgeMax = std::uint64_t{366} * 24 * 3600 * 1'000'000'000;
 
 }  // namespace
@@ -34,7 +34,7 @@ bool Parser::feed_reply(wire::FeedReply& in, FeedReply& out) {
     out.path.push_back({listener});
   out.others = {in.others().begin(), in.others().end()};
   if (in.has_learned()) return fetch_reply(*in.mutable_learned(), out.learned);
-  // A later release may have more reasons.
+  // Unknown reasons for a refusal are accepted, because a later release may add some.
   if (in.refusal() < 1 || in.refusal() > 255) return number_fail(kWhere, "refusal", in.refusal());
   out.refusal = static_cast<FeedRefusal>(in.refusal());
   return true;

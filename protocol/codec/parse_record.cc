@@ -1,4 +1,4 @@
-// Records, and the actions that both records and messages carry.
+// This file parses stored records, and the actions that both records and messages carry.
 
 #include <algorithm>
 #include <memory>
@@ -58,7 +58,8 @@ bool Parser::append(log::Append& in, std::string_view where, Value& out) {
     return fail(where, "append.time_ms", "is 0 or missing in a stamp");
   }
   if (in.has_checksum()) out.checksum = in.checksum();
-  // A frame has a checksum of its own, and readers verify this one end to end.
+  // The payload's checksum is verified only for stored records.  A frame has a checksum of its own,
+  // and readers verify the payload end to end.
   if (origin_ == Origin::kDisk && out.checksum && hash_bytes(in.bytes()) != *out.checksum) {
     return fail(where, "append.bytes", "does not match its checksum");
   }
@@ -76,7 +77,8 @@ bool Parser::append(log::Append& in, std::string_view where, Value& out) {
 }
 
 bool Parser::tombstone_fits(Position at, const Value& value, std::string_view where) {
-  // The TRUNCATE that made it lies above; and `begin` becomes the next position, which must be one.
+  // A tombstone cannot be at the largest position, because it moves `begin` to the next position,
+  // and the TRUNCATE that caused it lies above it.
   return !value.tombstone || at < Position::max() ||
          fail(where, "nop.tombstone", "stands at the largest position");
 }
@@ -101,7 +103,8 @@ bool Parser::action(log::Action& in, std::string_view where, Action& out) {
   }
   if (out.learned || out.performed <= out.promised) return true;
   if (origin_ == Origin::kMember) return fail(where, "performed", "is above promised");
-  // Mesos leaves `promised` behind when it accepts a write.  To have promised more is always safe.
+  // Mesos does not raise `promised` when it accepts a write.  Raising it here is safe, because a
+  // higher promise only makes the acceptor refuse more.
   out.promised = out.performed;
   return true;
 }
@@ -122,7 +125,8 @@ bool Parser::known(const KnownField& in, std::string_view where, Incarnations& o
     }
     if (read.member <= before) return fail(where, "known", "is not ascending by member");
     if (read.registered == Incarnation{}) return fail(where, "known.incarnation", "is 0");
-    // A release that did not tell them apart may have meant either.
+    // A record without the field `voted` means that the registered incarnation may have voted,
+    // because older releases did not distinguish the two.
     read.voted = read.registered;
     if (entry.has_voted() && !incarnation(entry.voted(), where, "known.voted", read.voted)) {
       return false;

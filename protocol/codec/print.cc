@@ -23,7 +23,7 @@ void print_append(const Value& value, log::Append& out) {
   if (value.stamp.is_unsure()) out.set_unsure_from(value.stamp.unsure_from.value);
 }
 
-// `Holder` is a message with a field known.
+// `Holder` is any Protocol Buffers message that has the field `known`.
 template <typename Holder>
 void print_known(const Incarnations& known, Holder& out) {
   for (const auto& [member, registered, voted] : known.list()) {
@@ -322,7 +322,7 @@ void print_body(const RecallReply& m, wire::Envelope& envelope) {
   if (m.next) out.set_next(m.next->value);
 }
 
-// --- on lines
+// --- messages to and from machines without a vote
 
 void print_body(const FeedRequest& m, wire::LineMessage& message) {
   wire::FeedRequest& out = *message.mutable_feed_request();
@@ -374,7 +374,7 @@ void print_body(const BarrierReply& m, wire::LineMessage& message) {
   if (m.upto) out.set_upto(m.upto->value);
 }
 
-// For the messages that have no runs.
+// This overload serves the messages that cannot contain runs.
 template <typename Body, typename Out>
 void print_body(const Body& body, Out& out, bool /*packs_runs*/) {
   print_body(body, out);

@@ -1,4 +1,4 @@
-// Prints and parses what format 3 stores: runs, notes and summaries.
+// This file prints and parses the records that format 3 adds: runs, notes and summaries.
 
 #include "protocol/env/hash.h"
 
@@ -43,7 +43,7 @@ bool Parser::run(const log::Run& in, Interval& positions, std::vector<Action>& o
   if (!understood(in, "run") || !present(in.IsInitialized(), "run", "a field")) return false;
   const Interval wanted = positions;
   const Payload nothing = std::make_shared<const std::string>();
-  // As for a single record.
+  // As in Parser::action(), the promise of an unlearned vote is raised to the vote's ballot.
   const Ballot promised{in.learned() ? in.promised() : std::max(in.promised(), in.performed())};
   RunReader reader(in.entries());
   bool is_first = true;
