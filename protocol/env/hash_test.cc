@@ -13,13 +13,15 @@ namespace {
 
 using std::string_view_literals::operator""sv;
 
-// Values that files and the wire depend on.  A failure here is never repaired by a new number.
+// Files and frames contain these hashes.  If this test fails, repair the hash function, and never
+// the expected values.
 TEST(HashBytes, IsPinned) {
   EXPECT_EQ(hash_bytes(""), 0x2d06800538d394c2u);
   EXPECT_EQ(hash_bytes("a"), 0xe6c632b61e964e1fu);
   EXPECT_EQ(hash_bytes("holdfast"), 0x4ddf46ebd3ad850bu);
   EXPECT_EQ(hash_bytes("\0\0\0\0"sv), 0x48b2c92616fc193du);
-  // One of each length class of XXH3: 17 to 128, 129 to 240, more than 240, several stripes.
+  // These inputs cover the length classes of XXH3: 17 to 128, 129 to 240, more than 240, and
+  // several stripes.
   EXPECT_EQ(hash_bytes(std::string(100, 'x')), 0xc90984ffdf50ce42u);
   EXPECT_EQ(hash_bytes(std::string(200, 'x')), 0x50ef124fb1e4de53u);
   EXPECT_EQ(hash_bytes(std::string(1'000, 'x')), 0xc0a4877b962cba82u);
@@ -42,7 +44,8 @@ TEST(Mix, IsPinned) {
   EXPECT_EQ(mix(UINT64_MAX, UINT64_MAX), 0x0362dea31ede42acu);
 }
 
-// The constants of the mixer itself are where a product could be zero.
+// An input equal to one of mix()'s own constants makes the product zero, which must not cause
+// collisions.
 TEST(Mix, HasNoDeadInputs) {
   for (const std::uint64_t dead : {0x9e3779b97f4a7c15u, 0xe7037ed1a0b428dbu}) {
     std::set<std::uint64_t> values;

@@ -8,7 +8,7 @@
 namespace holdfast {
 namespace {
 
-// Draws what it is told to.
+// This Random always draws the value that it was given.
 class FixedRandom : public Random {
  public:
   explicit FixedRandom(std::uint64_t value) : value_(value) {}

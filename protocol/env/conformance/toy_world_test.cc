@@ -1,5 +1,5 @@
-// The smallest world that keeps the contract of the ports: one queue of events in the order of a
-// common time.  It shows that the suite can be passed, and how to write a harness.
+// This is the smallest world that keeps the contract of the ports: one queue of events, ordered by
+// a common clock.  It shows that the suite can be passed, and how to write a harness.
 
 #include <array>
 #include <cstddef>
@@ -19,7 +19,7 @@ namespace {
 constexpr Duration kFrameDelay = Duration::microseconds(300);
 constexpr Duration kJobTime = Duration::milliseconds(1);
 
-// Events at the same time happen in the order in which they were asked for.
+// Events with the same time happen in the order in which they were added.
 class Agenda {
  public:
   using Key = std::pair<Instant, std::uint64_t>;
@@ -50,7 +50,7 @@ class Agenda {
 
 class ToyWorld;
 
-// The five ports of one node, and the process that uses them.
+// Implements the five ports of one node, and owns the process that uses them.
 class ToyNode : public Clock, public Network, public Disk, public Random, public Tracer {
  public:
   ToyNode(NodeId id, ToyWorld& world) : id_(id), world_(world) {}
@@ -145,7 +145,7 @@ void ToyNode::set_alarm(Instant at) {
 void ToyNode::send(NodeId to, Frame frame) {
   ToyNode* const receiver = world_.find(to);
   if (!receiver) return;
-  // Not in the order of sending: nobody may count on it.
+  // The delay varies so that frames are reordered, because no test may rely on their order.
   const Duration delay = kFrameDelay * (1 + static_cast<int>(hash_bytes(*frame) % 3));
   world_.agenda().add(world_.agenda().now() + delay,
                       [receiver, frame = std::move(frame)] { receiver->deliver(frame); });
