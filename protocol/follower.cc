@@ -8,9 +8,9 @@
 namespace holdfast {
 namespace {
 
-// A wait of no time would only yield, and never end the member's step.
+// A wait of zero would only yield, so a loop around next() would never end the member's step.
 constexpr Duration kShortestWait = Duration::milliseconds(1);
-// Before the same truncation is reported again, at most.
+// next() waits up to this long before it reports the same truncation again.
 constexpr Duration kRepeatAfter = Duration::milliseconds(100);
 
 }  // namespace
@@ -55,8 +55,8 @@ Follower::Batch Follower::next_until(Instant deadline) {
   const auto has_news = [&] { return image.first_missing(Position{}) > position_; };
   if (!has_news()) {
     const NotedWait wait(scheduler, "for news");
-    // Not Reader::await(), which keeps asking the other members for a position that may stay
-    // unwritten, and notices nothing while it waits for a dead one.
+    // Reader::await() is not used here, because it keeps asking the other members for a position
+    // that may never be written, and misses new entries while it waits for a dead member.
     if (!node_.log().w_.replica.progress().await_until(deadline, has_news))
       return {.kind = Kind::kNothingYet, .next = position_};
   }
@@ -71,7 +71,7 @@ Follower::Batch Follower::next_until(Instant deadline) {
     return {.kind = Kind::kEntries, .entries = std::move(page->entries), .next = position_};
   }
   if (position_ < image.begin().position) return truncated();
-  // The disk has a truncation that the member is about to hear of.
+  // The read met a truncation that is already on the disk, but has not yet moved `begin` in memory.
   pause_until(scheduler.now() + kShortestWait);
   return {.kind = Kind::kNothingYet, .next = position_};
 }

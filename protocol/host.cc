@@ -31,7 +31,7 @@ void Host::lost() {
 void Host::stop(std::string reason) {
   node_.fail(
       {.kind = StoreError::Kind::kIo, .text = "the state machine stopped: " + std::move(reason)});
-  // The end of the step unwinds this fiber.
+  // The node stops at the end of this step, which unwinds this fiber.
   while (true)
     node_.scheduler().sleep_until(Instant::never());
 }

@@ -15,7 +15,7 @@ std::uint64_t word(Outcome outcome) {
   return static_cast<std::uint64_t>(outcome);
 }
 
-// Records why a call failed, if it did; returns the word for its outcome.
+// Records the reason if a call failed, and returns the call's outcome as a word of an event.
 template <typename T>
 std::uint64_t record_refusal(Tracer& tracer, std::uint64_t op, const ReadResult<T>& result) {
   if (result) return word(Outcome::kOk);
@@ -94,11 +94,13 @@ ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
       w_.ports.tracer.reach(Point::kReadRaced);
       return tl::unexpected(ReadError{ReadError::Kind::kTruncated, from});
     }
-    // Every position was learned when the read began and none was truncated since.
+    // The range has no holes, because every position was learned when the read began, and none has
+    // been truncated since.
     HOLDFAST_CHECK(range.actions.size() == range.upto.value - at.value + 1, at, range.upto);
     if (entries.empty()) entries.reserve(range.actions.size());
     for (Action& action : range.actions) {
-      // Read from the disk while begin, durable already, had not yet moved in memory.
+      // The disk can return a tombstone that is already durable, but has not yet moved `begin` in
+      // memory.
       if (action.value->tombstone) {
         w_.ports.tracer.reach(Point::kReadRaced);
         return tl::unexpected(ReadError{ReadError::Kind::kTruncated, from});
@@ -123,8 +125,8 @@ ReadResult<std::vector<Entry>> Log::Reader::read(Position from, Position to) {
   return std::move(page->entries);
 }
 
-// Judges expect a read to cover the range that it was called with, so this call is recorded when
-// its range is known.
+// Judges expect a read to cover the range that it was called with, so the call is recorded only
+// afterwards, when the page's range is known.
 ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
                                                      Position to,
                                                      std::size_t bytes_max) {
@@ -138,7 +140,8 @@ ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
   return page;
 }
 
-// Asks without a ballot: what nobody who answers has learned is for a coordinator to finish.
+// Learns every position up to `to` without running a ballot.  A position that no answering member
+// has learned is left for a coordinator to decide.
 std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Unlearned unlearned) {
   const LogImage& image = w_.replica.image();
   bool followed = false;
@@ -154,10 +157,11 @@ std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Un
     maybe(w_.replica.progress().await_until(until,
                                             [&] { return image.first_missing(Position{}) > to; }));
   };
-  // What is missing is usually on its way.
+  // The missing entries are usually in transit, so the reader waits before it fetches them.
   wait_for("on its way", w_.options.fetch_delay);
   while (image.first_missing(Position{}) <= to) {
-    // What is known to be chosen this replica asks for anyway (CatchUp::follow).
+    // CatchUp::follow() already fetches the positions that are known to be chosen, and a listener
+    // gets its entries from its upstream.
     const ChosenUpto& chosen = w_.peers.chosen();
     followed = (chosen.ballot != Ballot{} && to <= chosen.upto) || !w_.replica.has_membership();
     if (!followed && catchup_.complete(to, CatchUp::Means::kFetch, {deadline, nullptr})) break;
@@ -209,14 +213,16 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
     if (!w_.replica.has_membership()) return barrier_by_member(deadline);
     return tl::unexpected(ReadError{ReadError::Kind::kNotVoting, begin});
   }
-  // What the bounds are, later waits say.
+  // The note for the model checker leaves out `bounds`, because the waits that depend on them have
+  // their own notes.
   const StackNote note(w_.scheduler, "barrier", [&](StateHash& hash) { hash.add(begin); });
   const auto bounds = proposer_.recover_bounds(deadline);
   if (!bounds) {
     w_.ports.tracer.reach(Point::kBarrierFails);
     return tl::unexpected(ReadError{ReadError::Kind::kNoQuorum, begin});
   }
-  // An end of 0 also means that there is no record; and no client's entry ever lies at 0.
+  // An empty log also reports the end 0.  Position 0 never holds a client's entry, so there is
+  // nothing to wait for.
   if (bounds->end == Position{} && image.missing(Position{})) return std::optional<Position>();
   if (image.first_missing(Position{}) <= bounds->end) {
     w_.ports.tracer.reach(Point::kBarrierWaits);
@@ -246,7 +252,7 @@ ReadResult<Log::Reader::Copy> Log::Reader::copy(Duration patience) {
     const StackNote note(w_.scheduler, "copy", [&](StateHash& hash) { hash.add(deadline); });
     const auto end = catchup(deadline - w_.scheduler.now());
     if (!end) return tl::unexpected(end.error());
-    // Truncated beyond what the quorum knew: the log as of now has no entry.
+    // If the log was truncated beyond the end that catchup() returned, the copy has no entries.
     Copy copy{.begin = beginning(), .end = *end, .entries = {}};
     if (!*end || copy.begin > **end) return copy;
     auto entries = read(copy.begin, **end);
@@ -274,8 +280,9 @@ ReadResult<std::optional<Position>> Log::Reader::do_catchup(Duration patience) {
   });
   const auto bounds = proposer_.recover_bounds(deadline);
   if (!bounds) return tl::unexpected(ReadError{Kind::kNoQuorum, begin});
-  // The answers carried the largest pair known.  Above it a value may be in flight, and a ballot
-  // there would depose the coordinator.
+  // The replies have raised `peers.chosen()` to the highest position known to be chosen.  The
+  // catch-up stops there, because a write may be in flight above it, and a ballot would depose the
+  // coordinator.
   const ChosenUpto& chosen = w_.peers.chosen();
   if (chosen.ballot == Ballot{}) return learned();
   const Position upto = chosen.upto;

@@ -20,7 +20,8 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
-  // In format 3 a coordinator's request has the list, and a search for the list has none.
+  // In format 3, a coordinator attaches the member list to its request.  A request without it comes
+  // from a machine that is searching for the list.
   if (std::holds_alternative<StandingRequest>(body))
     return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
@@ -142,7 +143,8 @@ void Node::receive(const Frame& frame, bool may_hold) {
     if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
     return;
   }
-  // An older copy that learned from the others would no longer show that it is one.
+  // A directory that may be an older copy must not learn from other members, because the new
+  // entries would hide that it is old.
   if (!is_ready() || witness_.has_objection()) return;
   replica_.hear_founders(envelope->config);
   dispatch(*envelope, may_hold ? frame : nullptr);
@@ -176,7 +178,9 @@ void Node::on_line(ConnectionId line, const Frame& frame) {
   end_step();
 }
 
-// A member that the other log does not list hears of that log only by its search for the list.
+// Handles a message from another log with the same ids.  Standing requests and replies are still
+// used, because a member that the other log does not list can discover that log only by its search
+// for the member list.
 void Node::refuse_another_log(ConnectionId line, const LineBody& body) {
   ports_.tracer.reach(Point::kFrameForeign);
   non_voter_channel_.refuse(line, body);
@@ -205,7 +209,8 @@ void Node::on_line_end(ConnectionId line, std::string_view why) {
   end_step();
 }
 
-// Where the application elects, a voting member need not hear of a coordinator.
+// If the application starts elections, a log may have no coordinator for a long time, so a voting
+// member does not take silence as a sign of an old list.
 bool Node::may_have_an_old_list() const {
   if (!is_ready() || !replica_.has_membership() || coordinator_.claims()) return false;
   if (options_.elections == Elections::kByApplication)
@@ -213,7 +218,8 @@ bool Node::may_have_an_old_list() const {
   return scheduler_.now() - freshness_.heard_at() > age_limit(options_);
 }
 
-// The timers of the elector or of the recovery ring often enough for the search.
+// The search for the member list needs no timer of its own, because the elector or the recovery
+// sets alarms often enough.
 void Node::on_alarm() {
   if (may_have_an_old_list()) list_search_.ask(scheduler_.now());
   end_step();
@@ -237,8 +243,8 @@ void Node::set_unfit(bool is_unfit) {
   if (state_ == State::kReady) end_step();
 }
 
-// What has to be durable before it is answered, or is to be kept, costs memory until it is.  To
-// its sender, the frame was lost.
+// Returns true if `message` must be dropped because the disk is overloaded.  These kinds of message
+// occupy memory until a batch is durable.  To the sender, the frame looks lost.
 bool Node::is_too_much(const Message& message) const {
   const bool is_kept = std::holds_alternative<PromiseRequest>(message) ||
                        std::holds_alternative<WriteRequest>(message) ||
@@ -249,8 +255,9 @@ bool Node::is_too_much(const Message& message) const {
   return true;
 }
 
-// Answers that are counted, and what only a member of the present list may ask, need the
-// same list on both sides.  The rest are facts, which are true under any list.
+// Returns true if the message must be dropped because its sender has another version of the member
+// list.  Votes and most requests need the same list on both sides.  Learned values and fetches are
+// valid under any list.
 bool Node::is_fenced(const Envelope& envelope) {
   if (envelope.version == members_.version()) return false;
   peers_.settle_lists(envelope);
@@ -261,8 +268,9 @@ bool Node::is_fenced(const Envelope& envelope) {
   return !is_fact;
 }
 
-// The highest ballot is the sender's own.  That stays so after it has stepped down, so the message
-// must also be one of a coordinator.
+// Returns true if the present coordinator sent `envelope`.  The highest known ballot must be the
+// sender's own.  That remains true after the sender has stepped down, so the message must also be
+// of a kind that only a coordinator sends.
 bool Node::is_by_coordinator(const Envelope& envelope) const {
   const Ballot ballot = envelope.chosen.ballot;
   if (ballot != peers_.chosen().ballot || (ballot.value & 0xff) != envelope.sender.value)
@@ -274,19 +282,21 @@ bool Node::is_by_coordinator(const Envelope& envelope) const {
 }
 
 void Node::dispatch(Envelope& envelope, const Frame& frame) {
-  // First, so that a follower that voted for a new list knows it before it is asked under it.
+  // The chosen pair is handled first, so that a member that voted for a new list learns that list
+  // before it is asked anything under it.
   hear_chosen(envelope.chosen);
   if (envelope.list && envelope.list->founders == members_.founders()) {
     replica_.take_over(envelope.list);
   }
-  // Under a newer list the coordinator may have an address that only a search for that list finds.
+  // A coordinator with a newer member list does not count as heard, because it may have an address
+  // that this member can find only by searching for that list.
   if (is_by_coordinator(envelope) && envelope.version <= members_.version())
     feeds_.heard_coordinator();
   if (is_fenced(envelope) || !witness_.admits(envelope, frame)) return;
   const Asker asker{envelope.sender, envelope.boot, envelope.request};
   const bool must_drop = is_too_much(envelope.body);
   const auto reply = [&](auto&) {
-    // An answer that echoes no boot answers nothing this life asked.
+    // A reply that echoes no boot cannot belong to a request of this process.
     if (envelope.echo == BootNonce{}) {
       ports_.tracer.reach(Point::kStaleAnswer);
       return;
@@ -304,7 +314,8 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
                    replica_.on_promise(asker, request);
                  },
                  [&](WriteRequest& request) {
-                   // A fill's ballot is never an election's.
+                   // Only a coordinator writes under the ballot of the chosen pair, because a fill
+                   // never uses an election's ballot.
                    if (request.ballot == envelope.chosen.ballot) {
                      elector_.on_coordinator_frame(envelope.sender, request.ballot);
                    }
@@ -324,7 +335,7 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
                  [&](Heartbeat& heartbeat) { elector_.on_heartbeat(asker, heartbeat); },
                  [&](CanvassRequest&) { elector_.on_canvass(asker); },
                  [&](HandOver& message) { elector_.on_hand_over(message); },
-                 // For the witness.
+                 // Witness::hear() has already handled these three messages.
                  [](WatermarkNotice&) {},
                  [](RecallRequest&) {},
                  [](RecallReply&) {},
@@ -340,8 +351,9 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
 
 void Node::dispatch(ConnectionId line, LineMessage& message) {
   replica_.hear_founders(message.founders);
-  // A listener may be left over from an earlier log with the same cluster id.  Its mark would make
-  // the members drop their votes, and its list would replace theirs.
+  // A listener may be left over from an earlier log with the same cluster id, so it is not trusted.
+  // Its chosen pair would make the members drop their votes, and its member list would replace
+  // theirs.
   const bool is_trusted = is_by_member_or_upstream(message);
   if (is_trusted || message.list) replica_.hear_founding(message.founding);
   if (is_trusted) hear_chosen(message.chosen);
@@ -369,8 +381,8 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
       message.body);
 }
 
-// An answer says that this machine is at the version that it names, so that no older list can make
-// it vote: it leaves when the disk has that.
+// The reply states this machine's version of the member list, which tells the coordinator that no
+// older list can make the machine vote.  So the reply leaves only when that list is durable.
 void Node::reply_with_status(ConnectionId line,
                              std::uint64_t version,
                              const StandingRequest& request) {
@@ -379,8 +391,9 @@ void Node::reply_with_status(ConnectionId line,
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
     invitation_ = request.id;
   }
-  // An id from a change that was cancelled may have been another member's since.  A machine that
-  // is among its own contacts has its id from the configuration, and can take no other.
+  // An id left over from a cancelled change may have been used by another member since, so the
+  // machine asks for a new one.  A machine that is among its own contacts has its id from the
+  // configuration, and cannot take another.
   const bool can_take_another =
       callbacks_.invited && std::ranges::count(options_.contacts, options_.address) == 0;
   const bool wants_another = never_voted && request.id == NodeId{} && can_take_another &&
@@ -402,7 +415,8 @@ void Node::reply_with_status(ConnectionId line,
 }
 
 void Node::reply_to_barrier(ConnectionId line) {
-  // More would take the fibers of this member's own clients.
+  // Barriers for listeners are limited, because more of them would take fibers away from this
+  // member's own clients.
   constexpr std::size_t kMax = 16;
   const bool votes = replica_.image().metadata().status == Status::kVoting;
   if (!votes || barriers_ >= kMax) return non_voter_channel_.say(line, BarrierReply{});
@@ -418,7 +432,8 @@ void Node::reply_to_barrier(ConnectionId line) {
 
 void Node::hear_chosen(const ChosenUpto& chosen) {
   const ChosenUpto& known = peers_.chosen();
-  // A pair that says nothing new; an older ballot's may still name positions accepted at it.
+  // Skip a pair that says nothing new.  The pair of an older ballot is not skipped, because it may
+  // show that this replica's votes at that ballot are chosen.
   if (chosen.ballot == Ballot{} || (chosen.ballot == known.ballot && chosen.upto <= known.upto)) {
     return;
   }
@@ -430,8 +445,8 @@ void Node::hear_chosen(const ChosenUpto& chosen) {
   comparison_.on_chosen_rose();
 }
 
-// A stopped node takes no note of what its other jobs achieved: a commit that ends well after a
-// failed read would send the answers it held.
+// A stopped node ignores its remaining disk jobs.  Otherwise a commit that succeeds after a failed
+// read would release the replies that it held.
 void Node::on_disk_done(const Disk::Done& done) {
   if (state_ == State::kStopped) return;
   done();
@@ -452,7 +467,8 @@ void Node::end_step() {
       become_ready();
       continue;
     }
-    // First, so that there is a connection to a new member when it is written to.
+    // A new member list is reported before writes are sent, so that there is a connection to each
+    // new member.
     const bool has_reported = report_members();
     if (coordinator_.send_new()) continue;
     if (own_answers_.empty() && !report_term() && !has_reported) break;
@@ -465,7 +481,8 @@ void Node::end_step() {
   if (is_open()) replica_.begin_commit();
 }
 
-// True: the application was told something, and may have begun something.
+// Returns true if a term began or ended.  The application's callbacks may then have started new
+// work.
 bool Node::report_term() {
   const std::uint64_t term = coordinator_.elected() ? coordinator_.term() : 0;
   if (term == reported_term_) return false;
@@ -488,7 +505,8 @@ void Node::report_invitation() {
   if (id && callbacks_.invited) callbacks_.invited(*id);
 }
 
-// A member that lost its disk, and with it its id, finds itself in the list by its address.
+// A member that has lost its disk, and with it its id, finds the id by looking up its own address
+// in the member list.
 void Node::find_own_id() {
   if (options_.self != NodeId{} || !members_.list()) return;
   for (const ListedMember& member : members_.list()->members)
@@ -521,7 +539,8 @@ void Node::on_learned(const Action& action) {
   coordinator_.on_learned(action.position);
 }
 
-// Every count of answers starts again: those under two lists are no quorum of either.
+// Every tally starts again, because replies given under two member lists are not a quorum of either
+// list.
 void Node::on_members_changed() {
   coordinator_.on_members_changed();
   elector_.on_members_changed();
@@ -556,8 +575,8 @@ WriteBatch initial_batch(const NodeOptions& options,
                             .list = {},
                             .directory = {},
                             .rounds_reserved = 0};
-  // The list has no addresses, so that all founders make the same one.  A founder without it cannot
-  // choose another first list, because that takes a confirmation by every founder.
+  // The list has no addresses, so that all founders create the same list.  A founder without this
+  // list cannot choose a different first list, because that needs a confirmation by every founder.
   if (options.first_format > kFormat2) {
     MemberList list = Members(options.membership).describe();
     list.version = 1;

@@ -1,6 +1,6 @@
-// What a member's future depends on, part by part, for whoever compares states (the model checker).
-// Left out is what is only ever shown (reports), what is derived from what is here, and counters of
-// which only differences matter.
+// This file hashes the state of each part of a member, so that the model checker can compare
+// states.  The hashes cover everything that affects the member's future behaviour.  They leave out
+// reports and derived values, and use differences of counters whose absolute values do not matter.
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@
 
 namespace holdfast {
 
-// --- what is there besides fibers
+// --- the state outside the fibers
 
 void LogImage::add_state(StateHash& hash) const {
   add_to(hash, metadata_);
@@ -141,7 +141,7 @@ void Coordinator::add_state(StateHash& hash) const {
     add_to(hash, pending->value);
 }
 
-// What is acknowledged has left the window for good.
+// An acknowledged write never returns to the window, so a reply about it has no effect.
 bool Coordinator::deaf_to(RequestId request, const WriteReply& reply) const {
   return elected() && request == request_ && reply.last() <= acknowledged_;
 }
@@ -249,11 +249,12 @@ StateName Node::state_name() const {
   return hash.name();
 }
 
-// --- what a frame can still do
+// --- frames that can have no effect
 
-// Asked of frames that are in flight.  Answers are sent to one life and one request, and
-// neither comes again; what is learned stays so, and pairs and numbers that were heard of only
-// rise: unless a restart forgets what the disk does not have.
+// The model checker asks this about frames in flight.  A reply is addressed to one boot and one
+// request, and neither ever returns.  Learned positions stay learned, and chosen pairs and
+// incarnations only rise.  A restart loses state that is not durable, so only durable state counts
+// if `losses` allows one.
 bool Node::deaf_to(const Frame& frame, Losses losses) const {
   const auto decoded = Codec().decode(*frame);
   if (!decoded) return true;
@@ -275,7 +276,8 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   const ChosenUpto& pair = envelope.chosen;
   const ChosenUpto& known = may_forget ? metadata.settled : peers_.chosen();
   if (pair.ballot != Ballot{}) {
-    // An older one may name votes that are still on their way here, unless there can be none.
+    // The pair of an older ballot could still mark votes that are in transit to this replica,
+    // unless the replica already knows all of those positions.
     const bool same = pair.ballot == known.ballot && pair.upto <= known.upto;
     const bool past = pair < known && replica_.knows_all_to(pair.upto, losses) &&
                       pair.ballot <= metadata.promised;
@@ -283,7 +285,8 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   }
 
   if (envelope.echo != BootNonce{}) {
-    // Once its sender has a successor, a late answer makes this member tell that one.
+    // If the sender can lose its disk, a late reply may make this member send it a notice of its
+    // newer incarnation.
     if (losses == Losses::kDisks) return false;
     const auto* votes = std::get_if<WriteReply>(&envelope.body);
     return !requests_.is_open(envelope.request) ||

@@ -133,7 +133,8 @@ FileResult<> OwnFiles::remove(std::string_view name) {
   });
 }
 
-// Its parent too: an earlier life may have created the folder and died before it synced that.
+// The parent directory is synced too, because an earlier boot may have created the folder and
+// crashed before that sync.
 FileResult<> OwnFiles::sync_folder() {
   return run("sync " + folder_, [](Files& files, const std::string& folder) {
     if (!files.exists(folder)) return 0;
