@@ -13,13 +13,13 @@ namespace holdfast::storage {
 
 namespace {
 
-constexpr std::size_t kOpenFiles = 74;  // the least LevelDB accepts
+constexpr std::size_t kOpenFiles = 74;  // LevelDB accepts no lower limit.
 
 tl::unexpected<StoreError> fail(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
 }
 
-// Ends early.
+// Reads only the first `bytes` of a file, and then reports the end of the file.
 class ShortenedFile : public leveldb::SequentialFile {
  public:
   ShortenedFile(std::unique_ptr<leveldb::SequentialFile> file, std::uint64_t bytes)
@@ -43,7 +43,8 @@ class ShortenedFile : public leveldb::SequentialFile {
   std::uint64_t left_;
 };
 
-// LevelDB 1.23 decodes the footer of a table without looking at how many bytes it got.
+// Reports a short read of a table as corruption, because LevelDB 1.23 decodes a table's footer
+// without checking how many bytes it got.
 class Table : public leveldb::RandomAccessFile {
  public:
   Table(std::unique_ptr<leveldb::RandomAccessFile> file, std::string name)
@@ -82,7 +83,7 @@ StoreError::Kind kind_of(const leveldb::Status& status, std::string_view text) {
   }
   if (status.IsCorruption()) return StoreError::Kind::kCorrupt;
   if (status.IsInvalidArgument() || status.IsNotSupportedError()) return StoreError::Kind::kForeign;
-  // By another process, or by this one.
+  // The first text means that another process holds the lock, and the second that this one does.
   if (has(text, "LOCK: Resource temporarily unavailable") || has(text, "already held by process")) {
     return StoreError::Kind::kLocked;
   }
@@ -162,8 +163,8 @@ leveldb::Status ShortenedFilesEnv::NewRandomAccessFile(const std::string& name,
   return status;
 }
 
-// LevelDB would create an empty database in any directory without a file CURRENT, and delete the
-// tables it finds there.
+// Refuses a directory that has no file CURRENT but is not new.  LevelDB would create an empty
+// database there, and delete the tables that it finds.
 StoreResult<void> Database::recognise(leveldb::Env& env) {
   if (env.FileExists(path_ + "/CURRENT")) return {};
   std::vector<std::string> names;
@@ -198,7 +199,7 @@ StoreResult<void> Database::recognise(leveldb::Env& env) {
 StoreResult<std::map<std::uint64_t, Database::WrittenLog>> Database::logs() {
   std::vector<std::string> names;
   std::map<std::uint64_t, WrittenLog> found;
-  // A directory that does not exist yet has none.
+  // A directory that does not exist yet has no logs.
   const leveldb::Status listed = view_.GetChildren(path_, &names);
   if (listed.IsNotFound()) return found;
   if (!listed.ok()) return tl::unexpected(store_error(listed, path_, "listing its logs"));
@@ -248,7 +249,8 @@ StoreResult<std::string> Database::manifest() {
   return path_ + "/" + current;
 }
 
-// Shows LevelDB the file up to the damage if that is an unfinished write.
+// If the damage in `scan` is an unfinished write, hides it from LevelDB by shortening the file.
+// Any other damage is an error.
 StoreResult<void> Database::leave_out_unfinished(const std::string& name, const LogScan& scan) {
   if (!scan.damage) return {};
   const std::string where = name + " at byte " + std::to_string(scan.damage->offset) + ": ";
@@ -265,7 +267,7 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name, const 
 }
 
 StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
-  // If the end is hidden already, LevelDB's complaint was about something else.
+  // If the file's end is already hidden, LevelDB's error had another cause.
   if (view_.is_shortened(name)) return {};
   LogScan scan;
   const leveldb::Status status = scan_log_file(view_, name, scan);
@@ -273,8 +275,8 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
   return leave_out_unfinished(name, scan);
 }
 
-// LevelDB takes any prefix of a MANIFEST for the whole.  But it removes a log only after the edit
-// that stops using it is durable: if the log in use is missing, the last edits are.
+// LevelDB accepts any prefix of a MANIFEST.  But it removes a log only after the edit that retires
+// the log is durable.  So if the MANIFEST names a missing log, its last edits are lost.
 StoreResult<void> Database::check_manifest(const std::string& name) {
   LogScan scan;
   Manifest in_use;
@@ -289,7 +291,8 @@ StoreResult<void> Database::check_manifest(const std::string& name) {
                   "lost its end (" + std::string(advice(StoreError::Kind::kCorrupt)) + ")");
 }
 
-// What was synced may have been answered, and is no unfinished write.
+// Checks that each log has all the bytes that SYNCED records.  The member may have replied on the
+// basis of these bytes, so their loss must not pass for an unfinished write.
 StoreResult<void> Database::check_synced() {
   const Synced synced = read_synced(view_, path_);
   was_closed_ = synced.is_closed && synced.logs.front().number >= oldest_log_;
@@ -337,7 +340,8 @@ leveldb::Status Database::open_leveldb(const DatabaseOptions& options) {
   chosen.write_buffer_size = options.write_buffer_bytes;
   chosen.max_open_files = kOpenFiles;
   chosen.reuse_logs = false;
-  // A null block cache is one of the database's own: a shared one would make runs depend on others.
+  // With a null block cache, LevelDB creates one for this database.  A shared cache would make
+  // simulated runs depend on each other.
   chosen.block_cache = nullptr;
   switch (options.compression) {
     case Compression::kNone:
@@ -363,7 +367,8 @@ StoreResult<std::unique_ptr<Database>> Database::open(leveldb::Env& env,
   if (auto sound = database->check_tails(); !sound) return tl::unexpected(sound.error());
   leveldb::Status status = database->open_leveldb(options);
   if (status.IsCorruption()) {
-    // Lengths add up, content does not: still an unfinished write if nothing intact follows.
+    // The record lengths were consistent, but LevelDB found bad contents.  That is still an
+    // unfinished write if no intact batch follows it.
     const auto logs = database->logs();
     if (!logs) return tl::unexpected(logs.error());
     if (!logs->empty()) {

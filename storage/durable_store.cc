@@ -5,7 +5,7 @@
 namespace holdfast::storage {
 namespace {
 
-// First, so that it outlives the store on it.
+// DurableStore inherits from this struct first, so that the Env outlives the store that uses it.
 struct OwnEnv {
   OwnEnv(Files& files, const DurableOptions& options)
       : file_env(files, options.log_zeros),
@@ -26,7 +26,8 @@ class DurableStore final : private OwnEnv, public LevelDbStore {
       : OwnEnv(files, durable),
         LevelDbStore(env, path, options) {}
 
-  // Without the note, the next start only begins a scrub.
+  // A failure to note the clean stop is harmless, because the next start then merely begins a
+  // scrub.
   ~DurableStore() override {
     if (is_sound()) maybe(file_env.note_clean_stop());
   }

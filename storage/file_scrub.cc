@@ -6,7 +6,7 @@
 namespace holdfast::storage {
 namespace {
 
-// What it costs to open a table and to find its end, in bytes of the budget.
+// Opening a table and finding its end is charged to the budget as this many bytes.
 constexpr std::size_t kTableCostBytes = 16 << 10;
 
 }  // namespace

@@ -38,7 +38,7 @@ class FileScrub {
 
   SyncedLengthsEnv& env_;
   const std::string directory_;
-  // What CURRENT must hold; empty once that is checked.
+  // The expected contents of the file CURRENT.  Empty once that file has been checked.
   std::string current_;
   // The MANIFEST, and then the write-ahead logs.  Checked ones are removed.
   std::deque<LogFileScan> logs_;

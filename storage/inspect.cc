@@ -61,7 +61,7 @@ class Inspector {
     if (noted_)
       find(Severity::kNote,
            full(kDamageName) + ": the member has found damage earlier: " + *noted_);
-    // Somebody may have started while we read.
+    // The lock is checked again, because a member may have opened the directory during the check.
     held(locked, "; it started during this check, so the results may be wrong");
     return std::move(result_);
   }
@@ -105,8 +105,8 @@ class Inspector {
     return current;
   }
 
-  // Everything a database writes in LevelDB's log format.  Opening it does the same for what it
-  // reads, but stops at the first damage.
+  // Checks the MANIFEST and the write-ahead logs, which share LevelDB's log format.  Opening the
+  // database checks them too, but stops at the first damage.
   void check_logs() {
     const std::string manifest = current_manifest();
     LogScan scan;
@@ -151,7 +151,8 @@ class Inspector {
     if (!scan.damage) return;
     const std::string where =
         full(name) + " at byte " + std::to_string(scan.damage->offset) + ": " + scan.damage->text;
-    // A running member knows better than SYNCED what it has synced.
+    // If the running member noted damage in this file, the damage is not an unfinished write,
+    // because the member knew better than SYNCED what it had synced.
     const bool is_noted = noted_ && noted_->find("/" + name + " at byte") != std::string::npos;
     if (tail == Tail::kMayBeUnfinished && !scan.damage->intact_behind && !is_noted) {
       find(Severity::kNote,
@@ -173,7 +174,8 @@ class Inspector {
 
   void read_records() {
     OverlayEnv overlay(&files_);
-    // A log that has lost its end is reported by now, and its other records can still be shown.
+    // A log that has lost its end is already reported.  Hiding SYNCED lets the database open
+    // anyway, so that the remaining records can be shown.
     if (result_.worst() != Severity::kNote && files_.FileExists(full("CURRENT")))
       maybe(overlay.RemoveFile(full(kSyncedName)).ok());
     auto database = Database::open(overlay, path_, DatabaseOptions{});
@@ -212,7 +214,7 @@ class Inspector {
     if (restorer_.metadata()) result_.metadata = restored.metadata;
     for (auto& [action, alone, is_in_run] : stored_) {
       if (is_in_run && action.position < garbage_bound(restored.begin)) continue;
-      // What other records say of it.
+      // A vote also counts as learned if the mark in a later record covers it.
       action.learned = is_learned(action, {.alone = alone}, restorer_.learned_below());
       result_.records.push_back(std::move(action));
     }

@@ -1,4 +1,4 @@
-// An inspection as text and as JSON.
+// This file formats an Inspection as text and as JSON.
 
 #include <string>
 #include <string_view>
@@ -105,8 +105,8 @@ Json list_json(const MemberList& list) {
   return json;
 }
 
-// The fields of the metadata from 109 on, under their names in log.proto.  The text is made from
-// this object too, so a field that is added here appears in both forms.
+// Returns the metadata's fields from number 109 on, under their names in log.proto.  The text is
+// made from this object too, so a field that is added here appears in both forms.
 Json later_fields(const Metadata& metadata) {
   Json json = Json::object();
   if (metadata.list) json["list"] = list_json(*metadata.list);
@@ -135,8 +135,9 @@ Json later_fields(const Metadata& metadata) {
   return json;
 }
 
-// One line with the plain values of `object`, and then lines for the objects within it, whose
-// labels begin with `prefix`.  Strings are escaped, because addresses and names may hold any bytes.
+// Returns one line with the plain values of `object`, followed by lines for the objects within it,
+// whose labels begin with `prefix`.  Strings are escaped, because addresses and names may hold any
+// bytes.
 std::string fields_text(const std::string& label, const Json& object, const std::string& prefix) {
   std::string values;
   std::string inner;
@@ -283,7 +284,7 @@ std::string to_json(const Inspection& inspection, Detail detail) {
     for (const Action& action : inspection.records)
       json["records"].push_back(record_json(action));
   }
-  // Names of files may hold any bytes.
+  // Invalid UTF-8 is replaced, because file names may hold any bytes.
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

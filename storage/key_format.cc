@@ -12,7 +12,8 @@ constexpr std::size_t kNarrowDigits = 10;
 constexpr std::size_t kWideDigits = 20;
 static_assert(kMetadataKey.size() == kNarrowDigits);
 
-// The number that `digits` spell, or none: not digits, or above 64 bits.
+// Parses a decimal number.  Returns nullopt if `digits` has another character, or if the number
+// exceeds 64 bits.
 std::optional<std::uint64_t> number_of(std::string_view digits) {
   std::uint64_t number = 0;
   for (const char c : digits) {

@@ -20,7 +20,8 @@ void LearnedMark::restore(const std::vector<Action>& votes,
                           Position below) {
   HOLDFAST_REQUIRE(votes_.empty() && !end_);
   HOLDFAST_REQUIRE(below <= (end ? end->next() : Position{0}), below);
-  // What is below begin is not worth reading; it holds the mark back until it is erased.
+  // Votes below `begin` are not in `whole`, so they get a placeholder without a value.  Such a vote
+  // holds the mark back until it is erased.
   for (const Action& vote : votes)
     votes_.emplace(vote.position, Action{.position = vote.position});
   for (const Action& action : whole)
@@ -30,7 +31,7 @@ void LearnedMark::restore(const std::vector<Action>& votes,
   durable_below_ = below.value;
 }
 
-// What is stored would read the same but for `learned`.
+// Returns true if `action` equals the stored vote at its position, apart from the flag `learned`.
 bool LearnedMark::confirms_vote(const Action& action) const {
   HOLDFAST_REQUIRE(action.value.has_value(), action.position);
   const Vote* const vote = votes_.find(action.position);
@@ -84,7 +85,9 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     carries = true;
     confirmed_.clear();
   }
-  // From above: what no record covers is written, and the highest of those carries for the others.
+  // A confirmed vote is written again if no record or note can carry a mark for it.  The loop goes
+  // from the highest position down, so that the first vote written carries the mark for the lower
+  // ones.
   for (auto at = confirmed_.rbegin(); at != confirmed_.rend(); ++at) {
     const Position p = (*at)->position;
     if (p < below_ && carrier && p <= *carrier) {
@@ -103,9 +106,10 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     const bool replaces = end_before && p <= *end_before;
     if (replaces || (carries && p == *carrier)) one.mark.learned_below = std::min(below_, p.next());
   }
-  // One at least tells of those that are left out.
+  // If any action is left out, a written record or a note must carry the mark that covers it.
   HOLDFAST_CHECK(needs_note_ || written_.empty() == batch.actions.empty(), batch.actions.size());
-  // A batch that replaces or truncates this record has a count of its own, at least as high.
+  // Only the highest record stores the batch's count.  The count cannot get lost, because a batch
+  // that replaces or truncates this record has a count that is at least as high.
   const auto highest = std::ranges::max_element(
       written_, {}, [](const Written& one) { return one.action->position; });
   if (highest != written_.end()) highest->mark.count = batch.count;

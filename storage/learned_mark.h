@@ -72,7 +72,8 @@ class LearnedMark {
   Position durable_below() const { return {durable_below_.load(std::memory_order_acquire)}; }
 
  private:
-  // What tells a stored vote from any other.  For an append, its checksum stands for its bytes.
+  // The fields that distinguish a stored vote from any other.  For an append, the checksum stands
+  // for the payload.
   struct Vote {
     explicit Vote(const Action& action);
 

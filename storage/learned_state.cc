@@ -12,7 +12,8 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
   const std::optional<Position> made_at =
       action.value->type == ValueType::kTruncate ? action.position : action.value->begin_at;
   Begin& known = state_.begin;
-  // Of those that say the same begin the lowest that says who made it; a vote comes late.
+  // Among records with the same `begin`, the lowest one that names its TRUNCATE wins.  The order of
+  // the calls must not matter, because a vote is added only when a later mark covers it.
   const bool same = begin == known.position && made_at;
   if (begin > known.position || (same && (!known.made_at || action.position < state_.begin_from))) {
     known = {begin, made_at};
@@ -30,12 +31,13 @@ void LearnedState::add(const Action& action) {
   state_.filled.note(action);
   state_.last_stamp.note(action.position, value.stamp);
   if (value.type == ValueType::kAppend) return;
-  // The tombstone has replaced that entry.
+  // The stamp is dropped if this tombstone has replaced the entry that had it.
   if (value.tombstone && state_.last_stamp.position == action.position) state_.last_stamp = {};
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
 }
 
-// Nothing in it depends on which of the truncated records are deleted already.
+// Truncated positions are left out, so that the summary does not depend on which of their records
+// have been deleted yet.
 StoreSummary LearnedState::summary() const {
   StoreSummary summary = state_;
   summary.keys = keys_.spans(begin().position);

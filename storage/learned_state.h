@@ -1,6 +1,6 @@
 #pragma once
 
-// What the learned records of a store say together.  A start builds it from a summary and from
+// The combined state of a store's learned records.  A start builds it from a summary and from
 // records; the running store adds what it writes, and makes the next summary from it.
 
 #include "protocol/model/store_notes.h"

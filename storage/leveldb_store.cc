@@ -18,10 +18,11 @@ using leveldb::Slice;
 
 namespace {
 
-// Deleting a small record takes as long as deleting one of this size.
+// A deletion is counted as at least this many bytes, because smaller records are no faster to
+// delete.
 constexpr std::size_t kErasedBytesMin = 256;
 constexpr int kCompactionAttempts = 3;
-// Ten years, for a clock that is far off.
+// The age of the last scrub is capped at ten years, in case the wall clock is far off.
 constexpr std::uint64_t kAgeMaxMs = std::uint64_t{3650} * 86'400'000;
 
 leveldb::WriteOptions synced() {
@@ -34,7 +35,7 @@ Slice slice(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-// A bad sector appears as EIO.
+// Returns true if `result` is the error EIO, which is how a bad sector appears.
 bool is_failed_read(const StoreResult<void>& result) {
   return !result && result.error().kind == StoreError::Kind::kIo &&
          result.error().text.find(std::generic_category().message(EIO)) != std::string::npos;
@@ -80,7 +81,8 @@ tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
     if (!first_error_) first_error_ = error;
     dead_.store(true, std::memory_order_release);
   }
-  // What keeps the database from opening does so again at the next start.
+  // Damage that keeps the database from opening needs no note, because the next start finds it
+  // again.
   if (error.kind == StoreError::Kind::kCorrupt && database_ != nullptr)
     maybe(note_damage(device_, path_, error.text));
   return tl::unexpected(std::move(error));
@@ -101,7 +103,7 @@ void LevelDbStore::bypass_cache(bool is_on) const {
 }
 
 StoreResult<void> LevelDbStore::check_noted_damage() {
-  // Without CURRENT, the opening refuses the directory.
+  // A directory without CURRENT needs no check here, because Database::open() refuses it.
   if (!noted_damage(device_, path_) || !device_.FileExists(path_ + "/CURRENT")) return {};
   const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
   bypass_cache(true);
@@ -153,7 +155,8 @@ StoreResult<Restored> LevelDbStore::scan() {
   packer_->restore(restored);
   keeper_ = std::make_unique<NoteKeeper>(*scanned, options_.summary_bytes);
   scrub_ = scanned->has_read_all ? verified : restorer.note().value_or(StoreNote()).scrub;
-  // The last process may have found damage that the disk did not let it note.
+  // After an unclean stop a scrub begins, because the last process may have found damage that the
+  // disk did not let it note.
   if (!scanned->has_read_all && !database_->was_closed() && !scrub_.rest)
     scrub_ = {Interval{{}, restored.end.value_or(Position{})}, wall_ms(), scrub_.verified_ms};
   erase_from_ = scanned->lowest.value;
@@ -162,8 +165,8 @@ StoreResult<Restored> LevelDbStore::scan() {
   return std::move(restored);
 }
 
-// What LevelDB has in memory becomes a table, and what comes next goes into another.  Tables whose
-// keys do not overlap are never merged.  A write of nothing is how LevelDB asks this of itself.
+// Makes LevelDB write its memtable to a table, so that later records go into another table.  Tables
+// whose keys do not overlap are never merged.  LevelDB itself requests this with a null batch.
 leveldb::Status LevelDbStore::begin_table() {
   return outcome(database_->db().Write(leveldb::WriteOptions(), nullptr));
 }
@@ -208,7 +211,8 @@ StoreResult<std::vector<Action>> LevelDbStore::read(Position from,
   if (auto ok = alive(); !ok) return tl::unexpected(ok.error());
   std::vector<Action> found;
   if (from > to || from > Position::max()) return found;
-  // Before anything is looked at: what replaces a vote may be learned in the same batch.
+  // The mark is read before the records.  A newer mark could cover an old vote that this read sees,
+  // although the mark's batch has replaced that vote.
   const Position learned_below = learned_.durable_below();
   const Position bound{bound_};
   RecordCursor records = cursor();
@@ -240,10 +244,11 @@ ScrubPlace LevelDbStore::scrub_place() const {
   return scrub_;
 }
 
-// This reads every block of every table, also those whose records have been replaced.
+// Walking over the records reads every block of every table, including blocks whose records have
+// been replaced.
 StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& budget) {
   RecordCursor records = cursor();
-  // A round begins with the metadata.
+  // A new round does not seek, so that it begins with the metadata record.
   if (place.rest->first > Position{0}) records.seek(place.rest->first);
   while (true) {
     const auto next = records.next({.has_payloads = false});
@@ -254,7 +259,8 @@ StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& bu
       file_scrub_ = std::make_unique<FileScrub>(device_, path_);
       return {};
     }
-    // The next call reads this record again, and so the notes behind it.
+    // The next call resumes at this record, not after it, so that it also checks the notes that
+    // follow it.
     const Position reached = (*next)->positions.first;
     if (records.bytes() < budget || reached <= place.rest->first) continue;
     place.rest->first = reached;
@@ -287,7 +293,7 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     auto checked = scrub_on(place, bytes_max);
     if (is_failed_read(checked)) checked = scrub_on(place, bytes_max);
     bypass_cache(false);
-    // A failed read of the newest table is hidden from LevelDB.
+    // FailStopEnv hides a failed read of the newest table from LevelDB, so it is asked directly.
     if (const leveldb::Status status = outcome({}); checked && !status.ok())
       checked = tl::unexpected(store_error(status, path_, "checking its files"));
     if (is_failed_read(checked)) maybe(note_damage(device_, path_, checked.error().text));
@@ -335,7 +341,7 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
     status = outcome(database_->db().Write(synced(), &erasing.batch));
     if (!status.ok()) return die(status, "deleting records");
   }
-  // Unless a write below it came in meanwhile.
+  // `erase_from_` advances only if no write has lowered it meanwhile.
   erase_from_.compare_exchange_strong(from, erasing.next.value);
   erased_since_compaction_ += erasing.records;
   return {};
@@ -344,8 +350,8 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
 StoreResult<std::size_t> LevelDbStore::erase_below(Position bound, std::size_t records_max) {
   Erasing erasing{bound, records_max};
   if (auto erased = erase_batch(erasing); !erased) return tl::unexpected(erased.error());
-  // A compaction writes before it frees, and it would copy the records that the next call erases.
-  // On a disk that is nearly full there is no room for them.
+  // The compaction is put off while more records are to be erased.  It would copy those records
+  // before it frees anything, and a nearly full disk has no room for the copies.
   if (erasing.records < records_max || erased_since_compaction_ >= options_.compact_after_erased)
     compact_if_due(erasing.next);
   return erasing.records;
@@ -355,7 +361,8 @@ StoreResult<bool> LevelDbStore::free_below(Position bound,
                                            std::size_t records_max,
                                            std::size_t bytes_max) {
   if (bytes_max == 0) return ReplicaStore::free_below(bound, records_max, 0);
-  // The compaction of a small part would copy the rest.
+  // A part smaller than the memtable is not compacted by itself, because the compaction would copy
+  // the records that are still to be erased.
   const bool frees_parts = bytes_max >= options_.database.write_buffer_bytes;
   while (true) {
     Erasing erasing{bound, records_max, bytes_max};
@@ -373,7 +380,7 @@ void LevelDbStore::lower_erase_from(Position position) {
   }
 }
 
-// About: tables are counted by their blocks.
+// The result is approximate, because LevelDB measures tables in whole blocks.
 std::uint64_t LevelDbStore::table_bytes_below(Position bound) const {
   const RecordKey first(Position{0});
   const RecordKey end(bound);
@@ -393,8 +400,8 @@ void LevelDbStore::compact_if_due(Position bound) {
   const RecordKey end(bound);
   const Slice from = slice(first.view());
   const Slice to = slice(end.view());
-  // LevelDB may merge the request to flush the deletions into another thread's write, and then
-  // frees nothing.
+  // The compaction is repeated if necessary, because LevelDB may merge the request to flush the
+  // deletions into another thread's write, and then frees nothing.
   for (int attempt = 0; attempt < kCompactionAttempts; ++attempt) {
     database_->db().CompactRange(&from, &to);
     left_by_compaction_ = table_bytes_below(bound);

@@ -58,7 +58,8 @@ StoreResult<void> MemoryStore::write(const WriteBatch& batch) {
   if (batch.metadata) image_.metadata_ = batch.metadata;
   if (batch.count != 0) image_.metadata_.value().count = batch.count;
   for (const Action& action : batch.actions) {
-    // Nearly always the highest position so far.
+    // The hint is the end of the map, because a write is nearly always at the highest position so
+    // far.
     image_.records_.insert_or_assign(image_.records_.end(), action.position, action);
   }
   image_.unsynced_erasures_.clear();

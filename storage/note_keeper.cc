@@ -48,7 +48,8 @@ void NoteKeeper::finish(const WriteBatch& batch,
     Codec::encode_record(record, value);
     out.Put(std::string(RecordKey(*mark.end()).view()) + suffix, value);
   };
-  // Among fetched records, a key at the end of the log would make their table overlap all others.
+  // A batch of fetched records normally gets no summary, because its key at the end of the log
+  // would make their table overlap all others.
   const bool summarizes = has_tombstone || (unsummarized_bytes_ >= summary_bytes_ && !batch.apart);
   if (summarizes) {
     StoreSummary summary = learned_.summary();
@@ -56,7 +57,8 @@ void NoteKeeper::finish(const WriteBatch& batch,
     put(kSummarySuffix, summary);
     unsummarized_bytes_ = 0;
   }
-  // A start reads no note below the summary, and a truncation deletes older notes.
+  // Each summary and each truncation needs a new note, because a start reads no note below the
+  // summary, and a truncation deletes older notes.
   if (summarizes || batch.metadata || mark.needs_note() || learned_.begin().position != begin)
     put(kNoteSuffix, StoreNote{mark.below(), count_, metadata_.watermarks, metadata_.marks, scrub});
 }

@@ -17,8 +17,8 @@ class NoteKeeper {
   // A summary is due after `summary_bytes` of records.
   NoteKeeper(const Scanned& scanned, std::uint64_t summary_bytes);
 
-  // Takes note of the next batch.  Returns false if it has no metadata, or if a note can say all
-  // that is new in it.
+  // Takes note of the next batch.  Returns false if it has no metadata, or if a note can hold
+  // everything that is new in the metadata.
   bool begin(const WriteBatch& batch);
 
   // True from the first batch of format 3 on.

@@ -40,7 +40,7 @@ StoreResult<bool> RecordCursor::seek_last_summary() {
   return it_->Valid();
 }
 
-// LevelDB passes over a damaged block, and only notes that in the iterator's status.
+// LevelDB skips a damaged block, and reports that only in the iterator's status.
 StoreResult<bool> RecordCursor::advance() {
   if (const auto key = std::exchange(sought_, std::nullopt)) {
     it_->Seek(*key);

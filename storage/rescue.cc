@@ -14,12 +14,12 @@
 namespace holdfast::storage {
 namespace {
 
-// A list that somebody has heard of.
+// A KnownList is a member list that some survivor has learned or voted for.
 struct KnownList {
   MemberList list;
-  // Chosen, and not only voted for.
+  // `is_chosen` is false if the survivors have only voted for the list.
   bool is_chosen = true;
-  // Of the record that holds it, where one is left.
+  // `at` is the position of the learned record that holds the list, if a survivor still has it.
   std::optional<Position> at;
 };
 
@@ -37,13 +37,14 @@ class KnownLists {
     }
   }
 
-  // The highest version that anybody learned or voted for; none: not even the founders are known.
+  // Returns the highest version that any survivor has learned or voted for, or nullopt if not even
+  // the founders are known.
   std::optional<std::uint64_t> top() const {
     if (lists_.empty()) return std::nullopt;
     return std::ranges::max(lists_, {}, version_of).list.version;
   }
 
-  // The chosen list of that version, or none if nobody here knows it.
+  // Returns the chosen list of `version`, or null if no survivor knows it.
   const KnownList* chosen(std::uint64_t version) const {
     const auto at = std::ranges::find_if(lists_, [&](const KnownList& known) {
       return known.is_chosen && version_of(known) == version;
@@ -51,7 +52,8 @@ class KnownLists {
     return at == lists_.end() ? nullptr : &*at;
   }
 
-  // Those that may be the one of that version.
+  // Returns the chosen list of `version` if it is known, and otherwise all lists of that version
+  // that a survivor voted for.
   std::vector<const KnownList*> candidates(std::uint64_t version) const {
     if (const KnownList* const one = chosen(version)) return {one};
     std::vector<const KnownList*> all;
@@ -92,8 +94,8 @@ class KnownLists {
   std::vector<KnownList> lists_;
 };
 
-// Whether the directory is the last that voted in that seat, or would vote as soon as it hears of
-// the list.
+// Returns true if `survivor` is the latest directory that voted as the member `seat`, or would vote
+// as that member as soon as it hears of the list.
 bool holds_seat(const Survivor& survivor,
                 const ListedMember& seat,
                 const std::vector<Survivor>& survivors) {
@@ -108,7 +110,7 @@ bool holds_seat(const Survivor& survivor,
       survivors, [&](const Survivor& other) { return other.metadata.known.voted(seat.id) > life; });
 }
 
-// The members of the list that have a directory here which counts.
+// Returns the members of `list` whose latest directory is among the survivors.
 std::vector<NodeId> present(const MemberList& list, const std::vector<Survivor>& survivors) {
   std::vector<NodeId> ids;
   for (const ListedMember& seat : list.members) {
@@ -128,7 +130,8 @@ std::string join(const std::vector<NodeId>& ids) {
   return text;
 }
 
-// Why something may have been chosen under that list of which nothing is here; empty: it cannot.
+// Returns the reason why an entry that no survivor has may have been chosen under `list`.  Returns
+// an empty string if that is impossible.
 std::string may_miss_of(const MemberList& list, const std::vector<Survivor>& survivors) {
   const std::vector<NodeId> here = present(list, survivors);
   const Quorum quorum(list.members.size());
@@ -164,7 +167,8 @@ std::string may_miss(const std::vector<Survivor>& survivors,
   return may_miss_of(before->list, survivors);
 }
 
-// Of two votes; the same whatever their order is.
+// The vote with the higher ballot is better.  The digest breaks ties, so that the result does not
+// depend on the order of the survivors.
 bool is_better(const Action& vote, const Action& than) {
   return std::tuple(vote.performed, vote.value->digest()) >
          std::tuple(than.performed, than.value->digest());
@@ -191,7 +195,8 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                                    b.log,
                                    b.cluster));
       }
-      // A newcomer may not have heard who the founders are.
+      // The digest of the founders is 0 in a newcomer that has not heard it yet, and then matches
+      // any.
       if (a.config != b.config && a.config != 0 && b.config != 0) {
         return foreign(survivors[j],
                        survivors[i],
@@ -202,7 +207,8 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                        survivors[i],
                        "are of different logs with the same cluster id; merge those of one log");
       }
-      // One without records may be what was started in the place of the other.
+      // A directory without records is not refused as a copy, because it may have been started in
+      // the place of the other one.
       const bool has_both = survivors[j].end && survivors[i].end;
       if (has_both && a.member == b.member && a.incarnation == b.incarnation &&
           a.directory == b.directory) {
@@ -226,7 +232,7 @@ Retention retention_among(const std::vector<Survivor>& survivors) {
   const KnownLists lists(survivors);
   const KnownList* const latest = lists.latest();
   Retention kept = latest == nullptr ? Retention() : latest->list.retention;
-  // 0 is no limit.
+  // A limit of 0 means no limit, so it is wider than any other.
   const auto wider = [](std::uint64_t a, std::uint64_t b) {
     return a == 0 || b == 0 ? 0 : std::max(a, b);
   };
@@ -262,7 +268,7 @@ Rescue::Rescue(std::vector<Source> sources) {
     const Survivor& survivor = source.survivor;
     begin_ = std::max(begin_, survivor.begin.position);
     end_ = std::max(end_, survivor.end);
-    // Everything up to there was chosen, even if it is in none of these directories.
+    // Every position up to a settled end was chosen, even if none of these directories has it.
     const ChosenUpto& settled = survivor.metadata.settled;
     if (settled.ballot != Ballot{}) end_ = std::max(end_, std::optional(settled.upto));
     readers_.push_back({.survivor = std::move(source.survivor), .records = source.records});
@@ -305,7 +311,7 @@ StoreResult<std::optional<Rescued>> Rescue::next() {
   }
 }
 
-// None: there is a record, but no value that counts.
+// Merges the records at `position`.  Returns nullopt if none of them has a value that counts.
 StoreResult<std::optional<Rescued>> Rescue::take(Position position) {
   HOLDFAST_REQUIRE(position >= next_, position, next_);
   const Reader* learned = nullptr;

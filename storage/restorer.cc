@@ -6,7 +6,7 @@
 namespace holdfast::storage {
 namespace {
 
-// What a replica may rely on, whatever a directory holds.
+// Checks the invariants on which a replica relies.  They must hold whatever the directory contains.
 void check_invariants(const Restored& restored) {
   const Position begin = restored.begin.position;
   HOLDFAST_CHECK(restored.first.has_value() == restored.end.has_value());

@@ -9,7 +9,7 @@
 namespace holdfast::storage {
 namespace {
 
-// About what surrounds an entry in a run.
+// This is roughly the overhead of one entry in a run.
 constexpr std::size_t kEntryBytes = 16;
 
 // Returns how many of the first actions can be one run that ends at `last` or below.

@@ -33,7 +33,7 @@ class RunPacker {
   // Puts one record for each action into `out`, as the formats before 3 need it.
   void put_singly(std::span<const Written> written);
 
-  // Puts runs where the rules allow them.  Of a dissolved run, the positions below `bound` are
+  // Puts runs where the rules allow them.  If a run is dissolved, its positions below `bound` are
   // left out.  Fails if a stored record cannot be read.
   StoreResult<void> put(std::vector<Written> written, Position bound);
 

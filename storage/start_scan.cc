@@ -43,9 +43,10 @@ StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
                                                    Position at,
                                                    StoreSummary summary,
                                                    Scanned& scanned) {
-  // Truncated votes hold the mark back until they are deleted.
+  // The scan also covers truncated votes above the mark, because they hold the mark back until they
+  // are deleted.
   const Position from = std::min({garbage_bound(summary.begin), summary.learned_below, at});
-  // The record at `at` is read in any case: it may be the last one.
+  // The record at `at` is always read, because it may be the last one of the log.
   std::vector<Interval> gaps = summary.learned.absent(from, at, SIZE_MAX);
   gaps.push_back({at, at});
   scanned.restorer = Restorer(std::move(summary));
@@ -81,10 +82,12 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
   if (!std::ranges::equal(one.unlearned, other.unlearned, {}, outline, outline)) return "the votes";
   if (summarized.restorer.learned_below() != all.learned_below()) return "the mark";
   if (one.last_stamp.stamp != other.last_stamp.stamp) return "the last time";
-  // Which keys a full table forgets depends on the order in which it got them.
+  // Only keys that both tables must have are compared, because the keys that a full table forgets
+  // depend on the order in which it got them.
   const Position from = *std::max(one.keys_from, other.keys_from);
   if (keys_above(one, from) != keys_above(other, from)) return "the keys";
-  // So does whether the NOP behind a list counts as filled.  Either answer is allowed.
+  // Whether the NOP after a member list counts as filled depends on the order of the records, so
+  // filled positions are compared only in a log without lists.
   const bool has_lists = summarized.restorer.learned().summary().filled.of_last_list != Ballot{};
   return has_lists || one.filled == other.filled ? nullptr : "the filled positions";
 }
@@ -131,7 +134,8 @@ StoreResult<void> compare_scans(const Scanned& summarized,
   return wrong_summary(path, what);
 }
 
-// Few, at most what was in flight: nearly every record is a vote until one above it says more.
+// The scan skips payloads, because nearly every record looks like a vote until a later mark covers
+// it.  Only the few writes that were in flight remain unlearned, and are read again here.
 StoreResult<void> read_payloads(RecordCursor cursor, std::vector<Action>& unlearned) {
   const StoredRecord* record = nullptr;
   for (Action& action : unlearned) {

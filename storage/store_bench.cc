@@ -1,4 +1,4 @@
-// Stores over files in memory: what the code costs, without a device.
+// Measures the stores on files in memory, which shows the cost of the code without a device.
 
 #include <memory>
 #include <string>
@@ -33,7 +33,7 @@ void append(benchmark::State& state, ReplicaStore& store) {
     for (std::uint64_t i = 0; i < batch_size; ++i)
       batch.actions.push_back(entry(next++));
     HOLDFAST_CHECK(store.write(batch).has_value());
-    // Bounded, as a log in use is.
+    // Old records are erased, so that the log stays bounded like one in production.
     if (next % 4096 < batch_size && next > 8192) {
       HOLDFAST_CHECK(store.erase_below({next - 4096}, 10'000).has_value());
     }
@@ -56,7 +56,7 @@ void memory_append(benchmark::State& state) {
   append(state, store);
 }
 
-// Opening a store again, with `records` records: restart after restart, as a simulator does.
+// Opens a store with range(0) records again and again, as the restarts in a simulated run do.
 void leveldb_open(benchmark::State& state) {
   OverlayEnv files;
   DirectorySyncingEnv env(files, [](const std::string&) { return true; });
@@ -76,7 +76,8 @@ void leveldb_open(benchmark::State& state) {
   }
 }
 
-// The same with all records still in the log: the first restart after a crash.
+// Opens a store whose records are all still in the write-ahead log, as at the first restart after a
+// crash.
 void leveldb_open_from_log(benchmark::State& state) {
   OverlayEnv files;
   {
@@ -120,7 +121,7 @@ void memory_open(benchmark::State& state) {
   }
 }
 
-// Records per batch, write buffer in KiB.
+// The arguments are the records per batch, and the size of the write buffer in KiB.
 BENCHMARK(leveldb_append)->Args({1, 64})->Args({1, 4096})->Args({8, 4096});
 BENCHMARK(memory_append)->Arg(1)->Arg(8);
 BENCHMARK(leveldb_open)->Arg(0)->Arg(10)->Arg(500)->Arg(10'000)->Unit(benchmark::kMicrosecond);

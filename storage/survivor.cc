@@ -17,10 +17,10 @@ struct SurvivorDirectory::Reading {
   OverlayEnv overlay;
   std::unique_ptr<Database> database;
   Codec codec;
-  // The highest mark of any record.
+  // `learned_below` is the highest learned mark that any record carries.
   Position learned_below;
   std::optional<RecordCursor> records;
-  // The present record, and how many of its actions have been returned.
+  // `record` is the current record, and `taken` counts its actions that have been returned.
   StoredRecord* record = nullptr;
   std::size_t taken = 0;
 };
@@ -36,7 +36,7 @@ StoreResult<std::unique_ptr<SurvivorDirectory>> SurvivorDirectory::open(leveldb:
                                                                         LockProbe locked) {
   std::unique_ptr<SurvivorDirectory> directory(new SurvivorDirectory(path, std::move(locked)));
   if (const auto free = directory->refuse_locked(); !free) return tl::unexpected(free.error());
-  // An empty directory is a new log for a member, and no survivor.
+  // An empty directory is refused here, although a member would take it for a new log.
   if (!files.FileExists(path + "/CURRENT")) {
     return tl::unexpected(
         StoreError{StoreError::Kind::kForeign, path + ": there is no log in this directory"});
