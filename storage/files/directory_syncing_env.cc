@@ -7,7 +7,7 @@
 namespace holdfast::storage {
 namespace {
 
-// Without a durable name there is no file.
+// Closes the new file after an error, because a file whose name is not durable must not be used.
 leveldb::Status finish(leveldb::Status status, leveldb::WritableFile** file) {
   if (!status.ok()) delete std::exchange(*file, nullptr);
   return status;
@@ -69,8 +69,9 @@ leveldb::Status DirectorySyncingEnv::RenameFile(const std::string& from, const s
 leveldb::Status DirectorySyncingEnv::CreateDir(const std::string& name) {
   if (const leveldb::Status dead = usable(name); !dead.ok()) return dead;
   const leveldb::Status created = target()->CreateDir(name);
-  // A directory that exists may owe its durability to nobody: the life that made it may have ended
-  // before its sync.  LevelDB ignores the result; the next file's creation then fails.
+  // The parent is synced even if the directory exists, because the process that created it may have
+  // ended before its sync.  LevelDB ignores the result, but after an error the next file's creation
+  // fails.
   const leveldb::Status synced = sync_parent(name);
   return created.ok() ? synced : created;
 }

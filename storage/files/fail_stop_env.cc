@@ -11,7 +11,8 @@ using leveldb::Status;
 
 class FailStopEnv::Writer final : public leveldb::WritableFile {
  public:
-  // `file`: null if it could not be opened.  `table`: null for files that are not read again.
+  // `file` is null if it could not be opened.  `table` receives a copy of the bytes, and is null
+  // for files that LevelDB does not read back.
   Writer(FailStopEnv& env, std::unique_ptr<leveldb::WritableFile> file, Bytes table)
       : env_(env),
         file_(std::move(file)),
@@ -44,11 +45,11 @@ class FailStopEnv::Writer final : public leveldb::WritableFile {
   const Bytes table_;
 };
 
-// Reads from the file until the first error, so that a scrub sees what the device holds.  After it
-// the file may be incomplete or missing, and the copy in memory answers.
+// Reads from the file until the first error, so that a scrub sees what the device holds.  After an
+// error the file may be incomplete or missing, so reads use the copy in memory.
 class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
  public:
-  // `file`: null if it could not be opened.
+  // `file` is null if it could not be opened.
   TableReader(FailStopEnv& env, std::unique_ptr<leveldb::RandomAccessFile> file, const Bytes& table)
       : env_(env),
         file_(std::move(file)),
@@ -58,8 +59,8 @@ class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
   Status Read(std::uint64_t at, std::size_t bytes, Slice* result, char* scratch) const override {
     const Bytes table = table_.lock();
     if (!table) return file_->Read(at, bytes, result, scratch);
-    // LevelDB must not see an error while it tries the table that it has just written.  As in a
-    // scrub, only a read that fails twice counts.
+    // LevelDB must not see an error while it verifies the table that it has just written.  As in a
+    // scrub, a read counts as failed only if it fails twice.
     const auto read = [&] { return file_->Read(at, bytes, result, scratch); };
     env_.change([&] { return read().ok() ? Status::OK() : read(); });
     if (!env_.failed_) return Status::OK();
@@ -98,7 +99,7 @@ leveldb::WritableFile* FailStopEnv::begin(const std::string& name, Open open) {
   if (name.ends_with(".ldb")) {
     table = std::make_shared<std::string>();
     const std::lock_guard lock(mutex_);
-    // A string that grows copies itself, and tables have about the same size.
+    // Tables have about the same size, so reserving that much saves the copies of a growing string.
     if (!tables_.empty()) table->reserve(tables_.begin()->second->size() / 8 * 9);
     if (!failed_) tables_.clear();
     tables_[name] = table;
@@ -135,12 +136,14 @@ Status FailStopEnv::RenameFile(const std::string& from, const std::string& to) {
   return Status::OK();
 }
 
-// LevelDB ignores its errors, and a file that comes back.
+// An error here does not stop the store, because LevelDB ignores failed removals and files that
+// reappear.
 Status FailStopEnv::RemoveFile(const std::string& name) {
   return failed_ ? Status::OK() : target()->RemoveFile(name);
 }
 
-// Fails at every start but the first.
+// An error here does not stop the store, because the directory already exists at every start but
+// the first.
 Status FailStopEnv::CreateDir(const std::string& name) {
   return failed_ ? Status::OK() : target()->CreateDir(name);
 }

@@ -16,11 +16,12 @@ namespace {
 
 constexpr std::size_t kCurrentBytesMax = 256;
 
-// A footer has the places of two blocks, then zeros, and then this number.
+// A table's footer has the offsets and sizes of two blocks, then zeros, and then kTableMagic.
 constexpr std::size_t kFooterBytes = 48;
 constexpr std::size_t kTableMagicBytes = 8;
 constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57;
-// Behind each block of a table: a byte for its compression, and a checksum of both.
+// Each block of a table is followed by a byte for its compression, and a checksum of the block and
+// that byte.
 constexpr std::size_t kChecksumBytes = 4;
 constexpr std::size_t kBlockTrailerBytes = 1 + kChecksumBytes;
 
@@ -33,7 +34,7 @@ Status open_file(leveldb::Env& env,
   return status;
 }
 
-// Gives fewer bytes only at the end of the file.
+// Reads `count` bytes at the offset `at`, or fewer if the file ends before.
 Status read_piece(const leveldb::RandomAccessFile& file,
                   std::uint64_t at,
                   std::size_t count,

@@ -73,7 +73,7 @@ leveldb::Status check_synced_bytes(const std::string& name,
 // Returns the path of a table.  Old versions of LevelDB gave tables another ending.
 std::string table_file(leveldb::Env& env, const std::string& directory, std::uint64_t number);
 
-// Verifies all that follows the records in a table of `size` bytes: its two indexes and its footer.
+// Verifies the two indexes and the footer, which follow the records in a table of `size` bytes.
 // LevelDB reads them only when it opens the table.  Subtracts the bytes read from `budget`.
 leveldb::Status check_table_end(leveldb::Env& env,
                                 const std::string& name,

@@ -22,9 +22,10 @@ using leveldb::Status;
 
 namespace {
 
-// Larger amounts are written before the next sync.
+// A file's buffer is written out when it reaches this size, without waiting for the next sync.
 constexpr std::size_t kBufferBytes = PacedWrites::kPieceBytes;
-// For larger batches on average, zeros would cost more than they save.
+// No zeros are written ahead while the average batch is larger than this, because they would cost
+// more than they save.
 constexpr std::size_t kPaddedBatchMax = 100 << 10;
 
 bool is_log(const std::string& path) {
@@ -33,8 +34,8 @@ bool is_log(const std::string& path) {
 
 enum class Part : std::uint8_t { kWholePieces, kAll };
 
-// Holds back small writes, as LevelDB's own files do.  `Contents` decides how the bytes stand in
-// the file.
+// Buffers small writes, as LevelDB's own files do.  `Contents` determines the layout of the bytes
+// in the file.
 template <typename Contents>
 class Writer final : public leveldb::WritableFile {
  public:
@@ -66,7 +67,7 @@ class Writer final : public leveldb::WritableFile {
  private:
   Status write(Part part) {
     if (contents_.waiting() == 0) return Status::OK();
-    // Little is synced at once.
+    // Only large writes are paced, because a small one is about to be synced anyway.
     const bool is_much = contents_.waiting() >= PacedWrites::kPieceBytes;
     int error = file_ ? contents_.write(*file_, part) : EBADF;
     if (error == 0 && is_much) error = paced_.wrote(*file_, contents_.end());
@@ -87,10 +88,11 @@ class PlainContents {
 
   std::size_t waiting() const { return buffer_.size(); }
 
-  // The file is written up to there.
+  // Returns the offset up to which the file has been written.
   std::uint64_t end() const { return at_; }
 
-  // Writes that begin or end within a page take twice the processor time.
+  // Unless everything must be written, only whole pieces are, because a write that begins or ends
+  // within a page takes twice the processor time.
   int write(OpenFile& file, Part part) {
     const std::size_t rest = part == Part::kAll ? 0 : buffer_.size() % kBufferBytes;
     const std::size_t bytes = buffer_.size() - rest;
@@ -107,7 +109,7 @@ class PlainContents {
 
 class LogContents {
  public:
-  // `bytes`: the size of the file, in which the log was begun.
+  // `bytes` is the present size of the file, in which begin_log() has started the log.
   LogContents(Generation generation, std::uint64_t bytes, std::size_t zeros)
       : zeros_(zeros, '\0'),
         sectors_(generation),
@@ -119,7 +121,7 @@ class LogContents {
 
   std::uint64_t end() const { return sectors_.end(); }
 
-  // One sync makes both the entries and the zeros behind them durable.
+  // The zeros are written together with the entries, so that one sync makes both durable.
   int write(OpenFile& file, Part) {
     const std::size_t bytes = sectors_.waiting();
     usual_ = usual_ == 0 ? bytes : (usual_ * 7 + bytes) / 8;
@@ -140,15 +142,16 @@ class LogContents {
  private:
   std::string zeros_;
   SectorWriter sectors_;
-  // Of the file, including zeros and remains of an older log.
+  // `size_` is the size of the file, including the zeros and the remains of an older log.
   std::uint64_t size_;
-  // A moving average: one small batch between large ones needs no zeros.
+  // `usual_` is a moving average of the batch size, so that one small batch between large ones
+  // causes no zeros.
   std::size_t usual_ = 0;
 };
 
 class Reader final : public leveldb::SequentialFile, public leveldb::RandomAccessFile {
  public:
-  // `generation`: of a log in sectors; 0: the file is as LevelDB wrote it.
+  // `generation` is that of a log in the sector layout, or 0 if the file is as LevelDB wrote it.
   Reader(std::unique_ptr<OpenFile> file, std::string path, Generation generation)
       : file_(std::move(file)),
         path_(std::move(path)),
@@ -180,7 +183,7 @@ class Reader final : public leveldb::SequentialFile, public leveldb::RandomAcces
   std::uint64_t at_ = 0;
 };
 
-// As Reader takes it.
+// Sets `*generation` to that of a log in the sector layout, or to 0 for any other file.
 Status find_generation(const OpenFile& file, const std::string& path, Generation* generation) {
   *generation = 0;
   if (!is_log(path)) return Status::OK();
@@ -265,7 +268,7 @@ Status FileEnv::NewAppendableFile(const std::string& path, leveldb::WritableFile
 
 Status FileEnv::GetChildren(const std::string& path, std::vector<std::string>* names) {
   const int error = files_.list(path, names);
-  // LevelDB removes every file with such a name that it sees.
+  // Spare logs are hidden from LevelDB, because it removes every temporary file that it sees.
   std::erase_if(*names, [&](const auto& name) { return spares_.has(path + "/" + name); });
   return status_of(error, path);
 }

@@ -12,7 +12,7 @@ namespace holdfast::storage {
 namespace {
 
 constexpr std::size_t kHeaderBytes = 7;
-// A length has two bytes.
+// A record's length must fit into the two bytes of its header field.
 static_assert(kLogBlockBytes - kHeaderBytes <= 0xffff);
 
 enum class RecordType : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -48,12 +48,13 @@ Header header_at(std::string_view file, std::size_t offset) {
   return header;
 }
 
-// The end of what the block at `offset` can hold, in this file.
+// Returns the end of the block that contains `offset`, or the end of the file if that comes first.
 std::size_t block_end(std::string_view file, std::size_t offset) {
   return std::min(file.size(), (offset / kLogBlockBytes + 1) * kLogBlockBytes);
 }
 
-// Too few bytes before the end of a block for a header: filled with zeros, skipped.
+// Returns true if the rest of the block is too short for a header.  LevelDB fills such a trailer
+// with zeros and skips it.
 bool in_trailer(std::size_t offset) {
   return kLogBlockBytes - offset % kLogBlockBytes < kHeaderBytes;
 }
@@ -71,8 +72,8 @@ bool intact(std::string_view file, std::size_t offset) {
          header.crc == masked_crc(file.substr(offset + 6, header.length + 1));
 }
 
-// Whether a batch begins intact anywhere from `offset` on.  Every byte is tried, since damage may
-// have hidden where records begin.
+// Returns true if an intact batch begins anywhere from `offset` on.  Every byte is tried, because
+// the damage may have hidden where records begin.
 bool batch_begins_behind(std::string_view file, std::size_t offset) {
   for (; offset + kHeaderBytes <= file.size(); ++offset) {
     const std::uint8_t type = static_cast<std::uint8_t>(file[offset + 6]);
@@ -96,7 +97,8 @@ std::string describe(std::string_view file, std::size_t offset) {
   return "checksum mismatch";
 }
 
-// Of an edit in a MANIFEST: each field is a tag, so many varints, and so many strings.
+// Describes one field of an edit in a MANIFEST: its tag, and the numbers of varints and of strings
+// that follow the tag.
 struct EditField {
   std::uint64_t tag = 0;
   std::size_t varints = 0;
@@ -160,7 +162,7 @@ void LogScanner::add(std::string_view block) {
 std::size_t LogScanner::walk(std::string_view block, std::size_t base) {
   std::size_t offset = 0;
   while (offset < block.size() && !in_trailer(offset)) {
-    // No record that was written begins with zeros.
+    // No written record begins with zeros, so the data of this block ends here.
     if (all_zeros(block.substr(offset))) {
       zeros_from_ = base + offset;
       break;
@@ -202,7 +204,7 @@ LogScan scan_log(std::string_view file, LogScanner::OnBatch on_batch) {
   return scanner.result();
 }
 
-// A comparison of the bytes with their neighbours is many times faster than a loop.
+// Comparing the bytes with their neighbours, which uses memcmp, is many times faster than a loop.
 bool all_zeros(std::string_view bytes) {
   return bytes.empty() || (bytes[0] == '\0' && bytes.starts_with(bytes.substr(1)));
 }

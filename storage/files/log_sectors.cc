@@ -16,8 +16,9 @@ constexpr std::string_view kMagic = "holdfLOG";
 constexpr std::size_t kStampBytes = 8;
 constexpr char kDamaged = '\xff';
 
-// Odd, so that each product has one factor.  A flipped bit of it changes no lower bit of that, and
-// about half of the higher ones: the upper half, which must be the sector's number, in any case.
+// A stamp is the sector's number and the generation, multiplied by this factor.  The factor is odd,
+// so the multiplication can be inverted.  A flipped bit in a stamp always changes the upper half of
+// the inverted value, which then no longer matches the sector's number.
 constexpr std::uint64_t kFactor = 0x9e3779b97f4a7c15;
 
 constexpr std::uint64_t inverse(std::uint64_t odd) {
@@ -43,13 +44,14 @@ std::string first_sector(Generation generation) {
   return sector;
 }
 
-// Whose a sector is; 0: nobody's, it was damaged or never written.
+// Returns the generation of the log that wrote the sector, or 0 if the stamp is damaged or was
+// never written.
 Generation stamped(std::string_view stamp, std::uint64_t sector) {
   const std::uint64_t value = little_endian(stamp.substr(0, kStampBytes)) * inverse(kFactor);
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
 }
 
-// As much as there is.
+// Reads `bytes` bytes at the offset `at`, or fewer if the file ends before.
 int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::string* found) {
   found->resize(bytes);
   std::size_t got = 0;
@@ -58,8 +60,9 @@ int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::stri
   return error;
 }
 
-// Whether a file that does not begin with our first sector once did.  One that begins with an
-// intact record is LevelDB's own; in any other each sector is asked, however much is damaged.
+// Finds out whether a file without a valid first sector once had one.  A file that begins with an
+// intact record is in LevelDB's own layout.  In any other file every sector is searched for a valid
+// stamp, however much is damaged.
 int has_lost_it(const OpenFile& file, bool* lost) {
   *lost = false;
   std::string block;
@@ -97,7 +100,8 @@ int generation_of(const OpenFile& file, Generation* generation) {
     *generation = stamped(std::string_view(sector).substr(kMagic.size(), kStampBytes), 0);
     if (*generation != 0) return 0;
   }
-  // The power failed while the file was created, so the log is empty.
+  // A first sector that is cut short means that the power failed while the file was created, so the
+  // log is empty.
   if (sector.size() < kLogSectorBytes && !sector.empty() &&
       (sector.starts_with(kMagic) || kMagic.starts_with(sector))) {
     *generation = 1;
@@ -163,7 +167,7 @@ int SectorWriter::write(OpenFile& file) {
   const int error = file.write(at_, pages_);
   end_ = at_ + pages_.size();
   waiting_ = 0;
-  // The last page is written again with what comes next.
+  // A partly filled last page stays in the buffer, and is written again with the next bytes.
   const std::size_t whole = used / kLogPageBytes * kLogPageBytes;
   pages_.resize(used);
   pages_.erase(0, whole);

@@ -216,7 +216,7 @@ Status OverlayEnv::RemoveFile(const std::string& name) {
   return Status::OK();
 }
 
-// Directories are nothing here but prefixes of names.
+// Directories need not be created or removed, because here they are only prefixes of file names.
 Status OverlayEnv::CreateDir(const std::string&) {
   return Status::OK();
 }

@@ -5,14 +5,13 @@
 namespace holdfast::storage {
 namespace {
 
-// Of the kernel's cache.
+// This is the size of a page in the kernel's cache.
 constexpr std::uint64_t kPageBytes = 4096;
 
 }  // namespace
 
 int PacedWrites::wrote(OpenFile& file, std::uint64_t end) {
   end -= end % kPageBytes;
-  // A log is written over the zeros ahead of it.
   if (end < begun_ + kPieceBytes) return 0;
   const bool is_first = before_ == begun_;
   const int error = is_first ? 0 : file.write_back(before_, begun_, WriteBack::kFinish);

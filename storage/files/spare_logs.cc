@@ -21,7 +21,8 @@ bool SpareLogs::keep(const std::string& log) {
   Generation before = 0;
   const bool fits = files_.size(log, &spare.bytes) == 0 && spare.bytes <= kBytesMax &&
                     files_.open(log, Opening::kKeep, &spare.file) == 0;
-  // Files of other kinds have nothing that tells their bytes from those of the next log.
+  // Only a log in the sector layout can be reused, because other files have no stamps that tell
+  // their old bytes from those of the next log.
   const bool taken = fits && generation_of(*spare.file, &before) == 0 && before != 0 &&
                      files_.rename(log, name) == 0;
   if (taken) {

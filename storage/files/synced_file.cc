@@ -11,8 +11,8 @@
 namespace holdfast::storage {
 namespace {
 
-// The file has six words: number and bytes of each log, `is_closed`, and a checksum of these.  They
-// fit into one sector, which a disk writes as a whole.
+// The file has six words: the number and the length of each log, `is_closed`, and a checksum of
+// these.  They fit into one sector, which a disk writes as a whole.
 constexpr std::size_t kWordBytes = 8;
 constexpr std::size_t kCheckedBytes = 5 * kWordBytes;
 constexpr std::size_t kSyncedBytes = kCheckedBytes + kWordBytes;
