@@ -88,7 +88,7 @@ TEST(Ballots, ARefusedElectionTriesAboveTheOneThatRefused) {
   Cluster cluster;
   for (int i = 0; i < 40; ++i)
     ASSERT_TRUE(cluster.elect(1).ok());
-  // Member 3 was cut off: its own promise is far behind.
+  // Member 3's promise is set far back, as if the member had been cut off.
   cluster.crash(3);
   cluster.member(3).image.metadata->promised = Ballot{};
   cluster.boot(3);

@@ -21,7 +21,7 @@ using ::testing::IsEmpty;
 using ::testing::SizeIs;
 using Kind = ReadError::Kind;
 
-// A cluster whose member 3 slept while 1 wrote `n` entries at 1..n.
+// In these tests member 3 is down while member 1 writes `n` entries at the positions 1 to n.
 class CatchUpTest : public ::testing::Test {
  protected:
   static void write_without_three(Cluster& cluster, int n) {
@@ -65,7 +65,7 @@ TEST_F(CatchUpTest, ALongOnePausesOnlyWhileClientsAppend) {
     write_without_three(cluster, 2000);
     cluster.boot(3);
     const Instant began = cluster.now();
-    // 200 rounds.
+    // At 8 positions per fetch, this takes 200 rounds.
     while (cluster.image(3).first_missing({}) < Position{1600}) {
       ASSERT_TRUE(!is_busy || cluster.append(1, "more").ok());
       cluster.run_for(kPause);
@@ -101,7 +101,7 @@ TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   write_without_three(cluster, kEntries);
   cluster.boot(3);
   idle(cluster);
-  // What was left when it had everything goes with the next vote.
+  // The fetched entries that did not fill a batch of their own are written with the next vote.
   ASSERT_EQ(cluster.append(1, "last").outcome, Outcome::kOk);
   idle(cluster);
   const test::ToyImage& stored = cluster.member(3).image;
@@ -111,10 +111,11 @@ TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   agree(cluster);
 }
 
-// It may be told of one entry that way and never of another, so nothing would make a piece of it.
+// An entry that arrives unasked is not staged apart, because no further one may ever come to fill
+// that buffer.
 TEST_F(CatchUpTest, WhatAVotingMemberIsToldWithoutAskingGoesWithItsNextVote) {
   Cluster cluster({.change = [](NodeOptions& options) { options.fetched_apart_bytes = 1 << 20; }});
-  // Of the election, which decides position 0, member 3 hears no more than the outcome.
+  // The election decides position 0, and member 3 hears only the Learned message for it.
   cluster.rule = test::drop([](const SentMessage& m) {
     return m.as<FetchRequest>() || (m.to.value == 3 && !m.as<Learned>());
   });
@@ -133,7 +134,8 @@ TEST_F(CatchUpTest, TheOneMemberThatKnowsMayAlwaysBeTheSlowest) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
-  // The votes of 2 and 3 for position 0 are on their disks, the marks were not yet.
+  // Members 2 and 3 restart with their votes for position 0 on disk, but without having stored that
+  // it is learned.
   for (std::uint8_t id = 2; id <= 3; ++id) {
     cluster.crash(id);
     cluster.member(id).image.records.at(Position{0}).learned = false;
@@ -150,8 +152,8 @@ TEST_F(CatchUpTest, TheOneMemberThatKnowsMayAlwaysBeTheSlowest) {
   agree(cluster);
 }
 
-// Otherwise each fetch is closed before the members that have the range can answer
-// (scenarios/regress/12_who_has_nothing_answers_first.plan).
+// Quick empty replies must not shorten the timeout, or each fetch would expire before the members
+// that have the range can answer (scenarios/regress/12_who_has_nothing_answers_first.plan).
 TEST_F(CatchUpTest, WhoHasNothingDoesNotSayHowLongTheOthersTake) {
   Cluster cluster({.members = 5, .window = 64});
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -160,8 +162,8 @@ TEST_F(CatchUpTest, WhoHasNothingDoesNotSayHowLongTheOthersTake) {
   cluster.crash(5);
   for (int i = 0; i < 40; ++i)
     ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
-  // 4 hears of nothing and tells 5 so at once; the answers of 1, 2 and 3 come long after a question
-  // waits at first.
+  // Member 4 has no entries, and tells member 5 so at once.  The replies of members 1, 2 and 3 take
+  // three times the initial timeout of a fetch.
   const Duration slow = cluster.member(5).options.resend_min * 3;
   cluster.rule = [&](const SentMessage& m) {
     if (m.to.value == 4 && !m.as<FetchRequest>()) return Fate::kDrop;
@@ -242,7 +244,7 @@ TEST_F(CatchUpTest, BeginMayBeOnePastTheEnd) {
   write_without_three(cluster, 3);
   ASSERT_EQ(cluster.truncate(1, Position{4}).position, Position{4});
   idle(cluster);
-  // 3 hears of begin but of nothing above it.
+  // Member 3 hears of the new `begin`, but of no position above it.
   cluster.rule = [](const SentMessage& m) {
     const auto* reply = m.as<FetchReply>();
     return reply && reply->from >= Position{4} ? Fate::kDrop : Fate::kDeliver;
@@ -266,7 +268,7 @@ TEST_F(CatchUpTest, PaxosRunsWhereNobodyHasLearned) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
-  // Everybody votes, nobody hears that it is chosen.
+  // All members vote for the entry, but only the coordinator learns that it is chosen.
   cluster.rule = [](const SentMessage& m) {
     return m.as<ChosenNotice>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -293,14 +295,14 @@ TEST_F(CatchUpTest, AFillIsToldTheOutcomeByOneMember) {
   agree(cluster);
 }
 
-// The bound holds for all gaps of a round together.  When it held for the first gap only, a member
-// that missed tens of thousands of positions behind a small gap spawned a fiber for each of them,
-// and stopped when the kernel refused another stack.
+// The limits apply to all gaps of a round together.  Otherwise a member that misses tens of
+// thousands of positions behind a small gap would spawn a fiber for each, and stop when the kernel
+// refuses another stack.
 TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   Cluster cluster({.window = 64, .change = [](NodeOptions& o) { o.fetch_positions_max = 1; }});
   write_without_three(cluster, 100);
   idle(cluster);
-  // What it has parts what it has not.
+  // Member 3 is given position 10, which splits its missing positions into two gaps.
   auto& records = cluster.member(3).image.records;
   records[Position{10}] = cluster.member(2).image.records.at(Position{10});
   ASSERT_TRUE(records[Position{10}].learned);
@@ -311,7 +313,7 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   };
   cluster.boot(3);
   cluster.run_for(Duration::milliseconds(20));
-  // With one ballot after each question that nobody answers it takes longer than an election may.
+  // After each unanswered fetch only one fill runs, so the election misses its deadline.
   EXPECT_FALSE(cluster.elect(3).ok());
   EXPECT_GT(most, 5u);
   EXPECT_LT(most, 30u);
@@ -329,7 +331,8 @@ TEST_F(CatchUpTest, AFillIsToldTruncated) {
   };
   cluster.boot(3);
   cluster.run_for(Duration::seconds(1));
-  // 3 knows what is chosen, and asks for the outcome of position 1 by a ballot, when it is gone.
+  // Member 3 knows which positions are chosen, and runs a ballot for position 1.  Its request is
+  // held back until that position has been truncated.
   cluster.rule = [](const SentMessage& m) {
     if (m.as<FetchRequest>()) return Fate::kDrop;
     return m.as<PromiseRequest>() && m.from.value == 3 ? Fate::kHold : Fate::kDeliver;
@@ -354,7 +357,7 @@ TEST_F(CatchUpTest, AFillIsToldTruncated) {
 TEST_F(CatchUpTest, AWriteToATruncatedPositionIsToldSo) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  // The write of position 1 to member 3 arrives when it is long gone.
+  // The write of position 1 reaches member 3 only after that position has been truncated.
   cluster.rule = [](const SentMessage& m) {
     const auto* write = m.as<WriteRequest>();
     const bool late = write && write->position == Position{1} && m.to.value == 3;
@@ -373,7 +376,8 @@ TEST_F(CatchUpTest, AWriteToATruncatedPositionIsToldSo) {
 
 TEST_F(CatchUpTest, ALateLearnedMessageForATruncatedPositionIsDropped) {
   Cluster cluster;
-  // The fill of position 0 is told to 3 when it is truncated.
+  // The Learned message for position 0 reaches member 3 only after that position has been
+  // truncated.
   cluster.rule = [](const SentMessage& m) {
     return m.as<Learned>() && m.to.value == 3 ? Fate::kHold : Fate::kDeliver;
   };
@@ -408,7 +412,7 @@ TEST_F(CatchUpTest, DeletionIsCutIntoSlicesAndResumedAfterARestart) {
 }
 
 TEST_F(CatchUpTest, ATruncatePastItsOwnRecordIsKeptAndTheLogGoesOn) {
-  // Mesos lets an application write this.
+  // Mesos lets an application truncate beyond the TRUNCATE's own position.
   Cluster cluster;
   for (std::uint8_t id = 1; id <= 3; ++id) {
     cluster.crash(id);
@@ -509,7 +513,7 @@ TEST_F(CatchUpTest, AReadThatATruncationOvertakesFailsAsTruncated) {
 TEST_F(CatchUpTest, AReadThatFindsATombstoneOfWhichMemoryDoesNotKnowYetFails) {
   Cluster cluster({.window = 1});
   ASSERT_TRUE(cluster.elect(1).ok());
-  // 3 has all but positions 1 and 2.
+  // Member 3 gets all appends except those at positions 1 and 2.
   cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     const auto* write = m.as<WriteRequest>();
@@ -630,7 +634,7 @@ TEST_F(CatchUpTest, ALostRecordStopsTheMemberThatIsAskedForIt) {
   EXPECT_FALSE(cluster.image(3).learned({11}));
 }
 
-// Deleting takes a disk job for each record here, and one job appends eight.
+// With these options a disk job deletes one record, but appends eight.
 TEST(Freeing, SlowsAppendsThatOutrunIt) {
   Cluster cluster({.members = 1, .change = [](NodeOptions& options) {
                      options.free_bytes = 50;

@@ -1,4 +1,4 @@
-// A disk that was replaced by an older copy of itself, and who notices.
+// Tests that the comparison of logs notices a disk that was replaced by an older copy of itself.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,7 +15,8 @@ test::ClusterOptions comparing() {
   return {.empty = {}, .change = [](NodeOptions& o) { o.comparisons = Comparisons::kOn; }};
 }
 
-// 1 and 2 have three entries; 2 then loses them, and writes others together with 3 while 1 is away.
+// Members 1 and 2 choose three entries, which member 2 then loses to an older copy.  While member 1
+// is down, members 2 and 3 choose other entries at the same positions.
 class OldCopy : public testing::Test {
  protected:
   void SetUp() override {
@@ -84,7 +85,7 @@ TEST_F(OldCopy, OfTwoThatDifferNobodyKnowsWhoIsRight) {
   expect_conflict(1);
 }
 
-// Members that lag, and one that was truncated, have nothing to object to.
+// A member that lags, or a log that was truncated, must not count as a diverged log.
 TEST(Comparison, FindsNothingWhereNothingIsWrong) {
   Cluster cluster(comparing());
   for (std::uint8_t round = 0; round < 6; ++round) {

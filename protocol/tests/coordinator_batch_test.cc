@@ -1,4 +1,4 @@
-// Several positions in one frame (docs/internals/adr/0015).
+// Tests writes of several positions in one frame (docs/internals/adr/0015).
 
 #include <string>
 #include <utility>
@@ -20,7 +20,7 @@ using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// One step of member 1 in which each of these is appended.
+// Starts an append for each of `texts`, all within one step of member 1.
 std::vector<Later<WriteResult>> append_together(Cluster& cluster,
                                                 const std::vector<std::string>& texts) {
   std::vector<Later<WriteResult>> all;
@@ -102,7 +102,7 @@ TEST(Together, SoMuchGoesIntoAFrame) {
   EXPECT_THAT(writes, ElementsAre(2, 1, 1, 1)) << "each with what surrounds it; one goes always";
 }
 
-// Of several that travelled together each is asked for again by itself.
+// The writes of a lost frame are resent one by one.
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -121,7 +121,7 @@ TEST(Together, OnePositionOfAFrameMayBeRefused) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.run_for(Duration::milliseconds(20));
-  // 3 promises position 2 to somebody else, and nothing more.
+  // Member 3 promises a higher ballot to another proposer, for position 2 only.
   const Ballot higher = Ballot::of(1000, 0, NodeId{2});
   cluster.spawn(2, [higher](Node&) { return higher; });
   Envelope envelope{.cluster = 1,

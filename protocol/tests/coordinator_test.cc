@@ -90,7 +90,7 @@ TEST_F(CoordinatorTest, TooFewVotersIsAnOutcome) {
   EXPECT_TRUE(cluster.reached(Point::kNonVoterAsked));
 }
 
-// One voter of three is not enough to bring it back.
+// The empty members cannot recover, because that needs two other voters.
 TEST_F(CoordinatorTest, AnEmptyMemberIsNotElectedAndItsLogStaysEmpty) {
   Cluster cluster({.empty = {2, 3}});
   EXPECT_EQ(cluster.elect(3).failure, Failure::kNotVoting);
@@ -128,7 +128,8 @@ TEST_F(CoordinatorTest, PromisesAreAskedForAgainWhenTheyGetLost) {
 
 TEST_F(CoordinatorTest, DoubledMessagesAreCountedOnce) {
   Cluster cluster({.members = 5});
-  // Only 2 answers, everything twice: 1 and 2 are no quorum of five.
+  // Only member 2 answers, and each message arrives twice.  Members 1 and 2 are still no quorum of
+  // five.
   cluster.rule = [](const SentMessage& m) {
     const bool among = m.from.value <= 2 && m.to.value <= 2;
     return among ? Fate::kTwice : Fate::kDrop;
@@ -343,7 +344,7 @@ TEST_F(CoordinatorTest, AfterAFailoverAnEarlierAppendMayBeMissingWhileALaterOneS
 TEST_F(CoordinatorTest, ADelayedWriteOfAnOldCoordinatorOverwritesNothing) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  // The write of 1 reaches nobody in time.
+  // Member 1's write reaches no other member until member 2 has been elected.
   cluster.rule =
       hold([](const SentMessage& m) { return m.as<WriteRequest>() && m.from.value == 1; });
   const auto a = cluster.start_append(1, "old");
@@ -365,7 +366,7 @@ TEST_F(CoordinatorTest, ADelayedWriteOfAnOldCoordinatorOverwritesNothing) {
 
 TEST_F(CoordinatorTest, ALatePromiseOfAnEarlierElectionIsNotCounted) {
   Cluster cluster({.members = 5});
-  // The promises of 2 and 3 to the first election arrive during the second.
+  // The promises for the first election arrive during the second one.
   cluster.rule = [](const SentMessage& m) {
     if (m.as<PromiseReply>() && m.to.value == 1) return Fate::kHold;
     return Fate::kDeliver;
@@ -400,7 +401,7 @@ TEST_F(CoordinatorTest, TheNoticeThatAPositionIsChosenMayOvertakeItsWrite) {
   cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     if (writes(m, 1)) return Fate::kHold;
-    // No fetching: the mark alone must do.
+    // Member 3 must learn from the chosen pair alone, because the test ends before it would fetch.
     return Fate::kDeliver;
   };
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
@@ -416,7 +417,7 @@ TEST_F(CoordinatorTest, TheNoticeThatAPositionIsChosenMayOvertakeItsWrite) {
 TEST_F(CoordinatorTest, AWriteToALearnedPositionIsAnswered) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  // 3 learns position 1 by asking; only then the write arrives there, twice.
+  // Member 3 learns position 1 by a fetch, and only then receives the write for it.
   cluster.rule = hold([](const SentMessage& m) { return writes(m, 1) && m.to.value == 3; });
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   idle(cluster);
@@ -443,7 +444,7 @@ TEST_F(CoordinatorTest, APositionLearnedFromAnotherCoordinatorStepsTheOldOneDown
   cluster.run_for(Duration::milliseconds(5));
   ASSERT_TRUE(cluster.elect(2).ok());
   ASSERT_EQ(cluster.append(2, "b").outcome, Outcome::kOk);
-  // 1 hears of nothing but the learned action itself.
+  // Member 1 hears nothing of the new coordinator, and receives only the learned action.
   const Action chosen = *cluster.image(2).find(Position{1});
   cluster.rule = {};
   Codec codec;
@@ -510,7 +511,7 @@ TEST_F(CoordinatorTest, ABeginIsShownOnlyOnceItsTruncateIsDurable) {
     ASSERT_EQ(cluster.append(1, std::to_string(i)).outcome, Outcome::kOk);
   idle(cluster);
   cluster.rule = [&](const SentMessage& m) {
-    // 2 gets the TRUNCATE as a learned action, and its disk stands still.
+    // Member 2 misses the write, so it fetches the TRUNCATE while its disk is stalled.
     return m.to.value == 2 && m.as<WriteRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_EQ(cluster.truncate(1, Position{3}).outcome, Outcome::kOk);
@@ -597,7 +598,7 @@ TEST_F(CoordinatorTest, AStoppedMemberSendsNothingAlsoWhenAnotherJobEndsWell) {
     ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   idle(cluster);
   ASSERT_TRUE(cluster.image(2).on_disk_only(Position{1}));
-  // A vote waits for the commit lane while a read fails.
+  // A read of member 2 fails while its vote is waiting to be written.
   cluster.member(2).disk.held = true;
   cluster.start_append(1, "b");
   cluster.run_for(Duration::milliseconds(5));

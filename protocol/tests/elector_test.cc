@@ -82,11 +82,11 @@ TEST(Elector, OneMemberIsElectedWithinTwoTimeoutsAndStays) {
   }
 }
 
-// Of which the boot is the beginning: what is counted are intervals that have passed.
+// The silence begins at the boot, and only heartbeat intervals that have fully passed count.
 TEST(Elector, NobodyRunsBeforeAWholeTimeoutOfSilence) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(automatic(3, {NodeId{1}, NodeId{2}, NodeId{3}}, seed));
-    // The first boot; the cluster has run for 5 ms since.
+    // The cluster's constructor has already run for 5 ms since the boot.
     cluster.run_for(kTimeout - ms(6));
     EXPECT_EQ(count(cluster, EventKind::kCanvassing), 0) << seed;
   }
@@ -138,7 +138,8 @@ TEST(Elector, AConnectionThatEndedByItselfDeposesNobody) {
   EXPECT_EQ(cluster.node(after(first)).coordinator(), NodeId{first});
 }
 
-// Of five: the others' refusals decide a canvass, which then takes no time.
+// With five members, the refusals of the others decide a canvass at once, so only the pause limits
+// how often the member asks.
 TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(automatic(5, {}, seed));
@@ -152,7 +153,7 @@ TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
     cluster.run_for(kTimeout * 20);
     const int canvasses = count(cluster, EventKind::kCanvassing) - before;
     EXPECT_GE(canvasses, 20) << seed;
-    // Half a timeout apart on average, as after any other silence.
+    // The canvasses are half a timeout apart on average, as after any other silence.
     EXPECT_LE(canvasses, 60) << seed;
     EXPECT_EQ(coordinator_of(cluster, 5), first) << seed;
   }
@@ -177,7 +178,7 @@ TEST(Elector, ASignOfLifeTakesTheHintBack) {
   const std::uint8_t first = settle(cluster);
   cluster.run_for(ms(210));
   const int before = count(cluster, EventKind::kCanvassing);
-  // The next write comes before anybody's turn.
+  // The coordinator's next write arrives before any member's turn to canvass.
   for (std::uint8_t id = 1; id <= 3; ++id)
     cluster.node(id).on_disconnect(NodeId{first});
   EXPECT_EQ(cluster.wait(append_here(cluster, first, "a")).outcome, Outcome::kOk);
@@ -206,7 +207,7 @@ TEST(Elector, AnotherMemberTakesOverFromADeadOne) {
   EXPECT_NE(second, first);
   EXPECT_LE(cluster.now() - start, kTimeout * 2 + ms(50));
   EXPECT_EQ(cluster.wait(append_here(cluster, second, "a")).outcome, Outcome::kOk);
-  // It is back, and follows.
+  // The former coordinator restarts, and follows the new one.
   cluster.boot(first);
   cluster.run_for(Duration::seconds(10));
   EXPECT_EQ(coordinator_of(cluster), second);
@@ -214,7 +215,7 @@ TEST(Elector, AnotherMemberTakesOverFromADeadOne) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 2);
 }
 
-// --- a canvass refused
+// --- a refused canvass
 
 TEST(Elector, AMemberCutOffFromTheCoordinatorOnlyIsRefused) {
   Cluster cluster(automatic());
@@ -231,10 +232,10 @@ TEST(Elector, AMemberCutOffFromTheCoordinatorOnlyIsRefused) {
   EXPECT_EQ(coordinator_of(cluster), first);
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
   EXPECT_EQ(count(cluster, EventKind::kElecting), 1);
-  // A canvass leaves nothing behind, at whom it asks and at itself.
+  // A canvass changes no promise, neither at the candidate nor at the members that it asks.
   for (std::uint8_t id = 1; id <= 3; ++id)
     EXPECT_EQ(cluster.image(id).metadata().promised, promised);
-  // It hears from the third member whom to send its clients to.
+  // The cut-off member learns from the third member where to redirect its clients.
   EXPECT_EQ(cluster.node(cut).coordinator(), NodeId{first});
 }
 
@@ -260,7 +261,7 @@ TEST(Elector, AMemberThatHearsNobodyIsHarmless) {
 TEST(Elector, ACoordinatorThatHearsNoAnswersStepsDownAndAnotherIsElectedOnce) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
-  // Its heartbeats still arrive, so nobody else would ever run.
+  // The coordinator's heartbeats still arrive, so no other member would run unless it steps down.
   cluster.rule = [=](const SentMessage& m) {
     return m.to.value == first ? Fate::kDrop : Fate::kDeliver;
   };
@@ -297,13 +298,13 @@ TEST(Elector, AnIsolatedCoordinatorTellsItsApplicationAndIsNotElectedAgainByItse
 
 // --- split votes
 
-// Each of two or three candidates gets a part of the support, nobody a quorum; a later canvass
-// settles it.
+// Two or three candidates may split the support so that none has a quorum.  A later canvass then
+// elects one of them.
 TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
   int split = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     Cluster cluster(automatic(5, {}, seed));
-    // Slow enough that canvasses and elections overlap.
+    // Messages are delayed so much that canvasses and elections overlap.
     cluster.rule = [&](const SentMessage& m) {
       if (m.as<Heartbeat>()) return Fate::kDeliver;
       cluster.deliver(m.to, m.frame, ms(60));
@@ -313,7 +314,7 @@ TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
     settle(cluster, 5);
     EXPECT_LE(cluster.now() - start, kTimeout * 8) << seed;
     split += count(cluster, EventKind::kCanvassing) > 1;
-    // Never two that believe that they are wanted: a supporter supports one at a time.
+    // Only one candidate wins a canvass, because each member supports one candidate at a time.
     EXPECT_EQ(count(cluster, EventKind::kElecting), 1) << seed;
     cluster.run_for(Duration::seconds(20));
     EXPECT_EQ(count(cluster, EventKind::kElected), 1) << seed;
@@ -339,14 +340,15 @@ TEST(Elector, AQuorumThatVotesElectsAroundOneThatDoesNot) {
   ClusterOptions options = automatic(3, {NodeId{2}});
   options.empty = {2};
   Cluster cluster(std::move(options));
-  // It never finds out what it would have to learn before it votes.
+  // Member 2 gets no status replies, so it never recovers.
   cluster.rule = [](const SentMessage& m) {
     return m.to.value == 2 && m.as<RecoverReply>() ? Fate::kDrop : Fate::kDeliver;
   };
   const std::uint8_t first = settle(cluster);
   EXPECT_NE(first, 2);
   cluster.run_for(Duration::seconds(60));
-  // Preferred or not, it is not handed anything.
+  // The coordinator does not hand over to a member without a vote, even if that member is
+  // preferred.
   EXPECT_EQ(coordinator_of(cluster), first);
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
 }
@@ -371,7 +373,7 @@ TEST(Elector, APreferredMemberThatIsBackTakesOverOnce) {
     ASSERT_EQ(cluster.wait(append_here(cluster, second, std::to_string(i))).outcome, Outcome::kOk);
   }
   cluster.boot(3);
-  // Not before it has been healthy for a while.
+  // The coordinator hands over only after member 3 has been ready for four election timeouts.
   cluster.run_for(kTimeout * 3);
   EXPECT_EQ(coordinator_of(cluster), second);
   cluster.run_for(kTimeout * 3);
@@ -385,13 +387,13 @@ TEST(Elector, APreferredMemberThatIsBackTakesOverOnce) {
 
 TEST(Elector, APreferredMemberThatCannotBeElectedIsGivenLessAndLessOften) {
   Cluster cluster(automatic(3, {NodeId{3}}));
-  // It answers, but nobody hears its elections.
+  // Member 3 answers heartbeats, but its promise requests are lost.
   cluster.rule = [](const SentMessage& m) {
     return m.from.value == 3 && m.as<PromiseRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.run_for(Duration::seconds(600));
-  // Each of the two others after 4, 8, 16 ... 256 timeouts of its being healthy; with a wait that
-  // does not grow it would be one every 4 to 6 timeouts.
+  // Each of the other two members hands over after member 3 has been ready for 4, 8, 16 ... 256
+  // timeouts.  Without that growth there would be a hand-over every 4 to 6 timeouts.
   EXPECT_GE(count(cluster, EventKind::kHandedOver), 6);
   EXPECT_LE(count(cluster, EventKind::kHandedOver), 16);
 }
@@ -416,7 +418,7 @@ TEST(Elector, HandingOverFinishesTheWindowFirst) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t next = after(first);
-  // What is written stays on its way for a while.
+  // The votes are held back, so that the appends stay in flight.
   cluster.rule = [](const SentMessage& m) {
     return m.as<WriteReply>() ? Fate::kHold : Fate::kDeliver;
   };
@@ -425,7 +427,7 @@ TEST(Elector, HandingOverFinishesTheWindowFirst) {
     before.push_back(append_here(cluster, first, "in flight"));
   const auto handed =
       cluster.spawn(first, [next](Node& node) { return node.hand_over(NodeId{next}); });
-  // Refused, and told that it did not happen.
+  // An append during the hand-over is refused, with a definite failure.
   const WriteResult late = cluster.wait(append_here(cluster, first, "late"));
   EXPECT_EQ(late.outcome, Outcome::kFailed);
   EXPECT_EQ(late.failure, Failure::kHandedOver);
@@ -438,7 +440,7 @@ TEST(Elector, HandingOverFinishesTheWindowFirst) {
   for (const auto& write : before)
     EXPECT_EQ(cluster.wait(write).outcome, Outcome::kOk);
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(next).coordinating(); }));
-  // At once, without a canvass and without waiting for silence.
+  // The successor is elected at once, without a canvass or an election timeout.
   EXPECT_LE(cluster.now() - start, ms(20));
   EXPECT_EQ(cluster.wait(append_here(cluster, next, "after")).outcome, Outcome::kOk);
   cluster.run_for(Duration::seconds(30));
@@ -464,7 +466,7 @@ TEST(Elector, AHandOverThatComesTwiceIsObeyedOnce) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 2);
 }
 
-// The heartbeat that left before it, and arrives after it, is no sign of life.
+// A heartbeat that was sent before the HandOver, but arrives after it, is not a sign of life.
 TEST(Elector, AHandOverThatOvertakesAHeartbeatIsObeyed) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
@@ -473,7 +475,8 @@ TEST(Elector, AHandOverThatOvertakesAHeartbeatIsObeyed) {
     return m.as<Heartbeat>() ? Fate::kHold : Fate::kDeliver;
   };
   cluster.run_for(kInterval);
-  // Its election waits for the round of its ballot to be durable.
+  // The stalled disk keeps the successor's election waiting for its ballot, when it could still
+  // give way.
   cluster.hold_disk(next);
   EXPECT_TRUE(cluster.wait(
       cluster.spawn(first, [next](Node& node) { return node.hand_over(NodeId{next}); })));
@@ -507,7 +510,7 @@ TEST(Elector, ADeposedCoordinatorIsToldByAHeartbeatsAnswer) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
   const std::uint8_t rival = after(first);
-  // An operator's election, which the coordinator does not hear of.
+  // An operator starts an election, whose messages do not reach the coordinator.
   cluster.rule = [=](const SentMessage& m) {
     return m.from.value == rival && m.to.value == first ? Fate::kDrop : Fate::kDeliver;
   };
@@ -536,7 +539,7 @@ TEST(Elector, AStalledDiskOfAFollowerChangesNothing) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
 }
 
-// The round of its ballot cannot be made durable; meanwhile somebody else is elected.
+// Member 3 cannot make the round of its ballot durable, and another member is elected meanwhile.
 TEST(Elector, ACandidateWhoseDiskStallsGivesWay) {
   Cluster cluster(automatic(3, {NodeId{3}, NodeId{1}, NodeId{2}}));
   cluster.hold_disk(3);
@@ -549,7 +552,7 @@ TEST(Elector, ACandidateWhoseDiskStallsGivesWay) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
 }
 
-// It has the promises of a quorum, and the round of its next ballot cannot be made durable
+// The candidate has a quorum's promises, but cannot make the round for its fill durable
 // (scenarios/regress/13_candidate_whose_disk_stalled.plan).
 TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   ClusterOptions options = automatic(5);
@@ -560,7 +563,7 @@ TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   };
   Cluster cluster(options);
   const std::uint8_t first = settle(cluster, 5);
-  // Leaves a vote that nobody learned: the next election has to fill.
+  // This leaves a vote that no member has learned, so the next election has to fill.
   cluster.rule = [=](const SentMessage& m) {
     return m.to.value == first && m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -586,7 +589,7 @@ TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   ASSERT_TRUE(cluster.run_until([&] { return others() != 0; }));
   const std::uint8_t second = others();
   EXPECT_EQ(cluster.wait(append_here(cluster, second, "y")).outcome, Outcome::kOk);
-  // Its ballot is late, and asks nobody.
+  // The candidate gets its ballot after its deadline, and must not send any request with it.
   int asked = 0;
   const auto cut = cluster.rule;
   cluster.rule = [&](const SentMessage& m) {

@@ -21,7 +21,7 @@ Follower::Batch next(Cluster& cluster, std::uint8_t id, Follower& follower) {
   return cluster.wait(cluster.spawn(id, [&](Node&) { return follower.next(kPatience); }));
 }
 
-// Until nothing is new.
+// Returns the texts of all entries that the follower delivers until it has nothing new.
 std::vector<std::string> drain(Cluster& cluster, std::uint8_t id, Follower& follower) {
   std::vector<std::string> texts;
   while (true) {
@@ -35,7 +35,8 @@ std::vector<std::string> drain(Cluster& cluster, std::uint8_t id, Follower& foll
   }
 }
 
-// How often member 1 gets through `turn` in a second; without waits, a million times.
+// Returns how often member 1 can run `turn` in one second.  A turn that never waits runs a million
+// times.
 template <typename Turn>
 int turns_in_a_second(Cluster& cluster, Turn turn) {
   return cluster.wait(cluster.spawn(1, [&](Node& node) {
@@ -68,7 +69,7 @@ TEST(Follower, LargeEntriesComeInSmallBatches) {
   const std::string half(cluster.node(1).options().entry_bytes_max / 2, 'x');
   for (int i = 0; i < 5; ++i)
     ASSERT_TRUE(cluster.append(1, half).ok());
-  // Member 1 has them in memory, and member 2 on its disk.
+  // Member 1 has the entries in memory.  After its restart, member 2 reads them from its disk.
   cluster.restart(2);
   for (const std::uint8_t id : {std::uint8_t{1}, std::uint8_t{2}}) {
     cluster.run_for(kPatience);

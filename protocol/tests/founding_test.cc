@@ -137,7 +137,7 @@ TEST_P(FoundedAgain, a_minority_of_the_earlier_log_stops_no_machine_of_the_new_o
   cluster_.member(kListener).image = ToyImage();
   cluster_.boot(kListener);
   cluster_.run_for(Duration::seconds(2));
-  // The forgotten members never hear a quorum, so they stay up.
+  // With member 3 down, the forgotten members never hear a quorum of the new log, so they stay up.
   cluster_.crash(3);
   for (const std::uint8_t id : {4, 5})
     cluster_.boot(id);

@@ -1,4 +1,4 @@
-// Machines without a vote, on toy ports.
+// Tests listeners and newcomers, the machines without a vote, on the toy cluster.
 
 #include <string>
 #include <vector>
@@ -128,7 +128,7 @@ TEST_P(LeftoverListener, with_no_position_in_common_has_no_upstream_and_cannot_j
   EXPECT_EQ(cluster_.node(1).members().count(), 3u);
 }
 
-// The new log is shorter than the old one, as long, or longer.
+// The new log is shorter than the old one, equally long, or longer.
 INSTANTIATE_TEST_SUITE_P(Entries, LeftoverListener, ::testing::Values(1, 3, 8));
 
 TEST(Listener, has_on_its_disk_what_it_learned) {
@@ -164,7 +164,7 @@ TEST(Listener, finds_another_upstream_when_its_own_dies) {
   ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
 }
 
-// Five members, sixty machines without a vote, and three places at each.
+// The cluster has five members and sixty listeners, and each machine feeds at most three listeners.
 class Tree : public ::testing::Test {
  protected:
   static constexpr std::uint8_t kMembers = 5;
@@ -197,7 +197,8 @@ TEST_F(Tree, fills_from_the_top) {
     EXPECT_LE(cluster_.node(id).listeners(), 3u);
     deepest = std::max(deepest, cluster_.node(id).listener().path().size());
   }
-  // 12 places, 36, and 108; all come at the same time, and some find a deeper one first.
+  // The first three levels have 12, 36 and 108 places.  All listeners start at once, so some find a
+  // deeper place first.
   EXPECT_LE(deepest, 4u);
 }
 
@@ -236,7 +237,7 @@ TEST(Listener, is_back_within_seconds_after_its_connections_were_refused) {
     for (std::uint64_t line = 1; line < 1000; line += 2)
       cluster.node(kNewcomer).on_line_end(ConnectionId{line}, "Connection refused");
   }
-  // Its next question is lost.
+  // The members stay down a little longer, so that the listener's next request is lost.
   cluster.run_for(Duration::seconds(2));
   for (const std::uint8_t id : {1, 2, 3})
     cluster.restart(id);
@@ -279,7 +280,7 @@ TEST(Listener, leaves_a_member_that_hears_of_entries_and_does_not_get_them) {
     return m.to.value == upstream && has_entries ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.append(1, "b").ok());
-  // After 15 holds the member would send the listener away.
+  // The limit is 10 holds, because after 15 the member itself would send the listener away.
   EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; },
                                 feed_hold(cluster.member(upstream).options) * 10));
   EXPECT_THAT(learned_by(cluster, upstream), ElementsAre("a"));
@@ -299,7 +300,7 @@ TEST(Listener, has_the_log_before_it_votes) {
   Cluster cluster(with_a_newcomer());
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_TRUE(cluster.append(1, "a").ok());
-  // Its upstreams are silent: it cannot learn, and so does not join.
+  // The newcomer's only contact does not exist, so it cannot learn the log and must not join.
   cluster.member(kNewcomer).options.contacts = {"9"};
   cluster.wipe(kNewcomer);
   const ChangeResult result = add(cluster, at("4"));
@@ -328,7 +329,7 @@ TEST(Listener, is_told_its_id_when_it_is_to_join) {
   EXPECT_EQ(cluster.image(kNewcomer).metadata().status, Status::kVoting);
 }
 
-// The id under which an empty machine joins that has the id 4, after member 4 has left.
+// Returns the id that an empty machine with the id 4 gets when it joins after member 4 has left.
 NodeId id_after_4_was_used(const std::vector<std::string>& contacts) {
   Cluster cluster(with_a_newcomer());
   EXPECT_TRUE(cluster.elect(1).ok());
@@ -344,7 +345,7 @@ NodeId id_after_4_was_used(const std::vector<std::string>& contacts) {
   cluster.member(kNewcomer).invited = [&](NodeId as) { id = as; };
   cluster.wipe(kNewcomer);
   cluster.run_for(Duration::seconds(1));
-  // It joins at once only if it need not start again.
+  // The machine joins at once only if it keeps its id, because a new id needs a restart.
   const bool has_joined = add(cluster, at("4")).ok();
   EXPECT_EQ(has_joined, id == NodeId{4});
   return id;
@@ -391,7 +392,7 @@ TEST(Listener, asks_its_contacts_when_the_members_of_its_list_are_gone) {
   options.newcomers = 3;
   Cluster cluster(options);
   ASSERT_TRUE(cluster.elect(1).ok());
-  // Its list must have the address of every member.
+  // The listener's list must have the address of every member, or it would use its contacts anyway.
   const auto first_list = cluster.spawn(1, [](Node& node) {
     std::vector<ListedMember> goal = node.members().describe().members;
     goal.front().address = "1";

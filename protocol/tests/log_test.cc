@@ -1,4 +1,5 @@
-// Reader and Writer as their users know them: fencing, keys, read levels, errors.
+// Tests Log::Reader and Log::Writer as applications see them: fencing, keys, read levels and
+// errors.
 
 #include "protocol/log.h"
 
@@ -127,7 +128,7 @@ TEST_F(LogTest, ARefusedArgumentLeavesTheWriterAsItIs) {
 TEST_F(LogTest, AHigherPairEndsATermByItsOwnName) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  // 1 hears nothing of the election, only what the new coordinator says later.
+  // Member 1 hears nothing of the election, and receives only the new coordinator's ChosenNotice.
   cluster.rule = [](const SentMessage& m) {
     return m.to.value == 1 && !m.as<ChosenNotice>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -144,7 +145,8 @@ TEST_F(LogTest, ACancelledAppendMayHappenAndHarmsNobody) {
   ASSERT_TRUE(cluster.elect(1).ok());
   cluster.rule = drop_writes_of(1);
   Node& node = cluster.node(1);
-  // One in flight, one queued; both fibers go before anything is decided.
+  // One append is in flight and one is queued.  Both fibers are cancelled before either append is
+  // decided.
   std::vector<Fiber> fibers;
   for (const std::uint64_t n : {1, 2}) {
     fibers.push_back(node.scheduler().spawn(
@@ -157,7 +159,8 @@ TEST_F(LogTest, ACancelledAppendMayHappenAndHarmsNobody) {
   EXPECT_TRUE(fibers[0].done() && fibers[1].done());
   cluster.rule = {};
   idle(cluster);
-  // The writer goes on, and whoever asks again is told what became of the first.
+  // The writer is still valid, and a retry with the same key gets the position of the cancelled
+  // append.
   EXPECT_EQ(append(cluster, 1, "cancelled", key(1)).position, Position{1});
   EXPECT_EQ(append(cluster, 1, "cancelled", key(2)).position, Position{2});
   EXPECT_EQ(cluster.append(1, "next").position, Position{3});
@@ -241,8 +244,9 @@ TEST_F(LogTest, ARetryFindsWhatAnElectionFinished) {
   EXPECT_THAT(cluster.texts(2, 0, 1), ElementsAre("a"));
 }
 
-// The first attempt left a vote at a member that the next coordinator cannot reach, above where
-// that coordinator appends the same entry again.  Whoever is elected later must not bring it back.
+// The first attempt leaves a vote at a member that the next coordinator cannot reach.  That
+// coordinator appends the same entry again at a lower position.  A later election must not bring
+// the old vote back.
 TEST_F(LogTest, AVoteOfADeposedCoordinatorDoesNotComeBack) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -291,7 +295,7 @@ TEST_F(LogTest, AnElectionOvertakenBeforeItSettlesIsLost) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(3).ok());
   idle(cluster);
-  // 1 has its promises; before it settles, 2 is elected.
+  // Member 1 has a quorum's promises, but member 2 is elected before member 1 settles.
   cluster.rule = [](const SentMessage& m) {
     const auto* promise = m.as<PromiseRequest>();
     return m.from.value == 1 && promise && promise->settles ? Fate::kHold : Fate::kDeliver;
@@ -365,7 +369,7 @@ TEST_F(LogTest, ABarrierFindsWhatWasAcknowledgedAMomentAgo) {
   Cluster cluster({.change = [](NodeOptions& o) { o.chosen_interval = Duration::seconds(60); }});
   ASSERT_TRUE(cluster.elect(1).ok());
   idle(cluster);
-  // 3 voted for nothing of it and heard of nothing.
+  // Member 3 receives neither of the following writes.
   cluster.rule = [](const SentMessage& m) {
     return m.to.value == 3 && m.as<WriteRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
@@ -409,7 +413,7 @@ TEST_F(LogTest, ABarrierDoesNotPassAWriteThatNobodyFinishes) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, Kind::kNotCaughtUp);
   EXPECT_EQ(refused.error().position, Position{1});
-  // An election decides it.
+  // An election decides the open position, and the barrier then succeeds.
   ASSERT_TRUE(cluster.elect(2).ok());
   const auto end = barrier(cluster, 3);
   ASSERT_TRUE(end);
@@ -428,7 +432,7 @@ TEST_F(LogTest, ACopyIsReadAgainWhenATruncationOvertakesIt) {
   for (int i = 1; i <= 20; ++i)
     ASSERT_TRUE(cluster.append(1, std::to_string(i)).ok());
   idle(cluster);
-  // The copy of 3 waits for its disk while the log is truncated there.
+  // Member 3's call of copy() waits for its disk while the log is truncated.
   cluster.member(3).disk.held = true;
   const auto copying =
       cluster.spawn(3, [](Node& n) { return n.log().reader().copy(Duration::seconds(30)); });
@@ -498,7 +502,7 @@ Fate drawn_fate(const Order& order, std::uint64_t& mails) {
   return draw / 64 % 8 == 0 ? Fate::kTwice : Fate::kDeliver;
 }
 
-// Each append writes its number.
+// Lets each member's writer append entries that contain the member's id and the number of the call.
 class OneWriterEach {
  public:
   explicit OneWriterEach(const Order& order)
@@ -528,8 +532,8 @@ class OneWriterEach {
     }
   }
 
-  // Positions rise in the order of the calls: among those acknowledged, and among those found in
-  // the log.
+  // Checks that positions rise in the order of the calls, both among the acknowledged appends and
+  // among the entries in the log.
   void judge() {
     order_.loss = 0;
     bool elected = false;

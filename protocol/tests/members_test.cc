@@ -1,4 +1,5 @@
-// Members that change, on toy ports; scenarios/catalog/member_scenarios.h has the faults.
+// Tests membership changes on the toy cluster.  scenarios/catalog/member_scenarios.h tests them
+// with faults.
 
 #include <string>
 #include <vector>
@@ -61,7 +62,7 @@ TEST_F(Members, grow_from_one_to_three) {
   EXPECT_THAT(ids(cluster, 3), ElementsAre(1, 2, 3));
   EXPECT_EQ(cluster.image(3).metadata().status, Status::kVoting);
 
-  // The newcomers alone have it all.
+  // The newcomers have the whole log without the founder.
   cluster.crash(1);
   ASSERT_TRUE(cluster.elect(2).ok());
   const auto end = cluster.catchup(2);
@@ -83,7 +84,8 @@ TEST_F(Members, entries_get_stamps_with_the_first_list_and_these_never_fall) {
   ASSERT_TRUE(append_at(cluster, 1, 100).ok());
   ASSERT_TRUE(change(cluster, 1, {1, 2, 3, 4}).ok());
   ASSERT_TRUE(append_at(cluster, 1, 200).ok());
-  // A clock that is behind, at a member that was started again; then a writer without a clock.
+  // Member 2 restarts and writes with a clock that is behind.  Member 3 then writes without a
+  // clock.
   cluster.run_for(Duration::seconds(2));
   cluster.restart(2);
   ASSERT_TRUE(cluster.elect(2).ok());
@@ -115,7 +117,7 @@ TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
     };
     return node.change_retention(edit, Instant::never());
   });
-  // At the same time.
+  // This change runs at the same time as the change of the retention.
   ASSERT_TRUE(change(cluster, 1, {1, 2, 3}).ok());
   ASSERT_TRUE(cluster.wait(setting).ok());
   ASSERT_TRUE(cluster.truncate(1, cluster.append(1, "last").position).ok());
@@ -127,7 +129,8 @@ TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
   EXPECT_EQ(list.members_version(), list.version - 1);
 }
 
-// So that a connection is being made when the first message is sent.
+// The application must hear of a new member first, so that it is already connecting when the first
+// message is sent.
 TEST_F(Members, are_reported_before_they_are_written_to) {
   Cluster cluster(with_newcomers(1, 2));
   std::vector<NodeId> reported;
@@ -154,12 +157,12 @@ TEST_F(Members, a_dead_member_is_replaced) {
   const ChangeResult result = change(cluster, 1, {1, 2, 4});
   ASSERT_TRUE(result.ok()) << failure_text(result.failure) << result.why;
   EXPECT_THAT(ids(cluster, 1), ElementsAre(1, 2, 4));
-  // Two of the three are enough again.
+  // Two of the three present members are a quorum again.
   cluster.run_for(Duration::seconds(1));
   cluster.crash(2);
   EXPECT_TRUE(cluster.append(1, "b").ok());
 
-  // It finds out that it is none any more, and deposes nobody.
+  // Member 3 finds out that it was removed, and does not depose the coordinator.
   cluster.boot(3);
   cluster.run_for(Duration::seconds(2));
   EXPECT_FALSE(cluster.elect(3).ok());

@@ -30,7 +30,8 @@ bool becomes_voter(Cluster& cluster, std::uint8_t id) {
   return cluster.run_until([&] { return status(cluster, id) == Status::kVoting; });
 }
 
-// Whose log begins empty, and initialises itself.
+// Returns options for a cluster whose members start with empty directories, and initialise the log
+// by themselves.
 ClusterOptions blank(std::uint8_t members = 3) {
   ClusterOptions options{.members = members, .change = [](NodeOptions& node) {
                            node.auto_initialise = AutoInitialise::kOn;
@@ -67,7 +68,7 @@ TEST(MesosBugs, B1NothingBelowALearnedTruncateIsMissing) {
   EXPECT_EQ(asked, 0) << "there is nothing to fill";
 }
 
-// In Mesos whoever asked before enough members were there waited for ever.
+// In Mesos, a proposer that started before enough members were up waited forever.
 TEST(MesosBugs, B5AnElectionBegunAloneSucceedsOnceTheOthersAreThere) {
   Cluster cluster;
   cluster.crash(2);
@@ -88,7 +89,8 @@ TEST(MesosBugs, B13AMemberThatIsNotInItsOwnListIsToldSo) {
   EXPECT_THAT(options.invalid(), HasSubstr("member 4 is not in the member list"));
 }
 
-// In Mesos a quorum of IGNORED aborted whoever filled, here in the middle of an election ...
+// In Mesos, a quorum of IGNORED replies aborted a process that was filling a position.  Here that
+// happens during an election.
 TEST(MesosBugs, B36AnElectionWhoseVotersLoseTheirDisksFails) {
   Cluster cluster;
   cluster.rule = [](const SentMessage& m) {
@@ -108,7 +110,7 @@ TEST(MesosBugs, B36AnElectionWhoseVotersLoseTheirDisksFails) {
   EXPECT_FALSE(cluster.member(1).stopped);
 }
 
-// ... and whoever appended.
+// In Mesos, a quorum of IGNORED replies also aborted a process that was appending.
 TEST(MesosBugs, H5AnAppendWhoseVotersLoseTheirDisksIsUnknown) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -123,7 +125,7 @@ TEST(MesosBugs, H5AnAppendWhoseVotersLoseTheirDisksIsUnknown) {
   EXPECT_THAT(cluster.texts(1, 1, 1), ElementsAre("a"));
 }
 
-// ---- Members that lost their disks, and logs that begin
+// ---- lost disks, and the first start of a log
 
 // In Mesos, before MESOS-736, a member that came back with an empty disk voted at once.
 TEST(MesosBugs, B6AMemberThatLostItsDiskDoesNotVoteBeforeItHasRecovered) {
@@ -151,8 +153,8 @@ TEST(MesosBugs, B6AMemberThatLostItsDiskDoesNotVoteBeforeItHasRecovered) {
   EXPECT_EQ(cluster.append(1, "c").outcome, Outcome::kOk) << "now it counts";
 }
 
-// Both others have voted for position 2, neither has learned it, and nobody coordinates: whoever
-// recovers has to run a ballot there.
+// Both other members have voted for position 2, neither has learned it, and there is no
+// coordinator.  So a recovering member has to run a ballot there.
 void leave_a_vote_unlearned(Cluster& cluster) {
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
@@ -165,8 +167,8 @@ void leave_a_vote_unlearned(Cluster& cluster) {
   cluster.rule = {};
 }
 
-// In Mesos one message that got lost left the recovery waiting.  Here it is the K-th of those to
-// and from the member, for every K.
+// In Mesos, one lost message left a recovery waiting forever.  This test loses each message to and
+// from the recovering member in turn.
 TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
   int messages = 0;
   for (int lost = 0; lost <= messages; ++lost) {
@@ -187,7 +189,7 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
   EXPECT_GT(messages, 20);
 }
 
-// Answers to members that have begun to start do not reach them; `alone` votes first.
+// Drops the status replies to all STARTING members except `alone`, so that `alone` votes first.
 Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
   return [&cluster, alone](const SentMessage& m) {
     const bool late = m.to.value != alone && m.as<RecoverReply>() && cluster.up(m.to.value) &&
@@ -196,8 +198,8 @@ Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
   };
 }
 
-// In Mesos the first blank member that began to vote kept the others, which were slower, from ever
-// seeing that all were blank.
+// In Mesos, the first blank member that began to vote kept the slower ones from ever seeing that
+// all members were blank.
 TEST(MesosBugs, B8BlankMembersThatBootOneAfterTheOtherStart) {
   Cluster cluster(blank());
   for (const std::uint8_t id : {1, 2, 3}) {
@@ -222,8 +224,8 @@ TEST(MesosBugs, B8BlankMembersThatBootOneAfterTheOtherStart) {
   EXPECT_EQ(cluster.append(3, "a").outcome, Outcome::kOk);
 }
 
-// In Mesos members that did not vote yet said nothing, and an election that asked them waited until
-// the master gave up.  Here it is told at once, and the next one is not kept waiting.
+// In Mesos, members that did not vote yet sent no reply, so an election waited until the master
+// gave up.  Here the election fails at once, and does not delay the next one.
 TEST(MesosBugs, B17AnElectionWhileOthersDoNotVoteYetIsToldSoAtOnce) {
   Cluster cluster(blank());
   cluster.rule = only_one_starts(cluster, 1);
@@ -237,8 +239,8 @@ TEST(MesosBugs, B17AnElectionWhileOthersDoNotVoteYetIsToldSoAtOnce) {
   EXPECT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
 }
 
-// In Mesos a recovery that was cancelled might never end.  Here it ends with its member, at
-// whatever step: a process that is told to stop stops.
+// In Mesos, a cancelled recovery might never end.  Here a recovery must end when its member stops,
+// at whichever step that happens.
 TEST(MesosBugs, B21ARecoveryEndsWithItsMemberAtEveryStep) {
   bool recovered = false;
   for (int steps = 0; !recovered; ++steps) {
@@ -257,7 +259,7 @@ TEST(MesosBugs, B21ARecoveryEndsWithItsMemberAtEveryStep) {
   }
 }
 
-// In Mesos 2q - 1 blank members took themselves for the whole log, although an old one was down.
+// In Mesos, 2q - 1 blank members began a new log, although a member with the old log was only down.
 TEST(MesosBugs, H12BlankMembersDoNotBeginALogWhileAnotherIsDown) {
   ClusterOptions options = blank();
   options.empty = {};

@@ -1,5 +1,5 @@
-// What a member does with a rule of Mesos switched back (mesos_compat.h): it must be what Mesos
-// does, or a clean run with the repair in would prove nothing.
+// Tests the switches that restore the rules of Mesos (mesos_compat.h).  Each must reproduce Mesos's
+// behaviour, or a clean run with holdfast's rule would prove nothing.
 
 #include "protocol/replica/mesos_compat.h"
 
@@ -34,11 +34,12 @@ TEST(MesosCompat, NothingIsSwitchedBackByDefault) {
 
 // --- D1
 
-// Gap G1 in full: an acknowledged entry is replaced, and readers learn the other one.
+// Plays gap G1, in which an acknowledged entry is replaced and readers learn the other value.
 Position lose_an_acknowledged_entry(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
   idle(cluster);
-  // "old" is voted for by 1 and late at 5; 2 is elected without both.
+  // Member 1 votes for "old", and its write to member 5 is delayed.  Member 2 is elected without
+  // these two.
   cluster.rule = [](const SentMessage& m) {
     if (m.from.value == 1 && m.to.value == 5 && m.as<WriteRequest>()) return Fate::kHold;
     const bool apart = m.from.value == 1 || m.to.value == 1;
@@ -47,14 +48,14 @@ Position lose_an_acknowledged_entry(Cluster& cluster) {
   const auto old = cluster.start_append(1, "old");
   cluster.run_for(Duration::milliseconds(5));
   EXPECT_TRUE(cluster.elect(2).ok());
-  // 2, 3 and 5 vote for "new".
+  // Members 2, 3 and 5 vote for "new".
   cluster.rule = [](const SentMessage& m) {
     const auto away = [](NodeId id) { return id.value == 1 || id.value == 4; };
     return away(m.from) || away(m.to) ? Fate::kDrop : Fate::kDeliver;
   };
   const WriteResult acknowledged = cluster.append(2, "new");
   EXPECT_EQ(acknowledged.outcome, Outcome::kOk);
-  // Now 5 gets "old", and {1, 4, 5} elect without 2 and 3.
+  // Member 5 now receives "old", and members 1, 4 and 5 elect a coordinator without 2 and 3.
   cluster.rule = [](const SentMessage& m) {
     const auto away = [](NodeId id) { return id.value == 2 || id.value == 3; };
     return away(m.from) || away(m.to) ? Fate::kDrop : Fate::kDeliver;
@@ -85,10 +86,12 @@ TEST(MesosCompat, WithTheRepairOfD1ItStays) {
 
 // --- D2
 
-// Gap G2(a) in short: 3 promised 2, whose election never ended, and then lost its disk.
+// Plays a short form of gap G2(a): member 3 promises the ballot of member 2, whose election never
+// ends, and then loses its disk.
 Ballot promise_and_forget(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
-  // Between two notices of 1, at which 2 would give way.
+  // The election must start between two notices of member 1, because a notice would make member 2
+  // give way.
   cluster.run_for(Duration::milliseconds(250));
   cluster.rule = [](const SentMessage& m) {
     const bool told = m.from.value == 2 && m.to.value == 3 && m.as<PromiseRequest>();
@@ -127,7 +130,7 @@ TEST(MesosCompat, WithTheRepairOfD2ItIsRegisteredAndKeepsWhatItsQuorumPromised) 
 
 // --- D3
 
-// 2 deposes 1, whose client truncates, is refused, and goes on.
+// Member 2 deposes member 1.  The client of member 1 then truncates, is refused, and carries on.
 void go_on_after_a_refusal(Cluster& cluster) {
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_EQ(cluster.append(1, "a").position, Position{1});
@@ -160,7 +163,8 @@ TEST(MesosCompat, WithTheRepairOfD3TheNextAppendFailsCleanly) {
 
 // --- D8
 
-// Member 3 sleeps while 1 writes `n` entries at 1..n.  Its mark of position 0 was not yet durable.
+// Member 3 is down while member 1 writes `n` entries at the positions 1 to n.  Member 3 has not yet
+// stored that position 0 is learned.
 void write_without_three(Cluster& cluster, int n) {
   ASSERT_TRUE(cluster.elect(1).ok());
   idle(cluster);

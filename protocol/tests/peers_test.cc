@@ -32,7 +32,7 @@ NodeOptions options_of(std::uint8_t self) {
   return options;
 }
 
-// One member's Peers, and every frame it sent.
+// Holds one member's Peers, and records every frame that it sends.
 class Member {
  public:
   explicit Member(std::uint8_t self, std::uint64_t seed = 1)
@@ -108,7 +108,7 @@ TEST(Peers, DropsForeignFrames) {
   EXPECT_FALSE(dropped([](NodeOptions&) {}));
 }
 
-// It may be a member of a newer list, or somebody who makes up a log.
+// An unknown sender may be a member under a newer list, or may have invented its messages.
 TEST(Peers, TakesNothingButAListFromASenderThatIsNoMember) {
   Member two(2);
   Envelope envelope{.cluster = two.options.cluster,
@@ -182,7 +182,8 @@ TEST(Peers, AnswersEchoTheBootThatAsked) {
   EXPECT_TRUE(next_life.reached(Point::kStaleAnswer));
 }
 
-// n1 votes as incarnation 1; n2 has heard of its number 2, which nobody who speaks to n1 has.
+// Member 1 votes as incarnation 1.  Member 2 has heard second-hand of its incarnation 2, which no
+// frame to member 1 carries.
 TEST(Peers, AMemberWhoseVoteIsNotCountedIsToldWhy) {
   Member one(1);
   Member two(2);
@@ -302,7 +303,8 @@ TEST(Requests, ASinkMayCloseItsRequest) {
   Requests requests(one.tracer());
   std::vector<std::string> heard;
   RequestId id;
-  // Longer than any string kept inside a closure's own memory.
+  // The captured string is too long to be stored inline, so using it after the closure's
+  // destruction would read freed memory.
   id = requests.open(
       [&, word = std::string(64, 'x')](const ReplySender&, Message&) {
         requests.close(id);

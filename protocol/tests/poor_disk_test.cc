@@ -1,4 +1,4 @@
-// Members whose disks are nearly full, or do not answer.
+// Tests members whose disks are nearly full, or do not answer.
 
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ ClusterOptions with_elector(std::size_t unwritten_bytes_max = 64 << 20, std::siz
           }};
 }
 
-// Of three, if only one does; 0: nobody, or several.
+// Returns the id of the coordinator among three members, or 0 if there is none or more than one.
 std::uint8_t sole_coordinator(Cluster& cluster) {
   std::uint8_t found = 0;
   for (std::uint8_t id = 1; id <= 3; ++id) {
@@ -62,7 +62,7 @@ TEST(PoorDisk, ACoordinatorShortOfSpaceHandsOverToAMemberThatHasSome) {
 TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
   Cluster cluster(with_elector());
   const std::uint8_t first = await_coordinator(cluster);
-  // The coordinator last, so that it has heard of the others.
+  // The coordinator runs short last, so that it already knows that the others are short of space.
   for (const std::uint8_t id : {after(first), after(after(first)), first}) {
     cluster.node(id).set_unfit(true);
     cluster.run_for(kElectionTimeout);
@@ -70,7 +70,7 @@ TEST(PoorDisk, WhereAllAreShortOfSpaceTheCoordinatorStaysAndKnowsIt) {
   cluster.run_for(kElectionTimeout * 20);
   EXPECT_EQ(sole_coordinator(cluster), first);
   EXPECT_FALSE(cluster.node(first).has_successor());
-  // What makes room is still taken.
+  // The coordinator still takes writes, because a truncation must be able to make room.
   EXPECT_TRUE(append(cluster).ok());
   cluster.node(after(first)).set_unfit(false);
   cluster.run_for(kElectionTimeout);
@@ -129,7 +129,7 @@ TEST(PoorDisk, ACoordinatorWhoseDiskDoesNotAnswerHandsOver) {
   const std::uint8_t first = await_coordinator(cluster);
   ASSERT_TRUE(append(cluster).ok());
   cluster.hold_disk(first);
-  // The others are a quorum.
+  // The append succeeds, because the other two members are a quorum.
   EXPECT_TRUE(append(cluster).ok());
   EXPECT_TRUE(cluster.run_until(
       [&] { return sole_coordinator(cluster) != first && sole_coordinator(cluster) != 0; },
@@ -139,7 +139,7 @@ TEST(PoorDisk, ACoordinatorWhoseDiskDoesNotAnswerHandsOver) {
   EXPECT_NE(sole_coordinator(cluster), first);
 }
 
-// Bytes of entries that a member keeps in memory.
+// Returns the size of the entries that member `id` keeps in memory.
 std::size_t held_by(Cluster& cluster, std::uint8_t id) {
   std::size_t bytes = 0;
   for (const Action& action : cluster.image(id).in_memory(Position{}, Position{10'000}))
@@ -162,7 +162,8 @@ TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
   cluster.run_for(kElectionTimeout * 40);
   most = std::max(most, held_by(cluster, stalled));
   EXPECT_TRUE(cluster.reached(Point::kDiskBehind));
-  // What was in flight when the disk fell silent, and the frame that crossed the limit.
+  // The margin covers the batch in flight when the disk stalled, and the frame that crossed the
+  // limit.
   EXPECT_LE(most, kMax + 4 * kEntry);
   cluster.free_disk(stalled);
   const Position last = *cluster.image(first).end();
@@ -170,8 +171,8 @@ TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
   EXPECT_FALSE(cluster.image(stalled).missing(Position{last.value - 100}));
 }
 
-// With one of three down and its own disk silent nothing can be chosen; with two others nothing
-// stops it but memory.
+// The coordinator's own disk is stalled, but the other two members are a quorum.  So only the
+// memory limit stops it from taking more appends.
 TEST(PoorDisk, ACoordinatorTakesNoMoreThanItCanKeep) {
   constexpr std::size_t kEntry = 1000;
   constexpr std::size_t kMax = 20 * kEntry;
@@ -179,7 +180,7 @@ TEST(PoorDisk, ACoordinatorTakesNoMoreThanItCanKeep) {
   const auto change = options.change;
   options.change = [change](NodeOptions& node) {
     change(node);
-    // It never hands over.
+    // Without the elector, the coordinator never hands over.
     node.elections = Elections::kByApplication;
   };
   Cluster cluster(std::move(options));

@@ -1,6 +1,6 @@
-// How a member that lost its disk comes to vote again, step by step, and how one that votes tells a
-// lost life of its own from a later one (docs/internals/protocol.md, 9).  Whole stories are in
-// scenarios/.
+// Tests each step by which a member that lost its disk comes to vote again, and how a voter tells a
+// lost incarnation of its own from a later one (docs/internals/protocol.md, 9).  Whole recoveries
+// are tested in scenarios/.
 
 #include "protocol/recovery/recovery.h"
 
@@ -31,7 +31,7 @@ const Metadata& metadata(Cluster& cluster, std::uint8_t id) {
   return cluster.image(id).metadata();
 }
 
-// What member `at` has on its disk of member `of`.
+// Returns the incarnations of member `of` that member `at` has on its disk.
 Incarnations::Entry stored(Cluster& cluster, std::uint8_t at, std::uint8_t of) {
   const Incarnations& known = cluster.member(at).image.metadata->known;
   return {.member = {of}, .registered = known.of({of}), .voted = known.voted({of})};
@@ -64,7 +64,7 @@ Rule without(bool (*which)(const SentMessage&)) {
   return [which](const SentMessage& m) { return which(m) ? Fate::kDrop : Fate::kDeliver; };
 }
 
-// All that vote are counted: by whoever is elected, with no more than a quorum up.
+// Checks that each member in `up` can be elected and can append.
 void expect_to_work(Cluster& cluster, const std::vector<std::uint8_t>& up) {
   for (const std::uint8_t id : up) {
     ASSERT_TRUE(cluster.elect(id).ok()) << "n" << +id;
@@ -92,7 +92,8 @@ TEST(Recovery, WhoVotesWasRegisteredAndThenConfirmed) {
   EXPECT_EQ(cluster.member(3).image.metadata->status, Status::kVoting);
 }
 
-// Both its recovery and what follows the log could ask, while others go on writing.
+// Both the recovery and CatchUp::follow() could fetch the missing entries, while the coordinator
+// goes on writing.
 TEST(Recovery, EverythingIsFetchedOnceAndWithoutABallot) {
   constexpr std::uint64_t kEntries = 200;
   Cluster cluster({.change = [](NodeOptions& options) {
@@ -174,7 +175,7 @@ TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
     return announces(m) || m.as<RecoverReply>() ? Fate::kTwice : Fate::kDeliver;
   };
   cluster.wipe(3);
-  // Twice the answer of one is not the answers of two.
+  // Two replies of one member must not count as the replies of two members.
   cluster.crash(2);
   cluster.run_for(Duration::seconds(60));
   EXPECT_NE(metadata(cluster, 3).status, Status::kVoting);
@@ -188,7 +189,8 @@ TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
   EXPECT_EQ(noted, 1u);
 }
 
-// It is of a life that may have learned less than the next one has to.
+// Such a confirmation was given to a boot that may have learned less than the present boot must
+// learn.
 TEST(Recovery, AConfirmationOfAnEarlierBootIsNotCounted) {
   Cluster cluster;
   cluster.rule = [](const SentMessage& m) {
@@ -218,7 +220,8 @@ TEST(Recovery, AnAnswerToTheRegistrationIsNoConfirmation) {
     return announces(m) && m.to == NodeId{2} ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.wipe(3);
-  // Who are you, and the registration: each is answered late, and the second time as well.
+  // Member 2's replies to the status request and to the registration are held until each request
+  // has been resent and answered twice.
   for (int i = 0; i < 2; ++i) {
     ASSERT_TRUE(cluster.run_until([&] { return cluster.held.size() >= 2; }));
     cluster.release();
@@ -276,7 +279,7 @@ TEST(Recovery, AMemberThatIsOutnumberedBeforeItIsConfirmedTakesAnotherNumber) {
   cluster.wipe(3);
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.node(3).recovery().wait == Wait::kConfirmation; }));
-  // A word of a life that was lost before arrives at last.
+  // Member 5 finally hears of a higher incarnation of member 3, which was lost earlier.
   cluster.crash(5);
   cluster.member(5).image.metadata->known.raise({3}, {7});
   cluster.rule = {};
@@ -290,7 +293,7 @@ TEST(Recovery, AMemberThatIsOutnumberedBeforeItIsConfirmedTakesAnotherNumber) {
   ASSERT_TRUE(cluster.run_until([&] { return stored(cluster, 5, 3) == numbers(3, 8, 8); }));
 }
 
-// A second directory of the member has recovered, and voted, while this one ran.
+// A second directory of the member has recovered and voted while this one was running.
 TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
   Cluster cluster;
   cluster.wipe(3);
@@ -306,17 +309,19 @@ TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
   EXPECT_TRUE(cluster.run_until([&] { return cluster.reached(Point::kStaleDirectory); }));
 }
 
-// --- a voter that some know under the number of a lost life
+// --- a voter for which some members know a higher incarnation that was lost
 
-// Five members.  Lives of `victim` register at n5 only and are lost, as numbers 1 and 2; the one
-// that votes hears nothing of n5 and takes 1.
+// In a cluster of five, incarnations 1 and 2 of `victim` register only at member 5, and are lost.
+// The victim's next directory hears nothing from member 5, takes incarnation 1, and votes.
 class Outnumbered : public testing::Test {
  protected:
   static constexpr std::uint8_t kVictim = 4;
   static constexpr std::uint8_t kFew = 5;
 
   void lose_two_lives_and_vote(std::uint8_t victim) {
-    // Who says nothing to it, so that it has to hear n5; and is told nothing of an earlier victim.
+    // One member is cut off from the victim, so that the victim needs the reply of member 5.  An
+    // earlier victim is chosen if there is one, so that it hears nothing of its own lost
+    // incarnations.
     const std::uint8_t silent = apart_.empty() ? 1 : *apart_.begin();
     for (const std::uint16_t life : {1, 2}) {
       cluster_.rule = [this, victim, silent](const SentMessage& m) {
@@ -352,10 +357,12 @@ class Outnumbered : public testing::Test {
 
   void all_meet() { cluster_.rule = {}; }
 
-  // To everybody, and so to the victim: what it knows goes with it.
+  // Member 5 starts an election, so that its frames carry the incarnations that it knows to all
+  // members, including the victim.
   void the_few_speak() { cluster_.start_elect(kFew); }
 
-  // At once: neither finds enough others that vote before all meet.
+  // The disks are lost at the same time, so that neither member finds enough voters before all
+  // members can reach each other.
   void lose_disks_of(const std::vector<std::uint8_t>& ids) {
     for (const std::uint8_t id : ids) {
       cluster_.crash(id);
@@ -377,7 +384,8 @@ class Outnumbered : public testing::Test {
   std::set<std::uint8_t> apart_;
 };
 
-// n1, n4 and n5 are left: n1 knows n4 as it is, n5 knows only what was lost.
+// Members 1, 4 and 5 are left.  Member 1 knows the present incarnation of member 4, and member 5
+// knows only the lost ones.
 TEST_F(Outnumbered, AVoterThatWasStartedAnewIsVouchedForByThoseThatKnowOfLostLives) {
   lose_two_lives_and_vote(kVictim);
   cluster_.crash(kVictim);
@@ -395,7 +403,8 @@ TEST_F(Outnumbered, AVoterThatWentOnRunningIsVouchedFor) {
   expect_all_to_vote();
 }
 
-// n3, n4 and n5 are left: n3 counts nothing of n4 and n4 nothing of n3 until one is renumbered.
+// Members 3, 4 and 5 are left.  Members 3 and 4 discard each other's votes until one of them has
+// been renumbered.
 TEST_F(Outnumbered, TwoOfThemVouchForEachOther) {
   for (const std::uint8_t victim : {3, 4})
     lose_two_lives_and_vote(victim);
@@ -416,7 +425,8 @@ TEST_F(Outnumbered, TwoOfThemThatWentOnRunningRegisterWithEachOther) {
   expect_all_to_vote();
 }
 
-// The others know the new number, and its own directory knows that they may.
+// At the restart, the other members have registered the new incarnation, but the victim has not
+// stored it yet.
 TEST_F(Outnumbered, ARestartInTheMiddleOfRenumberingIsVouchedForAgain) {
   lose_two_lives_and_vote(kVictim);
   cluster_.rule = [&](const SentMessage& m) {
@@ -439,7 +449,8 @@ TEST_F(Outnumbered, ARestartInTheMiddleOfRenumberingIsVouchedForAgain) {
   EXPECT_EQ(metadata(cluster_, kVictim).incarnation, Incarnation{4});
 }
 
-// Between the rounds n1 started again: it may have been another directory that knew the number.
+// Member 1 restarts between the two rounds, so its two replies may have come from different
+// directories.
 TEST_F(Outnumbered, BothRoundsOfItsRegistrationTakeTheSameBoots) {
   lose_two_lives_and_vote(kVictim);
   cluster_.crash(2);
@@ -464,7 +475,7 @@ TEST_F(Outnumbered, BothRoundsOfItsRegistrationTakeTheSameBoots) {
   EXPECT_GE(rounds, 4) << "both again";
 }
 
-// --- what others are told of a number that votes
+// --- announcing the incarnation under which a member votes
 
 TEST_F(Outnumbered, ANumberThatWasTakenWhileVotingIsAnnouncedAndThenThereIsQuiet) {
   lose_two_lives_and_vote(kVictim);
@@ -501,7 +512,7 @@ TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndItCostsNoWrite) {
   cluster.run_for(Duration::seconds(60));
   EXPECT_EQ(announced, 2);
   EXPECT_EQ(cluster.member(1).image.batches.size(), written);
-  // A directory that was never lost has nothing to say.
+  // A member that has never lost its directory announces nothing.
   cluster.restart(2);
   cluster.run_for(Duration::seconds(60));
   EXPECT_EQ(announced, 2);
@@ -556,8 +567,8 @@ TEST(Recovery, AnOldCopyOfADirectoryStartsOver) {
   expect_to_work(cluster, {1, 2, 3});
 }
 
-// n5 was not there when n4 lost its disk, so with n3 it would be enough to vouch for n4;
-// the same for n3.
+// Member 5 was down when members 3 and 4 lost their disks.  If one old copy could vouch for the
+// other, it would be enough together with member 5.
 TEST(Recovery, AnOldCopyDoesNotVouchForAnother) {
   Cluster cluster({.members = 5});
   const ToyImage three = cluster.member(3).image;
@@ -581,11 +592,12 @@ TEST(Recovery, AnOldCopyDoesNotVouchForAnother) {
   for (const std::uint8_t id : {3, 4})
     EXPECT_EQ(metadata(cluster, id).incarnation, Incarnation{}) << "n" << +id;
   EXPECT_FALSE(cluster.reached(Point::kRenumberedVoting));
-  // Three of the others would have to doubt them, and n5 does not know.
+  // The copies start over only if three other members doubt them, and member 5 knows of no later
+  // incarnation.
   EXPECT_FALSE(cluster.reached(Point::kStaleDirectory));
 }
 
-// It is the last that voted: nothing was promised since.
+// The copy is still the last directory that voted, so it lacks no promise.
 TEST(Recovery, ACopyOfADirectoryThatWasNeverReplacedByAVoterGoesOn) {
   Cluster cluster;
   cluster.crash(3);
@@ -626,8 +638,8 @@ TEST_F(Outnumbered, ACopyFromBeforeItWasRenumberedStartsOver) {
   expect_to_work(cluster_, {1, 2, 3, 4, 5});
 }
 
-// What a release that did not tell them apart has stored: each number may have voted.  n4 was
-// renumbered by a life that was lost, and three others know the number.
+// Older releases did not store whether an incarnation has voted, so each one may have.  Three other
+// members know incarnation 1 of member 4 in this way, although it was lost.
 TEST(Recovery, NumbersThatMayHaveVotedAreTakenForVoters) {
   Cluster cluster({.members = 5});
   for (const std::uint8_t id : {1, 2, 3, 5}) {

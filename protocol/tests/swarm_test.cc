@@ -1,4 +1,5 @@
-// Random small histories on the toy cluster, judged by agreement and by what clients were told.
+// Runs small random histories on the toy cluster, and checks agreement and the results that clients
+// got.
 
 #include <map>
 #include <string>
@@ -29,7 +30,8 @@ class History {
     cluster_.rule = [this](const SentMessage& mail) { return fate(mail); };
   }
 
-  // One decision: the low bits say what, the others whom and how long.
+  // Performs one decision.  Its low bits select the action, and the other bits a member and an
+  // amount.
   void act(std::uint32_t decision) {
     const auto id = static_cast<std::uint8_t>(1 + decision / 16 % members_);
     const std::uint64_t amount = decision / 256 % 64;
@@ -82,7 +84,7 @@ class History {
     }
   }
 
-  // Faults end; somebody must be elected, and find everything that was acknowledged.
+  // Ends all faults.  A member must then be elected, and find every acknowledged entry.
   void judge() {
     loss_ = 0;
     frozen_ = 0;

@@ -1,4 +1,5 @@
-// A member that starts with an older copy of its directory while others remember more.
+// Tests a member that starts with an older copy of its directory, while other members remember
+// more.
 
 #include <gtest/gtest.h>
 
@@ -13,7 +14,7 @@ constexpr Duration kDeadline = Duration::seconds(1);
 
 class Witnesses : public testing::Test {
  protected:
-  // Member 2 is copied, and then votes for one more entry.
+  // Member 2's directory is copied, and the member then votes for one more entry.
   void SetUp() override {
     ASSERT_TRUE(cluster.elect(1).ok());
     ASSERT_TRUE(cluster.append(1, "old").ok());
@@ -70,7 +71,7 @@ TEST_F(Witnesses, ACopyOfTheSecondLifeTakesAThirdNumber) {
   cluster.run_for(Duration::seconds(1));
   cluster.crash(3);
   put_back();
-  // It must not forget that it is one.
+  // After a restart, member 2 must still know that its directory is an older copy.
   cluster.crash(1);
   cluster.restart(2);
   cluster.boot(1);
@@ -104,7 +105,7 @@ TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   EXPECT_EQ(noticed(), 0);
 }
 
-// Release 0.1.0 would refuse the record.
+// Release 0.1.0 would refuse metadata with watermarks.
 TEST_F(Witnesses, NothingIsStoredBeforeTheUpgradeIsFinished) {
   EXPECT_EQ(cluster.node(2).watermarks().size(), 2u);
   EXPECT_TRUE(metadata().watermarks.empty());
@@ -152,7 +153,7 @@ class Marks : public testing::Test {
     return cluster.trace.count(NodeId{id}, EventKind::kOlderCopy);
   }
 
-  // A reply has room for one vote only.
+  // `fetch_bytes_max` is so small that a reply has room for only one vote.
   Cluster cluster{{.empty = {}, .change = [](NodeOptions& o) {
                      o.witness_deadline = kDeadline;
                      o.first_format = kFormat3;
