@@ -1,4 +1,5 @@
-// The Envs: what is synced when, and what an overlay leaves alone.
+// Tests the LevelDB Envs: what is synced and when, and that an overlay never changes the files
+// below it.
 
 #include <algorithm>
 
@@ -68,8 +69,8 @@ TEST_F(Syncing, AFailedSyncFailsTheCallAndEveryLaterOne) {
   EXPECT_TRUE(env.CreateDir("b").IsIOError());
 }
 
-// However early the sync fails, the store says so, and what was there before opens afterwards: in
-// particular LevelDB must not remove the MANIFEST that a rename has just made the current one.
+// Whichever sync fails, the store must report it, and the old contents must open afterwards.  In
+// particular, LevelDB must not remove a MANIFEST that a rename has just made the current one.
 TEST_F(Syncing, AStoreOverItStopsAtAFailedSyncAndLosesNothing) {
   bool failed_somewhere = false;
   for (int n = 0;; ++n) {
@@ -107,7 +108,7 @@ TEST_F(Syncing, AStoreOverItStopsAtAFailedSyncAndLosesNothing) {
   EXPECT_TRUE(failed_somewhere);
 }
 
-// Writes half of what comes while the disk is full.
+// While `is_full` is set, each append writes half of its bytes and then fails.
 class FullEnv : public OverlayEnv {
  public:
   bool is_full = false;
@@ -139,8 +140,8 @@ class FullEnv : public OverlayEnv {
   };
 };
 
-// LevelDB goes on with the next write in its queue, which may be another thread's; and space may
-// have come free.
+// After a failed write, LevelDB goes on with the next write in its queue, which may succeed if
+// space has become free.
 TEST(FailStopEnv, NothingIsWrittenBehindAWriteThatFailed) {
   FullEnv files;
   {
@@ -167,7 +168,8 @@ TEST(FailStopEnv, NothingIsWrittenBehindAWriteThatFailed) {
   EXPECT_TRUE((*database)->db().Get({}, "3", &value).IsNotFound());
 }
 
-// Flushes and compactions go on in memory, and what they wrote can be read.
+// After an error, flushes and compactions go on in memory, and LevelDB can read the tables that
+// they wrote.
 TEST(FailStopEnv, LevelDbNoticesNothing) {
   FullEnv files;
   FailStopEnv env(files);

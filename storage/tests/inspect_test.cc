@@ -34,7 +34,7 @@ std::string dump(const Inspection& inspection) {
   return to_text(plain, Detail::kRecords);
 }
 
-// Tables, a MANIFEST of several edits, and a newest log of two blocks.
+// Returns a directory with tables, a MANIFEST of several edits, and a newest log of two blocks.
 std::map<std::string, std::string> sample() {
   OverlayEnv env;
   LevelDbOptions options;
@@ -153,7 +153,7 @@ TEST(Inspect, ADamagedRecordDoesNotHideTheOthers) {
   EXPECT_THAT(inspection.findings[0].text, HasSubstr("0000000002"));
 }
 
-// As a life leaves it that ended while it opened the log.
+// A process that ends while it opens the database leaves such an empty log.
 TEST(Inspect, AnEmptyLogBehindAnUnfinishedWriteIsNoDamage) {
   auto files = sample();
   std::string newest;
@@ -177,7 +177,8 @@ TEST(Inspect, TruncatedFilesAreReported) {
       auto damaged = files;
       damaged[name].resize(part);
       const Inspection inspection = inspect_files(damaged);
-      // Lost at the end of a log, a write looks unfinished; whole batches leave no trace at all.
+      // A shortened log looks like an unfinished write, and a cut between two batches leaves no
+      // trace at all.
       const bool log = name.ends_with(".log");
       EXPECT_TRUE(log || !inspection.findings.empty() || dump(inspection) == whole)
           << name << " cut to " << part;
@@ -192,14 +193,14 @@ TEST(Inspect, TruncatedFilesAreReported) {
   EXPECT_GT(tables_reported, 0);
 }
 
-// ---- Every bit ----
+// ---- flipped bits ----
 
 struct Outcome {
   std::size_t flips = 0;
-  std::size_t refused = 0;   // exit code 3 or 4
-  std::size_t noted = 0;     // taken for an unfinished write, said so
-  std::size_t harmless = 0;  // every record as it was
-  std::size_t silent = 0;    // something changed and nothing was said
+  std::size_t refused = 0;   // the exit code was 3 or 4
+  std::size_t noted = 0;     // the damage was reported as an unfinished write
+  std::size_t harmless = 0;  // every record was unchanged
+  std::size_t silent = 0;    // a record changed without any finding
 };
 
 class BitFlips : public testing::Test {
@@ -212,7 +213,7 @@ class BitFlips : public testing::Test {
     ASSERT_GT(files[newest_log].size(), kLogBlockBytes);
   }
 
-  // Flips one bit of every `stride` in [from, to) of the file, one at a time.
+  // Flips every `stride`-th bit in the bytes [from, to) of the file, one at a time.
   Outcome flip(const std::string& name, std::size_t from, std::size_t to, std::size_t stride) {
     Outcome outcome;
     auto damaged = files;
@@ -271,7 +272,8 @@ TEST_F(BitFlips, InTheManifest) {
     const Outcome outcome = flip(name, 0, bytes.size(), 1);
     print(name, outcome);
     EXPECT_EQ(outcome.silent, 0u);
-    // Its last edit may look unfinished, but then files it spoke of would still be there.
+    // A damaged last edit looks like an unfinished write, but is refused because the files that the
+    // earlier edits name are gone.
     EXPECT_EQ(outcome.noted, 0u);
   }
 }
@@ -283,7 +285,8 @@ TEST_F(BitFlips, AManifestCutAtAnyByteLosesNothingUnsaid) {
       auto damaged = files;
       damaged[name].resize(size);
       const Inspection inspection = inspect_files(damaged);
-      // A last edit that LevelDB's own thread wrote just before the end may change nothing.
+      // A cut may be harmless, because the last edit, which LevelDB's own thread wrote just before
+      // the store closed, may change no record.
       EXPECT_TRUE(exit_code(inspection) != 0 || dump(inspection) == whole)
           << name << " cut to " << size;
     }

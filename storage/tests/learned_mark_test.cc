@@ -12,7 +12,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-// What is written, as position, mark, and whether it stands alone.
+// A Row describes one written record: its position, its mark, and its flag `alone`.
 using Row = std::tuple<std::uint64_t, std::uint64_t, bool>;
 
 class LearnedMarkTest : public testing::Test {

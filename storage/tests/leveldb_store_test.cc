@@ -1,4 +1,5 @@
-// What only the LevelDB store can do wrong: directories of others, damage, full disks.
+// Tests the failures that only the LevelDB store can have: foreign directories, damage and full
+// disks.
 
 #include "storage/leveldb_store.h"
 
@@ -26,7 +27,7 @@ std::string from_hex(std::string_view hex) {
   return bytes;
 }
 
-// A directory written by plain LevelDB, as Mesos does.
+// Writes a directory with plain LevelDB, as Mesos does.
 void put_all(leveldb::Env& env,
              const std::vector<std::pair<std::string, std::string>>& entries,
              leveldb::CompressionType compression = leveldb::kNoCompression) {
@@ -107,7 +108,8 @@ TEST(MesosDirectory, APromiseRecordMeansVoting) {
   EXPECT_EQ(restored->metadata.promised, Ballot{9});
 }
 
-// What is ours and what is Mesos' has the same bytes, so Mesos tools read a young log of ours.
+// Records without holdfast's fields have the same bytes as in Mesos, so Mesos's tools can read a
+// log that has no other records yet.
 TEST(MesosDirectory, RecordsWithoutOurFieldsHaveItsBytes) {
   OverlayEnv env;
   {
@@ -219,7 +221,8 @@ TEST(Damage, AMissingTableIsRefused) {
   expect_refused(env, Kind::kCorrupt, "missing files");
 }
 
-// An open file is read in place, as by mmap().
+// Open files are read directly from `in_place`, as with mmap(), so that a test can damage a table
+// after LevelDB has opened it.
 class RottingEnv : public OverlayEnv {
  public:
   std::map<std::string, std::string> in_place;
@@ -254,7 +257,7 @@ TEST(Damage, AnIndexThatIsDamagedLaterLeadsToNoOtherRecord) {
   for (int life = 0; life < 2; ++life) {
     LevelDbStore store(written, "log");
     ASSERT_TRUE(store.open().has_value());
-    // The second life turns the log of the first into a table.
+    // The second opening turns the first one's write-ahead log into a table.
     for (std::uint64_t p = 0; p < kRecords && life == 0; ++p)
       ASSERT_TRUE(store.write(batch_of({learned({p}, text(std::string(1000, 'v')))})));
   }
@@ -265,8 +268,8 @@ TEST(Damage, AnIndexThatIsDamagedLaterLeadsToNoOtherRecord) {
       env.put(name, bytes);
     LevelDbStore store(env, "log");
     ASSERT_TRUE(store.open().has_value());
-    // The index is at the end of the table.  Only keys are damaged: LevelDB follows a damaged
-    // offset out of the block.
+    // The index is at the end of the table.  Only its keys are damaged, because LevelDB would
+    // follow a damaged offset out of the block.
     const RecordKey key(Position{damaged});
     for (auto& [name, bytes] : env.in_place) {
       const std::size_t at = bytes.rfind(key.view());
@@ -299,7 +302,7 @@ class Tail : public testing::Test {
       if (file.ends_with(".log") && !bytes.empty()) name = file;
   }
 
-  // The last position after opening with `log` in place of the newest log.
+  // Opens the store with `log` in place of the newest log file.
   StoreResult<Restored> open_with(const std::string& log) {
     OverlayEnv env;
     for (const auto& [file, bytes] : files)
@@ -333,7 +336,7 @@ TEST_F(Tail, AMissingLogIsRefused) {
 TEST_F(Tail, AnUnfinishedWriteIsLeftOut) {
   const std::string& log = files[name];
   ASSERT_GT(log.size(), 33'000u);
-  // Torn by sectors: any of the last batch's may be zeros.
+  // A write is torn at sector boundaries, so any sector of the last batch may be zeros.
   for (const std::size_t cut : {1u, 512u, 1000u, 1999u}) {
     std::string torn = log;
     torn.replace(
@@ -387,7 +390,7 @@ TEST_F(Tail, ALogInZerosWithANewerOneBehindItIsWhole) {
   OverlayEnv env;
   for (const auto& [file, bytes] : files)
     env.put(file, file == name ? log + std::string(100'000, '\0') : bytes);
-  // LevelDB was writing a memtable out when it ended.
+  // LevelDB leaves a second log if it ends while it is writing out a memtable.
   env.put("log/000999.log", log + std::string(50'000, '\0'));
   const auto restored = open(env);
   ASSERT_TRUE(restored.has_value()) << restored.error().text;
@@ -403,7 +406,7 @@ TEST_F(Tail, AnUnfinishedWriteInZerosIsLeftOut) {
   }
 }
 
-// LevelDB alone would drop, without a word, every batch behind a length that runs past the end.
+// LevelDB alone would silently drop every batch behind a length that runs past the end.
 TEST_F(Tail, DamageWithBatchesBehindItIsRefused) {
   for (const std::size_t zeros : {0u, 40'000u}) {
     std::string log = files[name] + std::string(zeros, '\0');
@@ -519,7 +522,7 @@ TEST(Store, SpaceOfErasedRecordsComesBack) {
       ASSERT_TRUE(store.write(batch_of({learned({next++}, text(std::string(1000, 'v')))})));
     ASSERT_TRUE(store.erase_below({next - 10}, 1000).has_value());
   }
-  // 2,000 records of 1 KB were written; at most 600 may not have been reclaimed yet.
+  // The test wrote 2,000 records of 1 KB, of which at most 600 may still take up space.
   EXPECT_LT(bytes_in(env), 1'200'000u);
 }
 
@@ -557,7 +560,7 @@ class TableCountingEnv : public OverlayEnv {
   std::atomic<int> tables_made = 0;
 };
 
-// Its disk may have no room for a copy.
+// A nearly full disk may have no room for a compaction's copy of these records.
 TEST(Store, RecordsThatAreAboutToBeErasedAreNotCopied) {
   TableCountingEnv env;
   LevelDbStore store(env, "log", reclaiming());
@@ -567,7 +570,8 @@ TEST(Store, RecordsThatAreAboutToBeErasedAreNotCopied) {
   env.tables_made = 0;
   for (int slice = 0; slice < 18; ++slice)
     ASSERT_EQ(store.erase_below({299}, 16), 16u);
-  // One memtable may still have been on its way to the disk, and the next one full.
+  // Two tables are allowed, because one memtable may still have been on its way to the disk, and
+  // the next one may have been full.
   EXPECT_LE(env.tables_made, 2);
 }
 
@@ -589,7 +593,8 @@ TEST(Store, SpaceThatAnEarlierLifeLeftComesBack) {
 class CountingEnv : public OverlayEnv {
  public:
   leveldb::Status RemoveFile(const std::string& name) override {
-    // LevelDB also removes the table that an empty memtable does not become.
+    // Only existing files count, because LevelDB also removes the table of an empty memtable, which
+    // it never created.
     if (name.ends_with(".ldb") && FileExists(name)) ++tables_removed;
     return OverlayEnv::RemoveFile(name);
   }
@@ -597,7 +602,7 @@ class CountingEnv : public OverlayEnv {
   int tables_removed = 0;
 };
 
-// Writes two runs of positions in turns, as a member does that catches up and votes.
+// Writes two distant ranges of positions in turns, as a member does that catches up while it votes.
 void write_two_runs(LevelDbStore& store, bool apart) {
   constexpr std::uint64_t kAhead = 100'000;
   for (std::uint64_t next = 0; next < 1200;) {
@@ -612,8 +617,8 @@ void write_two_runs(LevelDbStore& store, bool apart) {
   }
 }
 
-// A table with the last of what a member fetched and the first of its votes would overlap with all
-// that it still has to fetch.
+// A table with both a member's last fetched entries and its first votes would overlap every range
+// that the member has yet to fetch.
 TEST(Store, VotesGoIntoAnotherTableThanWhatWasFetchedBefore) {
   CountingEnv env;
   LevelDbOptions options;

@@ -12,7 +12,7 @@
 namespace holdfast::storage {
 namespace {
 
-// A log that LevelDB wrote: 40 batches, the last of them fragmented over two blocks.
+// Returns a directory whose log has 40 batches.  The last batch is fragmented over two blocks.
 std::map<std::string, std::string> directory() {
   OverlayEnv env;
   LevelDbStore store(env, "d");
@@ -62,7 +62,7 @@ TEST(LogScan, ZerosAtTheEndAreNoPartOfIt) {
   EXPECT_FALSE(scan_log(std::string(70'000, '\0')).damage.has_value());
 }
 
-// Torn at any byte, with zeros from there on.
+// The log may be torn at any byte, and has only zeros from there on.
 TEST(LogScan, ATornLogInZerosLosesItsTailOnly) {
   const std::string log = log_of(directory());
   for (std::size_t size = 0; size < log.size(); size += 13) {

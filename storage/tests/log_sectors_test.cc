@@ -17,7 +17,7 @@
 namespace holdfast::storage {
 namespace {
 
-// Says what wrote it, and where.
+// Returns `bytes` bytes of text in which every part names its writer and its offset.
 std::string text_of(char writer, std::size_t bytes) {
   std::string text;
   while (text.size() < bytes)
@@ -27,7 +27,7 @@ std::string text_of(char writer, std::size_t bytes) {
 
 class LogSectorsTest : public ::testing::Test {
  protected:
-  // In pieces of these sizes, each written by itself.
+  // Writes a log in pieces of the given sizes, with one write for each, and returns its text.
   std::string write(Generation generation, char writer, const std::vector<std::size_t>& pieces) {
     SectorWriter sectors(generation);
     std::string text =
@@ -48,7 +48,7 @@ class LogSectorsTest : public ::testing::Test {
     return write(generation, writer, pieces);
   }
 
-  // An errno as a negative number.
+  // Returns the file's generation, or an errno value as a negative number.
   int generation() const {
     Generation found = 0;
     const int error = generation_of(file_, &found);
@@ -62,7 +62,8 @@ class LogSectorsTest : public ::testing::Test {
     return found.substr(0, got);
   }
 
-  // What the file has of its log; nothing if it is damaged, or no file of sectors.
+  // Returns the log in the file, or an empty string if the file is damaged or lacks the sector
+  // layout.
   std::string log() const {
     if (generation() <= 0) return "";
     return read(static_cast<Generation>(generation()), 0, log_bytes(file_.bytes.size()));
@@ -125,7 +126,8 @@ TEST_F(LogSectorsTest, FilesOfOthersAreKnown) {
   }
 }
 
-// Taken for one of LevelDB's own it would seem to end there, and all of it would be left out.
+// If such a file were taken for one in LevelDB's own layout, the log would seem to end at its
+// start, and all its records would be dropped.
 TEST_F(LogSectorsTest, AFileThatLostItsBeginningIsDamaged) {
   begin_and_write(1, 'a', {100'000});
   const std::string whole = file_.bytes;
@@ -139,7 +141,7 @@ TEST_F(LogSectorsTest, AFileThatLostItsBeginningIsDamaged) {
   }
 }
 
-// Whatever is appended, and however it is cut: also where a page or a sector ends.
+// The pieces have random sizes, some of which end exactly at the end of a sector or a page.
 RC_GTEST_FIXTURE_PROP(LogSectorsTest, WhatIsWrittenIsReadAgain, ()) {
   const auto piece = rc::gen::weightedOneOf<std::size_t>({
       {5, rc::gen::inRange<std::size_t>(1, 3000)},
@@ -155,13 +157,14 @@ RC_GTEST_FIXTURE_PROP(LogSectorsTest, WhatIsWrittenIsReadAgain, ()) {
   }
 }
 
-// A flipped bit changes what LevelDB's checksums are for, or is told: no bytes are silently gone,
-// and none of an older log come back.
+// A flipped bit must either be reported, or change bytes that LevelDB's checksums cover.  No bytes
+// may vanish silently, and none of an older log may come back.
 RC_GTEST_FIXTURE_PROP(LogSectorsTest, AFlippedBitIsSeen, ()) {
   begin_and_write(1, 'a', {30'000});
   begin_and_write(2, 'b', {12'345});
   const std::string before = log();
-  // Behind the magic number and the stamp the first sector holds nothing.
+  // The rest of the first sector, behind the magic number and the stamp, is unused and is not
+  // flipped.
   const auto place =
       *rc::gen::oneOf(rc::gen::inRange<std::size_t>(0, 16),
                       rc::gen::inRange<std::size_t>(kLogSectorBytes, file_.bytes.size()));
@@ -180,7 +183,8 @@ RC_GTEST_FIXTURE_PROP(LogSectorsTest, AFlippedBitIsSeen, ()) {
     RC_ASSERT(sector != before.substr(from, kSectorData));
     RC_ASSERT(std::ranges::count(sector, 'a') == 0);
   } else {
-    // Of the older log, whose bytes nobody reads; or of the page that was cleared.
+    // The sector belongs to the older log, whose bytes are never read, or to the page that was
+    // cleared.
     RC_ASSERT(sector == std::string(kSectorData, '\0') ||
               sector == std::string(kSectorData, '\xff'));
   }

@@ -31,7 +31,7 @@ Value members(std::uint64_t version, std::vector<ListedMember> all) {
   return Value::members(MemberListPtr(MemberList{.version = version, .members = std::move(all)}));
 }
 
-// One directory and its records.
+// Imitates one surviving directory with its records.
 struct Directory final : SurvivorRecords {
   StoreResult<std::optional<Action>> next() override {
     if (at == records.size()) return std::nullopt;
@@ -43,7 +43,7 @@ struct Directory final : SurvivorRecords {
   std::size_t at = 0;
 };
 
-// Of a log that members 1 to `founders` founded.
+// Returns the directory of `member`, in a log that the members 1 to `founders` founded.
 Directory directory_of(int member, int founders, std::vector<Action> records) {
   Directory directory;
   Survivor& survivor = directory.survivor;
@@ -61,7 +61,7 @@ Directory directory_of(int member, int founders, std::vector<Action> records) {
   return directory;
 }
 
-// A machine without a vote.
+// Returns the directory of a listener, a machine without a vote.
 Directory listener(std::vector<Action> records) {
   Directory directory = directory_of(0, 0, std::move(records));
   directory.survivor.name = "listener";
@@ -77,7 +77,8 @@ std::vector<Survivor> survivors_of(const std::vector<Directory>& directories) {
   return survivors;
 }
 
-// What came out, in a few words: "1 a, 2 b?; certain to 1; 2..2 voted" or what was refused.
+// Returns the merged log as a text such as "1 a, 2 b?; certain to 1; 2..2 voted", or the text of
+// the error.
 std::string merge(std::vector<Directory> directories, std::string* may_miss = nullptr) {
   std::vector<Rescue::Source> sources;
   for (Directory& directory : directories)
@@ -270,7 +271,8 @@ TEST(Rescue, AQuorumIsToBeStarted) {
   EXPECT_THAT(quorum({directory_of(1, 3, records), listener(records)}), IsEmpty());
   EXPECT_THAT(quorum({directory_of(1, 4, records), directory_of(3, 4, records)}), IsEmpty());
 
-  // The latest list decides, and a newcomer votes as soon as it hears of it.
+  // The latest list decides.  A newcomer that the list names counts, because it votes as soon as it
+  // hears of the list.
   auto seated = seats({1, 2});
   seated.push_back({.id = NodeId{3}, .first_life = {1}, .directory = {77}});
   const std::vector<Action> changed{learned({1}, members(2, seated))};
@@ -328,7 +330,7 @@ TEST(SurvivorDirectory, IsReadWithWhatOtherRecordsSay) {
     batch.metadata->cluster = 5;
     batch.metadata->member = {1};
     ASSERT_TRUE(store.write(batch).has_value());
-    // The votes turn out to be chosen, and the next record tells.
+    // The first two votes turn out to be chosen, which only the mark in the next record stores.
     Action first = batch.actions[0];
     Action list = batch.actions[1];
     first.learned = list.learned = true;
@@ -369,7 +371,7 @@ TEST(SurvivorDirectory, RefusesWhatIsInUseOrNoLog) {
   EXPECT_EQ(nameless.error().kind, StoreError::Kind::kForeign);
 }
 
-// A directory that knows one list with these limits and holds.
+// Returns a survivor that knows one member list with the given retention.
 Survivor survivor_with(std::uint64_t version, Retention retention, Certainty certainty) {
   const Value list = Value::members(MemberListPtr(
       MemberList{.version = version, .members = seats({1, 2, 3}), .retention = retention}));

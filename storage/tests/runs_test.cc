@@ -1,4 +1,4 @@
-// The store of format 3 against the store in memory, with tiny runs and frequent summaries.
+// Compares the store of format 3 with the store in memory, using tiny runs and frequent summaries.
 
 #include <map>
 
@@ -23,7 +23,7 @@ Value entry_for(Position at, Ballot ballot) {
   return value;
 }
 
-// Writes what a replica could write.
+// Writes the same random batches, such as a replica could write, to both stores.
 class RunTwins {
  public:
   explicit RunTwins(std::uint64_t seed) : seed_(seed) {

@@ -1,4 +1,4 @@
-// Both stores against the one suite, and against each other.
+// Runs the conformance suite on both stores, and compares the stores with each other.
 
 #include <algorithm>
 #include <map>
@@ -59,7 +59,7 @@ TEST(MemoryImage, PowerFailureUndoesASuffixOfTheDeletions) {
     const auto restored = store->open();
     const std::vector<Action> found = *store->read({0}, {9}, 100);
     left.insert(found.size());
-    // Never a hole: what comes back is what was deleted last.
+    // The records have no hole, because the deletions that are undone are the most recent ones.
     for (std::size_t i = 1; i + 1 < found.size(); ++i)
       EXPECT_EQ(found[i].position, found[i - 1].position.next());
   }
@@ -190,7 +190,7 @@ class Twins {
   }
 
  private:
-  // Most votes turn out to be chosen; some in a batch with new ones.
+  // Makes most stored votes learned, sometimes in one batch with new votes.
   void learn_votes(const Step& step) {
     std::map<Position, Action> actions;
     if (draw(step, 1, 2) == 0) {
@@ -226,7 +226,8 @@ class Twins {
     same_restored(*a, *b);
   }
 
-  // The real store's deletions are durable already; the model's become so with a write.
+  // The real store syncs its deletions at once.  The model's become durable only with a write, so
+  // both stores get one first.
   void power_fail(const Step& step) {
     WriteBatch batch;
     batch.metadata.emplace().promised = {step.key};
