@@ -17,13 +17,13 @@ tl::unexpected<std::string> bad_address(std::string_view text, std::string_view 
 constexpr std::size_t kHostBytesMax = 254;
 
 // Returns true if `c` may occur in a host name, or in an IP address with a zone.
-bool is_of_host(char c) {
+bool is_host_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
          std::string_view(".-_:%").find(c) != std::string_view::npos;
 }
 
 // Returns true if `host` looks like an IPv4 address, but has a part above 255.
-bool is_impossible(std::string_view host) {
+bool is_invalid_ipv4(std::string_view host) {
   std::size_t parts = 0;
   bool too_high = false;
   for (const char *at = host.data(), *const end = at + host.size(); at <= end; ++at) {
@@ -61,13 +61,13 @@ tl::expected<Address, std::string> Address::parse(std::string_view text) {
   if (host.find_first_of(" \t") != std::string_view::npos) {
     return bad_address(text, "the host must not contain spaces");
   }
-  if (host.size() > kHostBytesMax || !std::ranges::all_of(host, is_of_host)) {
+  if (host.size() > kHostBytesMax || !std::ranges::all_of(host, is_host_character)) {
     return bad_address(
         text,
         "the host must be an IP address, or a name of at most 254 ASCII letters, digits "
         "and . - _");
   }
-  if (is_impossible(host)) return bad_address(text, "a part of an IPv4 address is at most 255");
+  if (is_invalid_ipv4(host)) return bad_address(text, "a part of an IPv4 address is at most 255");
   unsigned port = 0;
   const char* const end = digits.data() + digits.size();
   const auto [stopped, error] = std::from_chars(digits.data(), end, port);

@@ -89,9 +89,9 @@ void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList
   // An unfinished recovery may have taken an incarnation that no other member knows, and the next
   // holder of the id may get the same one.  Resetting the incarnation keeps this directory from
   // passing for that holder.
-  const bool is_anothers =
+  const bool id_has_new_holder =
       seat != nullptr && (had == nullptr || had->first_life != seat->first_life);
-  if (metadata.status == Status::kRecovering && is_anothers) metadata.incarnation = {};
+  if (metadata.status == Status::kRecovering && id_has_new_holder) metadata.incarnation = {};
 }
 
 bool ReplicaMembers::is_named() const {

@@ -46,7 +46,7 @@ std::string first_sector(Generation generation) {
 
 // Returns the generation of the log that wrote the sector, or 0 if the stamp is damaged or was
 // never written.
-Generation stamped(std::string_view stamp, std::uint64_t sector) {
+Generation generation_in_stamp(std::string_view stamp, std::uint64_t sector) {
   const std::uint64_t value = little_endian(stamp.substr(0, kStampBytes)) * inverse(kFactor);
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
 }
@@ -63,7 +63,7 @@ int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::stri
 // Finds out whether a file without a valid first sector once had one.  A file that begins with an
 // intact record is in LevelDB's own layout.  In any other file every sector is searched for a valid
 // stamp, however much is damaged.
-int has_lost_it(const OpenFile& file, bool* lost) {
+int has_lost_first_sector(const OpenFile& file, bool* lost) {
   *lost = false;
   std::string block;
   for (std::uint64_t start = 0;; start += block.size()) {
@@ -75,7 +75,7 @@ int has_lost_it(const OpenFile& file, bool* lost) {
     }
     for (std::size_t at = 0; at + kLogSectorBytes <= block.size(); at += kLogSectorBytes) {
       const std::string_view stamp = std::string_view(block).substr(at, kStampBytes);
-      if (stamped(stamp, (start + at) / kLogSectorBytes) != 0) {
+      if (generation_in_stamp(stamp, (start + at) / kLogSectorBytes) != 0) {
         *lost = true;
         return 0;
       }
@@ -97,7 +97,8 @@ int generation_of(const OpenFile& file, Generation* generation) {
   std::string sector;
   if (const int error = read_at(file, 0, kLogSectorBytes, &sector); error != 0) return error;
   if (sector.size() == kLogSectorBytes && sector.starts_with(kMagic)) {
-    *generation = stamped(std::string_view(sector).substr(kMagic.size(), kStampBytes), 0);
+    *generation =
+        generation_in_stamp(std::string_view(sector).substr(kMagic.size(), kStampBytes), 0);
     if (*generation != 0) return 0;
   }
   // A first sector that is cut short means that the power failed while the file was created, so the
@@ -108,7 +109,7 @@ int generation_of(const OpenFile& file, Generation* generation) {
     return 0;
   }
   bool lost = false;
-  const int error = has_lost_it(file, &lost);
+  const int error = has_lost_first_sector(file, &lost);
   return lost ? EBADMSG : error;
 }
 
@@ -128,7 +129,7 @@ int read_log(const OpenFile& file,
   for (std::string_view left = sectors; left.size() >= kLogSectorBytes; ++number) {
     const std::string_view sector = left.substr(0, kLogSectorBytes);
     left.remove_prefix(kLogSectorBytes);
-    const Generation found = stamped(sector, number);
+    const Generation found = generation_in_stamp(sector, number);
     if (found == generation) {
       log.append(sector.substr(kStampBytes));
     } else {
