@@ -20,7 +20,8 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 1\n";
-// With runs, or with roles, which an older release would pass over.
+// A backup with runs or roles has this magic, so that an older release refuses the file instead of
+// silently skipping them.
 constexpr std::string_view kMagic2 = "holdfast backup 2\n";
 constexpr std::size_t kRunBytes = 128 << 10;
 
@@ -70,7 +71,8 @@ backup::Record record_of(const BackupHead& head) {
   return record;
 }
 
-// By the rules of `holdfast retention`; the error says which one is broken.
+// Converts the stored retention, and checks it by the rules of `holdfast retention`.  The error
+// says which rule is broken.
 BackupResult<Retention> retention_of(const backup::Retention& stored) {
   using Purpose = RetentionRequest::Purpose;
   Retention retention;
@@ -210,7 +212,7 @@ BackupResult<std::optional<ReadEntry>> BackupReader::next() {
   }
 }
 
-// --- a new cluster
+// --- restoring
 
 BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at) {
@@ -225,7 +227,7 @@ BackupResult<BackupSurvey> survey_backup(
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
     if (!entry) return tl::unexpected(entry.error());
-    // As the configuration writes them: from 1 to 2^63 - 1.
+    // The id must be valid in a configuration, which allows 1 to 2^63 - 1.
     if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1, is_of_service};
     const auto& [position, bytes, key] = **entry;
     for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})
@@ -300,7 +302,8 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
   if (const auto fits = check_restored_cluster(file, config, at); !fits) return fits;
   auto reader = BackupReader::open(file);
   if (!reader) return failed(StoreError::Kind::kCorrupt, reader.error());
-  // The members in the file found the new cluster, whichever members founded the old one.
+  // The members in the configuration are the founders of the new cluster, regardless of the
+  // founders of the old one.
   Config founder = config;
   founder.node.membership = config.listed_ids();
   founder.node.newcomer = false;

@@ -45,7 +45,7 @@ class BackupTest : public ::testing::Test {
 
   void write_some() { write({entry(4, "four"), entry(5, "", {8, 9}), entry(8, "eight")}); }
 
-  // The entries' bytes, or what is wrong.
+  // Returns the positions and bytes of the entries, or the error.
   std::string read() {
     const auto reader = BackupReader::open(file_);
     if (!reader) return reader.error();
@@ -198,7 +198,7 @@ TEST(RestoredRetention, AnAgeLimitNeverEmptiesTheLogAtOnce) {
   const Retention guarded{.age_ms = 1000, .holds = {{"restored", {0}}, {"z", {5}}}};
   EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"z", {5}}}})), guarded);
   EXPECT_EQ(restored_retention(head_with(guarded)), guarded);
-  // A reader has that name, or there is no room for one more hold.
+  // If a reader already has the hold "restored", or no more holds fit, the age limit is dropped.
   EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"restored", {5}}}})),
             (Retention{.holds = {{"restored", {5}}}}));
   Retention full;

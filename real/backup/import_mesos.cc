@@ -56,7 +56,7 @@ StoreResult<void> check_source(const std::string& source) {
   return {};
 }
 
-// What the file holds is on the disk, or why not.
+// Makes the file's contents durable.
 std::error_code sync_file(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const bool synced = file >= 0 && ::fsync(file) == 0;
@@ -65,7 +65,8 @@ std::error_code sync_file(const std::string& path) {
   return error;
 }
 
-// All files but those that belong to a process.
+// Copies all files except LevelDB's lock and info logs, which belong to the process that had the
+// database open.
 StoreResult<void> copy_files(const std::string& source, const std::string& target) {
   std::error_code error;
   fs::create_directory(target, error);
@@ -74,7 +75,7 @@ StoreResult<void> copy_files(const std::string& source, const std::string& targe
     if (name == "LOCK" || name == "LOG" || name == "LOG.old") continue;
     const std::string copy = target + "/" + name;
     if (fs::copy_file(at->path(), copy, error)) error = sync_file(copy);
-    // The loop's own step would begin without it.
+    // The loop's increment() would clear `error`.
     if (error) break;
   }
   if (!error) error = {machine_files().sync_directory(target), std::generic_category()};

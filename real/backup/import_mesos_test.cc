@@ -39,7 +39,7 @@ class ImportMesosTest : public ::testing::Test {
     return store;
   }
 
-  // Without the fields that are ours a record is what Mesos writes.
+  // Without holdfast's own fields, a record is the same as one that Mesos writes.
   void make_source(std::uint64_t cluster = 0) const {
     Value value = Value::append(std::make_shared<const std::string>("of Mesos"), {});
     value.checksum.reset();
@@ -78,7 +78,7 @@ TEST_F(ImportMesosTest, TheDirectoryHoldsTheLog) {
   const auto records = store->read(Position{1}, Position{1}, 100);
   ASSERT_EQ(records->size(), 1u);
   EXPECT_EQ(*records->at(0).value->bytes, "of Mesos");
-  // The source is as it was.
+  // The import has not changed the source.
   EXPECT_EQ(open_source()->read(Position{1}, Position{1}, 100)->size(), 1u);
 }
 
@@ -99,8 +99,8 @@ TEST_F(ImportMesosTest, ADamagedLogIsNotTaken) {
   make_source();
   for (const auto& file : fs::directory_iterator(source_))
     if (file.path().extension() == ".log") fs::resize_file(file.path(), fs::file_size(file) - 3);
-  // A record that was cut off at the end is what a crash leaves; a wrong one in the middle is
-  // damage.
+  // A crash can cut off the last record, so that alone is not damage.  Wrong bytes within a record
+  // are.
   for (const auto& file : fs::directory_iterator(source_)) {
     if (file.path().extension() != ".log") continue;
     std::fstream bytes(file.path(), std::ios::in | std::ios::out | std::ios::binary);

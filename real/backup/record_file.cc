@@ -19,10 +19,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// More than the largest entry that a member takes.
+// This limit is above the largest entry that a member accepts.
 constexpr std::uint64_t kRecordBytesMax = (64 << 20) + 4096;
 
-// Without a word on stderr about what is no record.
+// ParseFromString() would write to stderr if required fields are missing, so this function checks
+// them separately.
 bool parse(const std::string& bytes, backup::Record& record) {
   return record.ParsePartialFromString(bytes) && record.IsInitialized();
 }
@@ -126,7 +127,7 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
     std::string_view magic,
     std::string_view what,
     std::string_view later_magic) {
-  // The name cannot be opened if the input is a socket, or the pipe of another user.
+  // /dev/stdin cannot be opened by name if the input is a socket, or another user's pipe.
   std::FILE* in = file == "/dev/stdin" && ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0
                       ? ::fdopen(::dup(STDIN_FILENO), "rb")
                       : std::fopen(file.c_str(), "rb");
@@ -147,13 +148,13 @@ RecordFileReader::~RecordFileReader() {
 }
 
 tl::unexpected<std::string> RecordFileReader::damaged(const std::string& what) const {
-  // A read that fails looks like the end of the file to its caller.
+  // Callers mistake a failed read for the end of the file, so the real cause is reported here.
   if (std::ferror(in_) != 0)
     return tl::unexpected(file_ + ": cannot be read: " + system_text(errno));
   return tl::unexpected(file_ + ": at byte " + std::to_string(at_) + ": " + what);
 }
 
-// What comes before a tail's size is what it is the checksum of.
+// The tail's checksum covers every byte before the tail, so the tail itself is not added to `sum_`.
 BackupResult<void> RecordFileReader::take(backup::Record& record) {
   std::string size_bytes;
   std::uint64_t size = 0;

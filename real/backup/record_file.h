@@ -2,7 +2,7 @@
 
 // The file format that backups (backup.h) and the files for recovery from the loss of a majority
 // (survivor_file.h) share.  A file consists of a magic line that identifies the kind of file, a
-// head record, further records, and a final checksum of all that (backup.proto).
+// head record, further records, and a final checksum of everything before it (backup.proto).
 
 #include <cstdint>
 #include <cstdio>
