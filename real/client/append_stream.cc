@@ -13,7 +13,7 @@
 namespace holdfast::real {
 namespace {
 
-// Encoded and not yet sent: enough to keep a connection busy.
+// The stream encodes about this many bytes ahead, which is enough to keep a connection busy.
 constexpr std::size_t kOutBytes = 1 << 20;
 
 }  // namespace
@@ -76,7 +76,7 @@ void AppendStream::progress() {
 
 void AppendStream::connect() {
   const ClientOptions& options = queue_.route().options();
-  // The next call connects, so that none blocks for two deadlines.
+  // After a search, connecting is left to the next call, so that no call blocks for two deadlines.
   if (queue_.search_if_due(Client(options).dialer())) return;
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,

@@ -17,7 +17,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// A log of its own: what is appended under a key that it has is not appended again.
+// The fake members share one log, which ignores an append whose key it already has.
 class AppendStreamTest : public TestMembers {
  protected:
   AppendStreamTest() {
@@ -87,7 +87,7 @@ TEST_F(AppendStreamTest, FollowsTheCoordinator) {
   EXPECT_EQ(stream.connections(), 2u);
 }
 
-// The first connection ends after three answers; what was written is not written again.
+// The first connection ends after three answers.  Entries that were written are not written again.
 TEST_F(AppendStreamTest, SendsAgainWhatABrokenConnectionLeft) {
   int left = 3;
   answer(1, [&](const Request& request) -> std::optional<Response> {
@@ -115,7 +115,7 @@ TEST_F(AppendStreamTest, AnUnknownOutcomeIsAskedForAgain) {
     EXPECT_TRUE(result.has_value());
 }
 
-// Neither it nor another member is sent what is under way already.
+// The appends that are already in flight are not sent again, to this member or to another one.
 TEST_F(AppendStreamTest, AnOverloadedMemberIsAskedAgainAfterAPause) {
   int refusals = 4;
   answer(1, [&](const Request& request) -> std::optional<Response> {
@@ -145,11 +145,11 @@ TEST_F(AppendStreamTest, PausesForAnOverloadedMemberGrow) {
     EXPECT_EQ(result.error().kind, ErrorKind::kOverloaded) << "nothing was written";
     EXPECT_EQ(result.error().text, "as told");
   }
-  // Pauses of 5, 10, 20, ... ms, or half of it: not one for each 5 ms.
+  // The pauses double (up to 5, 10, 20, ... ms), so the stream does not ask every 5 ms.
   EXPECT_THAT(asked(), ::testing::Each(1));
   EXPECT_GE(asked().size(), 6u);
   EXPECT_LE(asked().size(), 3u * 10);
-  // It is well again.
+  // The member is no longer overloaded.
   answer(1, [this](const Request& request) { return write(request); });
   append_all(stream, 3);
   EXPECT_TRUE(results_.back().has_value());
@@ -169,7 +169,7 @@ TEST_F(AppendStreamTest, ARefusalThatStaysIsToldAndTheRestGoesOn) {
   EXPECT_TRUE(results_[2].has_value());
 }
 
-// It was written before the connection broke, and whoever is asked then does not take it.
+// The entry was written before the connection broke, and the next member refuses it.
 TEST_F(AppendStreamTest, ARefusalSaysNothingOfWhatWasSentBefore) {
   answer(1, [&](const Request& request) -> std::optional<Response> {
     write(request);
@@ -194,7 +194,7 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOver) {
   EXPECT_THAT(asked(), ElementsAre(1, 1, 1, 2, 2, 2));
 }
 
-// What it owed has expired, and it owes that all the same.
+// The member's unanswered requests have expired, but they still count towards its silence.
 TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
   answer(1, is_silent());
   options_.silence = Duration::milliseconds(60);
@@ -207,7 +207,7 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
   EXPECT_TRUE(results_.back().has_value());
 }
 
-// What has arrived meanwhile is looked at first.
+// The stream reads the answers that have arrived before it checks for silence.
 TEST_F(AppendStreamTest, AProgramThatWasBusyDoesNotTakeItsMemberForSilent) {
   options_.silence = kSilence;
   AppendStream stream(options_, kPatience);

@@ -22,18 +22,19 @@
 namespace holdfast::real {
 namespace {
 
-// Answers are as long as the member makes them: one page of entries.
+// The member decides how large an answer is (at most one page of entries), so this limit is
+// generous.
 constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 30;
 
 constexpr const char* kLate = "no answer in time";
 constexpr const char* kClosed = "the other side closed the connection";
 
-// What went wrong, after the call that failed with `code`.
+// Describes the errno value `code`.  EPROTO stands for a TLS error.
 std::string failure_text(int code) {
   return code == EPROTO ? "TLS: " + last_tls_error() : system_text(code);
 }
 
-// errno of a call of OpenSSL that did not succeed.
+// Translates a failed OpenSSL call into the result and the errno that send() or recv() would give.
 std::ptrdiff_t failed_call(SSL* session, int result) {
   switch (::SSL_get_error(session, result)) {
     case SSL_ERROR_WANT_READ:
@@ -59,7 +60,7 @@ int write_without_signal(BIO* socket, const char* bytes, int count) {
   return sent;
 }
 
-// OpenSSL's own socket raises SIGPIPE when the connection has ended, which kills the program.
+// OpenSSL's own socket BIO raises SIGPIPE on a closed connection, which would kill the program.
 const BIO_METHOD* socket_without_signals() {
   static const BIO_METHOD* const method = [] {
     const BIO_METHOD* const socket = ::BIO_s_socket();
@@ -144,7 +145,7 @@ ClientSocket::Error ClientSocket::secure(const Tls& tls, Instant deadline) {
   if (socket == nullptr) return "TLS: " + last_tls_error();
   ::BIO_set_fd(socket, fd_, BIO_NOCLOSE);
   ::SSL_set_bio(secured_.get(), socket, socket);
-  // A record and its length in one call of the kernel.
+  // With read-ahead, OpenSSL reads a record's header and body in one system call.
   ::SSL_set_read_ahead(secured_.get(), 1);
   while (true) {
     const int done = ::SSL_do_handshake(secured_.get());
@@ -241,7 +242,8 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
                                                                        Instant deadline,
                                                                        const TlsPtr& tls) {
   const auto fail = [&to](ErrorKind kind, const std::string& why) {
-    // The port for members refuses a client's certificate before it can say "wrong port".
+    // The port for members rejects a client's certificate before it can answer "wrong port", so the
+    // error suggests that cause.
     const char* const advice = why.find("unknown ca") != std::string::npos
                                    ? "; check that this is a client_address, and that "
                                      "tls.client_authority there signed this certificate"

@@ -18,7 +18,7 @@
 namespace holdfast::real {
 namespace {
 
-// Welcomes one client by TLS, and then closes the connection.
+// A fake member that welcomes one client over TLS, and then closes the connection.
 class BriefMember {
  public:
   explicit BriefMember(const Tls& tls) : listener_(::socket(AF_INET, SOCK_STREAM, 0)) {
@@ -41,7 +41,7 @@ class BriefMember {
 
   Address address() const { return {.host = "127.0.0.1", .port = port_}; }
 
-  // Until the connection is closed.
+  // Waits until the member has closed the connection.
   void wait() {
     if (thread_.joinable()) thread_.join();
   }
@@ -68,7 +68,7 @@ class BriefMember {
   std::thread thread_;
 };
 
-// With OpenSSL's own socket the second write would kill the program.
+// With OpenSSL's own socket BIO, the second write would kill the program with SIGPIPE.
 TEST(ClientSocket, AConnectionByTlsThatEndsIsAnErrorAndNoSignal) {
   const auto before = std::signal(SIGPIPE, SIG_DFL);
   const TestFolder folder("client_socket");

@@ -1,4 +1,4 @@
-// The client library against members that do what a test tells them.
+// These tests run the client library against fake members, whose answers each test sets.
 
 #include "real/client/client.h"
 
@@ -31,8 +31,8 @@ TEST_F(ClientTest, AnAppendFollowsRedirectsAndRemembersTheCoordinator) {
   EXPECT_THAT(asked(), ElementsAre(1, 3, 3));
 }
 
-// A member whose log has the positions 3 to 9, and an entry at 5 only.  It takes all the time that
-// it is given to say that nothing is new.
+// Answers as a member whose log has the positions 3 to 9, with an entry only at 5.  It uses up the
+// whole timeout before it reports that nothing is new.
 std::optional<Response> as_a_short_log(const Request& request) {
   const auto* const read = std::get_if<ReadRequest>(&request.body);
   if (read == nullptr) {
@@ -215,7 +215,7 @@ TEST_F(ClientTest, WithAllMembersDeadNothingWasWritten) {
 
 TEST_F(ClientTest, TheLastAttemptHidesNoReasonByItsDeadline) {
   verdict_ = Verdict::kCluster;
-  // The system takes calls for it; nobody answers them.
+  // The kernel accepts connections for this listener, but its loop never runs, so none is answered.
   EventLoop idle;
   const auto mute = TcpListener::open(
       idle, {"127.0.0.1", 0}, {.frame_bytes_max = 1, .queue_bytes_max = 1}, nullptr);
@@ -310,7 +310,7 @@ TEST_F(ClientTest, the_list_of_members_is_that_of_the_coordinator) {
     return list ? list->version : 0;
   };
   EXPECT_EQ(version(), 5u);
-  // Which may have less than who says so.
+  // The coordinator may know an older list than the member that names it.  The newer list wins.
   answer(2, knows(3));
   EXPECT_EQ(version(), 4u);
   answer(2, is_silent());

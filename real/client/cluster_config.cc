@@ -12,7 +12,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// All that a file may have; what only members read is for them to judge.
+// Reads the tables that a client needs.  The tables that only members read are accepted unchecked.
 class ClientReader : public ConfigReader {
  public:
   using ConfigReader::ConfigReader;
@@ -32,8 +32,8 @@ tl::expected<toml::table, ConfigErrors> load_toml(const std::string& file) {
       [&](const std::string& text) { return parse_toml(text, file); });
 }
 
-// None: the files are not all for one cluster.  A guess must not lead to another cluster, so a file
-// that cannot be read counts as a rival.
+// Picks the file that a client should use.  Returns nullopt unless all files are for one cluster.
+// An unreadable file may be for another cluster, so it also prevents a choice.
 std::optional<std::string> choose_for_client(const std::vector<std::string>& files) {
   std::optional<std::string> of_client;
   std::set<std::uint64_t> clusters;

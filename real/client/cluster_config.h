@@ -25,7 +25,7 @@ struct ConfigError {
   unsigned line = 0;
   // The key, such as "members[2].address".  Empty if the error concerns the whole file.
   std::string key;
-  // What is wrong, and what to do.
+  // The text says what is wrong, and what to do.
   std::string text;
 
   // Formats the error as "FILE:LINE: KEY: TEXT".

@@ -51,7 +51,7 @@ TEST_F(ClientConfig, AClientKnowsItsClusterFromTheFile) {
 }
 
 TEST_F(ClientConfig, TheFileOfAMemberWillDo) {
-  // What only a member reads is for it to judge.
+  // A client does not check the tables that only members read.
   const auto options = load_client_options(
       write(std::string(kSound) +
             "[member]\nid = 1\ndata_directory = \"data\"\n[tunables]\nof_a_later_release = 1\n"));
@@ -95,7 +95,7 @@ TEST_F(ClientConfig, FilesHaveLimits) {
   std::string key = "a";
   for (int i = 0; i < 300'000; ++i)
     key += ".a";
-  // No quote in the first line may hide the key.
+  // No form of quoting in the first line may hide the long key from the check.
   for (const char* first :
        {"", "# \"", R"(x = "\"")", R"(x = '\')", R"(x = """a"""")", "x = '''\"''''", "x = \"\""}) {
     for (const std::string& second : {key + " = 1", "[" + key + "]", "y = {" + key + " = 1}"}) {

@@ -11,10 +11,11 @@ namespace {
 
 constexpr std::size_t kNameBytesMax = 64;
 constexpr std::uint64_t kConfigBytesMax = 1 << 20;
-// Each nests a table.  toml++ limits only nested values, and walks the tables recursively.
+// Each dot in a key nests a table.  toml++ limits only the nesting of values, and walks tables
+// recursively, so too many dots would overflow the stack.
 constexpr std::size_t kKeyDotsMax = 1000;
 
-// Behind the comment or string that begins at `at`.
+// Returns the offset just past the comment or string that begins at `at`.
 std::size_t end_of_quoted(std::string_view text, std::size_t at) {
   const char mark = text[at];
   if (mark == '#') return std::min(text.find('\n', at), text.size());
@@ -27,7 +28,8 @@ std::size_t end_of_quoted(std::string_view text, std::size_t at) {
   return std::min(has_lines ? text.find_first_not_of(mark, at) : at + 1, text.size());
 }
 
-// The line on which the dots outside strings and comments exceed their limit; 0: they do not.
+// Returns the line on which the number of dots outside strings and comments exceeds kKeyDotsMax, or
+// 0 if it never does.
 std::uint32_t line_with_too_many_dots(std::string_view text) {
   std::size_t dots = 0;
   for (std::size_t at = 0; (at = text.find_first_of(".#\"'", at)) != std::string_view::npos;) {
@@ -139,7 +141,7 @@ std::optional<std::string> ConfigReader::text(const toml::table& in,
 std::string ConfigReader::absolute(const std::string& path) const {
   const auto folder = std::filesystem::absolute(file_).parent_path();
   const auto full = (folder / path).lexically_normal();
-  // As shells complete it, with a slash at the end.
+  // Shell completion leaves a slash at the end of a directory's name, which is removed here.
   return (full.has_filename() ? full : full.parent_path()).string();
 }
 
@@ -174,7 +176,7 @@ void ConfigReader::read_seeds(const toml::table& cluster) {
     const auto client_address = read_address(*seed, "client_address", Need::kRequired);
     if (address && client_address) cluster_.seeds.push_back({*address, *client_address});
   }
-  // A seed may also be a member.
+  // A seed may have the address of a member, so seeds do not count in the check for duplicates.
   addresses_.clear();
   enter("cluster");
 }
@@ -229,8 +231,9 @@ std::optional<Address> ConfigReader::read_address(const toml::table& member,
          "must have a port from 1 to 65535, so that others can connect to it");
     return std::nullopt;
   }
-  // Every machine has a loopback of its own.  Members and clients call each other, but a page may
-  // be meant for a tunnel.
+  // Members on different machines may have the same loopback http_address, because an operator may
+  // reach the page through a tunnel.  All other addresses are called from other machines, and must
+  // be unique.
   const bool is_loopback =
       address->host == "localhost" || address->host == "::1" || address->host.starts_with("127.");
   const auto machine = Address::parse(member["address"].value_or(std::string()));

@@ -19,7 +19,8 @@ tl::expected<std::unique_ptr<Session>, Failed> Session::open(const Address& to,
   return std::unique_ptr<Session>(new Session(std::move(*socket)));
 }
 
-// Nothing is due between two questions: whatever can be read is the end.
+// The member sends nothing between requests, so a readable socket means that the connection has
+// ended.
 bool Session::is_alive() const {
   return !socket_->is_readable();
 }
