@@ -18,7 +18,8 @@
 namespace holdfast::real {
 namespace {
 
-// What a frame between members holds per position besides the entry's bytes, at most, and once.
+// These are upper bounds on the overhead of a frame between members: for each position, and once
+// for the whole frame.
 constexpr std::size_t kPositionOverheadBytes = 256;
 constexpr std::size_t kFrameOverheadBytes = 64 << 10;
 
@@ -28,7 +29,8 @@ std::string text_of(const std::optional<Address>& address) {
   return address ? address->text() : "";
 }
 
-// For a name in [roles] that probably no client has; empty: it looks like a name.
+// Returns advice for a name in [roles] that probably matches no client, or an empty string if the
+// name looks right.
 std::string advice_on_name(std::string_view name) {
   if (name.empty() || name == Roles::kAnybody) return "";
   if (name.find('=') != std::string_view::npos)
@@ -49,7 +51,7 @@ bool is_web_origin(std::string_view text) {
   return !host.empty() && host.find_first_of("/*? ") == std::string_view::npos;
 }
 
-// What only a member reads, after what its clients read as well.
+// Reads a member's configuration: the tables that ConfigReader reads for clients, and the rest.
 class Loader : public ConfigReader {
  public:
   Loader(const toml::table& root, const std::string& file) : ConfigReader(root, file) {
@@ -79,7 +81,7 @@ class Loader : public ConfigReader {
     config_.warnings.push_back({config_.file, where.source().begin.line, key, text});
   }
 
-  // What else [cluster] has.
+  // Reads the keys of [cluster] that only members use.
   void load_choices(const toml::table& cluster) {
     if (const auto* const name = cluster.get_as<std::string>("name");
         name != nullptr && terminal_text(name->get()) != name->get()) {
@@ -97,7 +99,8 @@ class Loader : public ConfigReader {
     load_preference(cluster);
   }
 
-  // Whether its members exist, and none is named twice, NodeOptions::invalid() says.
+  // NodeOptions::invalid() checks later that the preferred members exist and that none is named
+  // twice.
   void load_preference(const toml::table& cluster) {
     config_.node.preference =
         ids(cluster, "preference", "a list of member ids, the most preferred first");
@@ -110,7 +113,8 @@ class Loader : public ConfigReader {
     const auto* listed = array(cluster, key, type, Need::kOptional);
     if (listed == nullptr) return all;
     for (const toml::node& entry : *listed) {
-      // No other type will do: toml++ would convert it, whatever comes out.
+      // value_exact() accepts only integers, whereas value() would convert other types to arbitrary
+      // ids.
       const std::int64_t id = entry.value_exact<std::int64_t>().value_or(0);
       if (id < 1 || id > static_cast<std::int64_t>(kMembersMax)) {
         fail(entry, "cluster." + key, "must be " + type);
@@ -219,7 +223,8 @@ class Loader : public ConfigReader {
     if (!id) return;
     const NodeId self{static_cast<std::uint8_t>(*id)};
     const auto& members = cluster().members;
-    // A table with a mistake is not among them, and that mistake is reported instead.
+    // `members` lacks any [[members]] table that has a mistake.  That mistake is reported instead
+    // of a missing id.
     const auto* const tables = root().get_as<toml::array>("members");
     const bool all_are_read = tables != nullptr && tables->size() == members.size();
     if (all_are_read && std::none_of(members.begin(), members.end(), [self](const auto& other) {
@@ -235,7 +240,8 @@ class Loader : public ConfigReader {
       if (listed.id == self) config_.self->reached = listed;
   }
 
-  // A machine that names its addresses.  [[members]] may list it too, once it has joined.
+  // Reads a [member] table that has addresses instead of an id.  Once the machine has joined,
+  // [[members]] may list it too.
   void load_by_address(const toml::table& member, const std::string& directory) {
     const auto written = [&](const char* key) -> std::optional<Address> {
       const auto address = Address::parse(member[key].value_or(std::string()));
@@ -244,10 +250,10 @@ class Loader : public ConfigReader {
     const auto& members = cluster().members;
     auto own = std::ranges::find(members, written("address"), &Config::Member::address);
     const bool is_listed = own != members.end();
-    // The list may spell its address differently.
+    // [[members]] may spell the machine's address differently, so its client_address is tried too.
     if (!is_listed)
       own = std::ranges::find(members, written("client_address"), &Config::Member::client_address);
-    // A member that moves may keep its other ports.
+    // A member that moves may keep its HTTP or gRPC address, which then identifies its table.
     for (const auto& [key, field] : {std::pair("http_address", &Config::Member::http_address),
                                      std::pair("grpc_address", &Config::Member::grpc_address)})
       if (own == members.end() && written(key))
@@ -314,7 +320,8 @@ class Loader : public ConfigReader {
         config_.roles->grant(static_cast<Role>(role), std::move(name));
       }
     }
-    // A client may have a copy of a member's file, with a [tls] of its own.
+    // The checks below apply only to members, because a client may use a copy of a member's file
+    // with its own [tls].
     if (!root().contains("member")) return;
     const auto& tls = cluster().tls;
     if (!tls) {
@@ -368,7 +375,8 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
-    // A file from before `catch_up_bytes` keeps the pace that it has set.
+    // A file that tunes the fetch settings but not `catch_up_bytes` may be older than that key, and
+    // must keep the pace of catch-up that it has set.
     const auto pace = [](const NodeOptions& o) {
       return std::tuple(
           o.fetch_pause, o.fetch_positions_max, o.fetch_bytes_max, o.fetches_in_flight);
@@ -386,7 +394,7 @@ class Loader : public ConfigReader {
     }
   }
 
-  // None: it is missing, or has no such value.
+  // Returns nullopt if the setting is missing or cannot be parsed.
   std::optional<std::int64_t> read(const toml::table& in, const Setting& setting) {
     const std::string key(setting.name);
     const std::int64_t max = setting.numbers.max;
@@ -408,7 +416,7 @@ class Loader : public ConfigReader {
     return value;
   }
 
-  // What only the whole can tell.
+  // Assembles the configuration, and makes the checks that involve several tables.
   void finish() {
     config_.cluster_name = cluster().name;
     config_.cluster = cluster().cluster;
@@ -441,10 +449,12 @@ class Loader : public ConfigReader {
       node.http_address = text_of(config_.self->reached.http_address);
       node.grpc_address = text_of(config_.self->reached.grpc_address);
       config_.give_id(config_.self->id);
-      // Also under the id of a founder, if that one has left.
+      // A machine that is not a founder is a newcomer.  It stays one even if it is later given the
+      // id of a founder that has left.
       node.newcomer = !node.membership.founders().contains(config_.self->id);
     }
-    // A machine that is among its own contacts takes its id from the file.
+    // A seed with this machine's address is left out, because a machine that finds itself among its
+    // contacts takes its id from the file.
     for (const ClusterConfig::Seed& seed : config_.seeds)
       if (seed.address.text() != node.address) node.contacts.push_back(seed.address.text());
     for (const NodeId id : node.preference) {
@@ -457,7 +467,8 @@ class Loader : public ConfigReader {
     }
     const std::string wrong = node.invalid();
     if (wrong.empty()) return;
-    // "KEY: what is wrong"; several keys may be named, and none may stand in the file.
+    // The error has the form "KEY: what is wrong".  It may name several keys, and the file may
+    // contain none of them.
     const std::string key = wrong.substr(0, wrong.find_first_of(":,"));
     const std::string text = wrong.substr(wrong.find(':') + 2);
     const std::string table = key == "preference" ? "cluster" : "tunables";
@@ -466,7 +477,7 @@ class Loader : public ConfigReader {
   }
 
   Config config_;
-  // Empty: [[members]] lists them.
+  // If this is empty, the founders are the members in [[members]].
   std::vector<NodeId> founders_;
 };
 
@@ -523,7 +534,7 @@ NodeOptions Config::member_options() const {
 std::size_t Config::member_frame_bytes_max() const {
   const std::size_t fetched = node.entry_bytes_max + node.fetch_bytes_max +
                               node.fetch_positions_max * kPositionOverheadBytes;
-  // An answer may come with a list of members.
+  // A catch-up answer may also carry a member list.
   const std::size_t list = std::min(node.entry_bytes_max, 4 * kFrameOverheadBytes);
   return std::max(fetched, node.catch_up_answer_bytes() + list) + kFrameOverheadBytes;
 }
@@ -549,7 +560,8 @@ tl::expected<ClientOptions, std::string> Config::client_options() const {
   if (!options || !self || self->reached.client_address.port == 0) return options;
   const Address& own = self->reached.client_address;
   if (std::ranges::count(members, own, &Member::client_address) != 0) return options;
-  // A machine that has joined knows a newer list than its file; a listener may not.
+  // A machine that has joined knows a newer member list than its file, so clients ask it first.  A
+  // listener may be behind, so they ask it last.
   const NodeId id = std::ranges::count(members, self->id, &Member::id) == 0 ? self->id : NodeId{};
   auto& known = options->members;
   known.insert(id == NodeId{} ? known.end() : known.begin(), {id, own});
@@ -565,7 +577,8 @@ tl::expected<Config, ConfigErrors> load_config(const std::string& file) {
 tl::expected<Config, ConfigErrors> parse_config(std::string_view text, const std::string& file) {
   auto root = parse_toml(text, file);
   if (!root) return tl::unexpected(root.error());
-  // Nowhere else: a path may hold these characters, and [[members]] is the same for all machines.
+  // ${HOSTNAME} is expanded only in these keys, because a path may contain those characters, and
+  // [[members]] is the same for all machines.
   for (const char* const key : {"address", "client_address", "http_address", "grpc_address"}) {
     if (auto* const address = (*root)["member"][key].as_string())
       address->get() = with_host_name(address->get());

@@ -1,4 +1,4 @@
-// A configuration is written by hand, and may be anything.
+// Fuzzes the configuration parser.  People write these files by hand, so they may contain anything.
 
 #include <cstdint>
 #include <string_view>
@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const auto config = parse_config(bytes, "/etc/holdfast.toml");
   if (config) {
-    // What is taken is whole.
+    // An accepted configuration must be complete and valid.
     HOLDFAST_CHECK(!config->members.empty());
     HOLDFAST_CHECK(config->node.invalid().empty());
     HOLDFAST_CHECK(config->member_frame_bytes_max() > config->node.entry_bytes_max);

@@ -38,7 +38,7 @@ std::string replaced(std::string text, const std::string& what, const std::strin
   return text.replace(at, what.size(), with);
 }
 
-// All errors, one per line.
+// Returns all errors, one per line.
 std::string errors_of(const std::string& text) {
   const auto config = parse_config(text, "/etc/holdfast/m.toml");
   if (config) return "no error";
@@ -78,7 +78,7 @@ reserve = "3MiB"
   EXPECT_EQ(config->node.membership.digest(), Membership({NodeId{1}, NodeId{2}}).digest());
   EXPECT_EQ(config->node.elections, Elections::kByElector);
   EXPECT_EQ(config->node.window, 8u);
-  // What others may have longer must not be shorter here.
+  // Every member uses the maximum, so that none remembers keys for fewer positions than another.
   EXPECT_EQ(config->member_options().key_positions, 65'536u);
   EXPECT_EQ(config->node.entry_bytes_max, 64u << 10);
   EXPECT_EQ(config->node.resend_min, Duration::milliseconds(20));
@@ -137,7 +137,7 @@ TEST(Config, FilesThatCannotBeReadAreNamed) {
   EXPECT_EQ(error_of("/nowhere/m.toml"),
             "/nowhere/m.toml: cannot be read: No such file or directory");
   EXPECT_EQ(error_of("/"), "/: cannot be read: Is a directory");
-  // An empty one can.
+  // An empty file can be read, and fails only for its missing tables.
   EXPECT_EQ(error_of("/dev/null"),
             "/dev/null:1: cluster: is missing; it must be a table: [cluster]");
 }
@@ -295,7 +295,7 @@ TEST(Config, a_machine_that_may_join_has_addresses_and_no_id) {
   EXPECT_EQ(config->self->reached.client_address.text(), "127.0.0.1:7109");
   EXPECT_TRUE(config->node.newcomer);
   EXPECT_THAT(config->node.contacts, ::testing::ElementsAre("127.0.0.1:7001", "127.0.0.1:7002"));
-  // It may get the id of a founder that has left.
+  // The machine stays a newcomer even if it gets the id of a founder that has left.
   config->give_id({2});
   EXPECT_TRUE(config->node.newcomer);
   EXPECT_EQ(config->node.self, NodeId{2});

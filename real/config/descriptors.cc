@@ -9,7 +9,8 @@
 namespace holdfast::real {
 namespace {
 
-// As many as a port has when descriptors are no matter, and as few as it can work with.
+// A port's limit of connections is at most its maximum here, however many descriptors there are,
+// and at least kMin, which a port needs to work.
 constexpr std::uint64_t kClientsMax = 8192;
 constexpr std::uint64_t kGrpcMax = 1024;
 constexpr std::uint64_t kStrangersMax = 64;
@@ -22,7 +23,7 @@ std::uint64_t descriptor_limit() {
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : 0;
 }
 
-// What cannot be raised is shared out as it is.
+// A failure is ignored, because connection_limits_for() divides up whatever limit is in effect.
 void raise_descriptor_limit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
@@ -30,13 +31,13 @@ void raise_descriptor_limit() {
   maybe(::setrlimit(RLIMIT_NOFILE, &limit) == 0);
 }
 
-// LevelDB keeps a fifth for tables at most, and some ten files; members call each other on a few
-// connections each.
+// The shares leave room for LevelDB, which keeps at most a fifth of the descriptors for tables and
+// about ten for other files, and for the few connections to each other member.
 ConnectionLimits connection_limits_for(std::uint64_t descriptors) {
   const auto share = [descriptors](std::uint64_t part, std::uint64_t most) {
     return static_cast<std::size_t>(std::clamp(descriptors / part, kMin, most));
   };
-  // Beyond what is wanted, nothing else grows much.
+  // Clients get half of the descriptors beyond kDescriptorsWanted, because little else needs more.
   const std::uint64_t spare = descriptors - std::min(descriptors, kDescriptorsWanted);
   return {.clients = std::min(share(8, kDescriptorsWanted / 8) + spare / 2, kClientsMax),
           .grpc = share(16, kGrpcMax),

@@ -28,7 +28,7 @@ TEST(Descriptors, LeaveRoomForTheStore) {
     const ConnectionLimits connection_limits = connection_limits_for(descriptors);
     const std::uint64_t all = connection_limits.clients + connection_limits.grpc +
                               5 * connection_limits.strangers + connection_limits.http;
-    // A fifth for tables, and what there is besides.
+    // A fifth of the descriptors must remain for LevelDB's tables, and 60 for everything else.
     ASSERT_LE(all + descriptors / 5 + 60, descriptors) << descriptors;
   }
   EXPECT_EQ(connection_limits_for(0),

@@ -78,7 +78,7 @@ std::string_view advice_for(const StoreError& error) {
     return "raise the limit of the size of files (LimitFSIZE=, ulimit -f), and start the member "
            "again";
   }
-  // Host::stop(), for a reason that need not be the disk.
+  // This text comes from Host::stop(), whose cause need not be the disk.
   if (error.text.starts_with("the state machine stopped") && !says(EIO))
     return "remove the cause that the state machine names, and start the member again";
   return advice_for(error.kind);

@@ -51,7 +51,7 @@ bool is_plain(char c) {
          std::string_view("-_.:/+[]").find(c) != std::string_view::npos;
 }
 
-// What came over the network must not be able to forge a line.
+// Quotes and escapes a value, so that text from the network cannot forge a log line.
 std::string in_quotes(std::string_view value) {
   if (!value.empty() && std::all_of(value.begin(), value.end(), is_plain)) {
     return std::string(value);

@@ -27,7 +27,7 @@ TEST(TextJournal, LinesOfJsonAreObjects) {
   EXPECT_EQ(
       TextJournal::json_line("t", Level::kWarning, "e", {{"v", "a\"\n"}, {"n", "5"}}),
       "{\"time\":\"t\",\"level\":\"warning\",\"event\":\"e\",\"v\":\"a\\\"\\n\",\"n\":\"5\"}");
-  // What is no UTF-8.
+  // Invalid UTF-8 becomes the replacement character.
   EXPECT_EQ(TextJournal::json_line("", Level::kInfo, "e", {{"v", "\xff"}}),
             "{\"level\":\"info\",\"event\":\"e\",\"v\":\"\xEF\xBF\xBD\"}");
 }

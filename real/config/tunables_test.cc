@@ -25,7 +25,7 @@ address = "127.0.0.1:7001"
 client_address = "127.0.0.1:7101"
 )";
 
-// What a member with this configuration uses, by the catalogue.
+// Returns the value of each of NodeOptions::settings() that a member with this configuration uses.
 std::vector<std::int64_t> values_of(const std::string& text) {
   const auto config = parse_config(text, "m.toml");
   std::vector<std::int64_t> values;
@@ -41,7 +41,7 @@ struct WrongSetting {
   const char* said;
 };
 
-// Programs show these messages.
+// The exact texts are checked, because programs show these messages to users.
 TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
   constexpr WrongSetting kMistakes[] = {
       {"window", 0, "window: must be 1 to 4096 positions"},
@@ -54,7 +54,7 @@ TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
       {"reads_in_flight_max", 0, "reads_in_flight_max: must be at least 1"},
       {"heartbeat_interval", 0, "heartbeat_interval: must be positive"},
       {"election_timeout", 0, "election_timeout: must be at least 3 heartbeat_interval"},
-      // Only configurations have other bounds.
+      // NodeOptions accepts these values.  Only configuration files have stricter bounds.
       {"unwritten_bytes_max", -1, ""},
       {"fetch_delay", 0, ""},
   };
@@ -76,7 +76,7 @@ TEST(Tunables, TheirReferenceIsATableWithTheDefaults) {
   EXPECT_THAT(all, HasSubstr("(at most 1h)\nfetch_pause = \"8ms\"\n"));
 }
 
-// The cells of a line "| a | b | c |".
+// Returns the cells of a table row like "| a | b | c |".
 std::vector<std::string> cells_of(const std::string& line) {
   std::vector<std::string> cells;
   std::istringstream in(line.substr(1));
@@ -85,7 +85,7 @@ std::vector<std::string> cells_of(const std::string& line) {
   return cells;
 }
 
-// "`a`, `b`" are two.
+// Splits a cell like "`a`, `b`" into its items.
 std::vector<std::string> items_of(const std::string& cell) {
   std::vector<std::string> items;
   std::istringstream in(cell);
