@@ -16,7 +16,7 @@ namespace {
 
 class BallastTest : public ::testing::Test {
  protected:
-  // Bytes of the disk that the file takes; -1: it is not there.
+  // Returns the disk space that the file takes, or -1 if it does not exist.
   std::int64_t taken() const {
     struct stat status {};
 
@@ -40,7 +40,7 @@ TEST_F(BallastTest, IsThereWhileThereIsSpaceAndGivesItBackWhenThereIsNone) {
   ballast.balance(Ballast::kRemovedBelow - 1);
   EXPECT_EQ(taken(), -1);
   EXPECT_EQ(journal_.count("ballast_removed"), 1u);
-  // What it gave back is no reason to take it again.
+  // The space that the ballast has freed is not a reason to create it again.
   EXPECT_EQ(ballast.balance(Ballast::kRemovedBelow + Ballast::kBytes), Ballast::kRemovedBelow)
       << "nor is it for appends";
   EXPECT_EQ(taken(), -1);

@@ -25,7 +25,7 @@ namespace {
 constexpr int kBackgroundNice = 10;
 
 thread_local bool bypasses_cache = false;
-// The file that this thread has last dropped from the cache.
+// This is the file that the thread has last dropped from the kernel's cache.
 thread_local const void* dropped_file = nullptr;
 
 int result(int done) {
@@ -37,7 +37,7 @@ class MachineFile : public OpenFile {
   MachineFile(int descriptor, SyncGaps& gaps) : descriptor_(descriptor), gaps_(gaps) {}
 
   ~MachineFile() override {
-    // The next file may get the same address.
+    // The next MachineFile may be allocated at the same address.
     if (dropped_file == this) dropped_file = nullptr;
     ::close(descriptor_);
   }
@@ -46,7 +46,8 @@ class MachineFile : public OpenFile {
   MachineFile& operator=(const MachineFile&) = delete;
 
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const final {
-    // The whole table, because the kernel keeps cached pieces that a range covers only in part.
+    // The whole table is dropped, because the kernel keeps cached pages that a range covers only in
+    // part.
     if (bypasses_cache && std::exchange(dropped_file, this) != this)
       (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
     *got = 0;
@@ -85,7 +86,7 @@ class MachineFile : public OpenFile {
         static_cast<off_t>(from),
         static_cast<off_t>(to - from),
         how == WriteBack::kBegin ? SYNC_FILE_RANGE_WRITE : SYNC_FILE_RANGE_WRITE | wait));
-    // Not every file system has it.
+    // Some file systems do not implement sync_file_range().
     return error == ENOSYS ? 0 : error;
   }
 
@@ -101,11 +102,12 @@ class MachineFile : public OpenFile {
   SyncGaps& gaps_;
 
  private:
-  // Since the last sync.
+  // This counts the bytes written since the last sync.
   std::uint64_t written_ = 0;
 };
 
-// Goes to the disk between the syncs of other files, if there is time between them.
+// A file that is written to the disk in the gaps between the syncs of other files, if there are
+// gaps.
 class PatientFile final : public MachineFile {
  public:
   PatientFile(const std::string& path, int descriptor, SyncGaps& gaps)
@@ -121,7 +123,8 @@ class PatientFile final : public MachineFile {
   PatientFile& operator=(const PatientFile&) = delete;
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
-    // At this pace a table is complete when half of the next one is in the log.
+    // At this pace the table is complete when the write-ahead log holds half of the next table's
+    // data.
     const bool gap = how == WriteBack::kBegin && gaps_.wait(synced_before_ + to / 2);
     const int error = MachineFile::write_back(from, to, gap ? WriteBack::kFinish : how);
     return error == 0 && gap ? empty_cache() : error;
@@ -134,18 +137,18 @@ class PatientFile final : public MachineFile {
     return path.substr(0, path.rfind('/') + 1) + "CURRENT";
   }
 
-  // The disk's own; otherwise the next sync of a log would wait for that.  A sync of this file
-  // would also write its metadata, which can wait until it is complete.
+  // Flushes the disk's own write cache, so that the next sync of the write-ahead log need not wait
+  // for it.  Syncing this file would also write its metadata, which can wait until it is complete.
   int empty_cache() const { return unchanged_ < 0 ? 0 : result(::fdatasync(unchanged_)); }
 
-  // By other files, when this one was opened.
+  // Other files had synced this many bytes when this file was opened.
   const std::uint64_t synced_before_;
-  // A file on the same disk without unsynced data, or -1.
+  // This descriptor refers to a file on the same disk that has no unsynced data, or is -1.
   const int unchanged_;
 };
 
-// LevelDB's own kind, so that it also excludes databases that this process opened without this
-// port.
+// This is LevelDB's own lock, so it also excludes databases that this process opened without the
+// Files port.
 class Lock final : public HeldLock {
  public:
   explicit Lock(leveldb::FileLock* lock) : lock_(lock) {}
@@ -225,7 +228,8 @@ class MachineFiles final : public Files {
 
   void schedule(void (*work)(void*), void* argument) override {
     leveldb::Env* const machine = leveldb::Env::Default();
-    // There is one background thread.  If this fails, it only costs speed.
+    // LevelDB has one background thread, so its priority is lowered once.  A failure only costs
+    // speed.
     if (!gives_way_.exchange(true)) {
       machine->Schedule([](void*) { (void)::setpriority(PRIO_PROCESS, 0, kBackgroundNice); },
                         nullptr);
@@ -250,7 +254,7 @@ void bypass_file_cache(bool is_on) {
 }
 
 Files& machine_files() {
-  // LevelDB's background thread may still use it when the process ends.
+  // The object is never destroyed, because LevelDB's background thread may still use it at exit.
   static Files* const files = new BallastedFiles(*new MachineFiles, Ballast::give_up_for);
   return *files;
 }

@@ -103,7 +103,7 @@ WriteBatch entries(std::uint64_t first, std::uint64_t count, std::size_t bytes) 
   return batch;
 }
 
-// Run it in a separate process: it limits the size of files.
+// Call this function in a separate process, because it limits the size of files.
 void write_until_full(const std::string& log) {
   std::signal(SIGXFSZ, SIG_IGN);
   const auto store = storage::make_durable_store(machine_files(), log);
@@ -111,7 +111,7 @@ void write_until_full(const std::string& log) {
   constexpr rlim_t kLimit = 400 << 10;
   const rlimit limit{.rlim_cur = kLimit, .rlim_max = kLimit};
   if (::setrlimit(RLIMIT_FSIZE, &limit) != 0) std::exit(3);
-  // There is room for the first zeros, but not for the next.
+  // The limit has room for the zeros that the store preallocates first, but not for the next ones.
   std::uint64_t next = 0;
   while (store->write(entries(next, 1, 4000)))
     ++next;

@@ -12,7 +12,7 @@
 namespace holdfast::real {
 
 PeriodicSync::PeriodicSync(std::string path, Duration period) : path_(std::move(path)) {
-  // The program's signals must go to its own threads.
+  // The new thread blocks all signals, so that they go to the application's own threads.
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
@@ -41,7 +41,7 @@ void PeriodicSync::run(Duration period) {
 
 void PeriodicSync::sync() {
   const int file = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
-  // The process may be short of descriptors for a while.
+  // The process may be short of descriptors for a while, so the next period tries again.
   if (file < 0) return note_change();
   if (::fdatasync(file) != 0) error_ = errno;
   ::close(file);

@@ -16,7 +16,7 @@ Instant ago(Duration time) {
   return Instant::at(monotonic_now().ns() - time.ns());
 }
 
-// `took` each, with `gap` before each; the last ends now.
+// Reports many syncs that each last `took` and follow a pause of `gap`.  The last one ends now.
 void sync_often(SyncGaps& gaps, Duration took, Duration gap) {
   constexpr int kSyncs = 100;
   Instant ended = ago((took + gap) * kSyncs);
@@ -27,7 +27,7 @@ void sync_often(SyncGaps& gaps, Duration took, Duration gap) {
   }
 }
 
-// Goes on with quick ones, for as long as it lives.
+// Keeps reporting quick syncs from another thread until it is destroyed.
 class BusyLog {
  public:
   explicit BusyLog(SyncGaps& gaps)
