@@ -47,7 +47,7 @@ tl::unexpected<StoreError> fail(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
 }
 
-// With the cause, by which the exit code and the advice are chosen.
+// Makes an error from the errno value `code`, which determines the exit code and the advice.
 tl::unexpected<StoreError> fail(int code, const std::string& what, const char* next = "") {
   if (code == ENOSPC || code == EDQUOT) {
     return fail(StoreError::Kind::kFull, what + ": " + system_text(code));
@@ -55,14 +55,14 @@ tl::unexpected<StoreError> fail(int code, const std::string& what, const char* n
   return fail(StoreError::Kind::kIo, what + ": " + system_text(code) + next);
 }
 
-// There while a directory is filled from elsewhere.
+// This file exists while a restore or an import fills the directory.
 constexpr const char* kFilling = "filling";
-// There once the log stores its members.  Release 0.2.0 passes over it, but compares all of
-// `identity`, so this cannot be a line of that file.
+// This file exists once the log stores its members.  It cannot be a line of `identity`, because
+// release 0.2.0 compares that whole file, whereas it ignores this one.
 constexpr const char* kListed = "listed";
 
-// What a member leaves in its directory, what a file system puts into its root, and earlier
-// contents that the steps of a restore have moved away.
+// Returns true for the names that a data directory may contain: a member's own files, the file
+// system's lost+found, and old contents that the steps of a restore have moved aside.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "flight" || name == "flight.crashed" || name == "flight.killed" ||
@@ -70,7 +70,7 @@ bool is_ours(const std::string& name) {
          name.starts_with("old.");
 }
 
-// The directory itself may be a mount point, and may hold earlier contents.
+// The advice is not to remove the whole directory, which may be a mount point or hold old contents.
 std::string refill_advice(const std::string& path) {
   return "remove `log` and `filling` from " + path + ", and repeat the restore or import";
 }
@@ -87,7 +87,7 @@ StoreResult<void> make_directory(const std::string& path) {
                 path + ": cannot be created",
                 "; create its parent directory, and give this user write permission there");
   }
-  // In one that a member has used, a strange file does no harm.
+  // An unknown file does no harm in a directory that a member has already used.
   const bool is_used = fs::exists(path + "/identity", error);
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
@@ -105,16 +105,17 @@ StoreResult<void> make_directory(const std::string& path) {
   return {};
 }
 
-// The first line of `identity`: the version of the directory.  Before, LevelDB's logs were files as
-// it writes them (storage/files/log_sectors.h); such a directory is taken, and becomes one of this
-// version.
+// The first line of `identity` gives the version of the directory.  In version 1, LevelDB's logs
+// have its own layout, not that of storage/files/log_sectors.h.  take() accepts such a directory,
+// and converts it to version 2.
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
-// Of a directory whose log may have records of format 3.  Release 0.2.0 would call them damaged.
+// Version 3 marks a directory whose log may have records of format 3, which release 0.2.0 would
+// report as damaged.
 constexpr std::string_view kVersion3 = "holdfast 3\n";
 constexpr std::uint64_t kLatestVersion = 3;
 
-// That of 255 members has about 1 KiB.
+// The `identity` of a cluster with 255 members has about 1 KiB.
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
 
 std::string founders_line(const Membership& founders) {
@@ -124,7 +125,7 @@ std::string founders_line(const Membership& founders) {
   return text.append("\n");
 }
 
-// None: that line is missing or damaged.
+// Returns the founders in `identity`, or nullopt if their line is missing or damaged.
 std::optional<Membership> founders_of(const std::string& identity) {
   const std::string key = "\nmembers ";
   const std::size_t at = identity.find(key);
@@ -138,24 +139,23 @@ std::optional<Membership> founders_of(const std::string& identity) {
   return ids.empty() ? std::nullopt : std::optional(Membership(std::move(ids)));
 }
 
-// The lines of `identity` between the version and the founders.
+// Returns the lines of `identity` between the version and the founders.
 std::string owner_lines(std::uint64_t cluster, std::uint64_t log, NodeId member) {
   return "cluster " + std::to_string(cluster) + "\nlog " + std::to_string(log) + "\nmember " +
          std::to_string(int{member.value});
 }
 
-// The content of `identity`.
 std::string identity_of(const Config& config) {
   return std::string(kVersion) + owner_lines(config.cluster, config.log, config.self->id) +
          founders_line(config.node.membership);
 }
 
-// Without the line of those who founded the log, which a machine that joins may not know.
+// Cuts off the line with the founders, because a machine that joins may not know them.
 std::string without_founders(const std::string& identity) {
   return identity.substr(0, identity.find("\nmembers"));
 }
 
-// The first line of `found` that is not as in `own`: both, for an error.
+// Quotes the first line in which `found` and `own` differ, for an error message.
 std::string difference(const std::string& found, const std::string& own) {
   std::istringstream theirs(found);
   std::istringstream ours(own);
@@ -168,7 +168,7 @@ std::string difference(const std::string& found, const std::string& own) {
   return "\"" + their_line + "\", but the configuration says \"" + our_line + "\"";
 }
 
-// The content of a file; none: there is no such file.
+// Returns the file's contents, or nullopt if the file does not exist.
 StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   const auto failed = [&path](int code) {
     return fail(
@@ -180,7 +180,7 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::nullopt;
   if (fd < 0) return failed(errno);
-  // A scrub must read the device.
+  // The cached pages are dropped, because a scrub must read from the device.
   (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   auto content = read_to_end(fd, kIdentityBytesMax);
   ::close(fd);
@@ -188,7 +188,8 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   return std::move(*content);
 }
 
-// Whether the directory is of the version before.
+// Checks the file `identity` against `own`.  Returns true if the directory has version 1, and so
+// must be converted.
 StoreResult<bool> check_identity(const std::string& path,
                                  const std::string& own,
                                  bool is_newcomer) {
@@ -222,7 +223,7 @@ StoreResult<bool> check_identity(const std::string& path,
                   ". Neither can be changed later: configure the right directory");
 }
 
-// All of `bytes`, durably, under `path`.  Returns 0 or the error number.
+// Writes `bytes` to the file `path` and syncs it.  Returns 0 or an errno value.
 int write_file(const std::string& path, const std::string& bytes) {
   std::unique_ptr<OpenFile> file;
   int code = machine_files().open(path, Opening::kEmpty, &file);
@@ -230,20 +231,20 @@ int write_file(const std::string& path, const std::string& bytes) {
   return code == 0 ? file->sync() : code;
 }
 
-// What `identity` must hold in each directory that this process has taken.  The event loop and the
-// threads of the store all use the file, and hold the mutex meanwhile.
+// The expected contents of `identity` for each directory that this process has taken.  The event
+// loop and the storage threads all access that file, and hold the mutex while they do.
 struct KnownIdentities {
   std::mutex mutex;
   std::map<std::string, std::optional<std::string>> by_directory;
 };
 
 KnownIdentities& known_identities() {
-  // A member may still run while the process ends.
+  // The object is never destroyed, because a member may still run at exit.
   static auto* const known = new KnownIdentities;
   return *known;
 }
 
-// The file has no checksum, so a finding says what was right.
+// `identity` has no checksum, so the note of the damage records the correct lines.
 constexpr std::string_view kIdentityChanged = "/identity: has changed; its lines were ";
 
 std::string quoted_lines(std::string lines) {
@@ -251,7 +252,7 @@ std::string quoted_lines(std::string lines) {
   return '"' + lines + '"';
 }
 
-// Fails if `identity` is not what it was before a scrub found it changed.
+// Fails if a scrub has found `identity` changed, and the file has not been repaired since.
 StoreResult<void> check_noted_identity(const std::string& path, const std::string& found) {
   const std::string noted = damage_noted_in(path).value_or("");
   if (noted.find(kIdentityChanged) == std::string::npos ||
@@ -261,7 +262,7 @@ StoreResult<void> check_noted_identity(const std::string& path, const std::strin
   return fail(StoreError::Kind::kCorrupt, "the member has found damage earlier: " + noted);
 }
 
-// Call this when the directory has been locked.
+// Remembers the contents of `identity` for later scrubs.  Requires: the directory is locked.
 StoreResult<void> learn_identity(const std::string& path) {
   KnownIdentities& known = known_identities();
   const std::lock_guard lock(known.mutex);
@@ -271,7 +272,7 @@ StoreResult<void> learn_identity(const std::string& path) {
   return *found ? check_noted_identity(path, **found) : StoreResult<void>();
 }
 
-// A missing file is no damage, because a start writes it.
+// A missing `identity` is not damage, because the next start writes it.
 StoreResult<void> scrub_identity(const std::string& path) {
   KnownIdentities& known = known_identities();
   const std::lock_guard lock(known.mutex);
@@ -284,7 +285,8 @@ StoreResult<void> scrub_identity(const std::string& path) {
               path + std::string(kIdentityChanged) + quoted_lines(*expected));
 }
 
-// Replaces `identity` by what `edit` makes of its content, which is `fallback` if there is no file.
+// Replaces `identity` with the result of `edit`, which gets the file's contents, or `fallback` if
+// the file does not exist.
 StoreResult<void> edit_identity(const std::string& path,
                                 const std::string& fallback,
                                 const std::function<std::string(const std::string&)>& edit) {
@@ -462,7 +464,8 @@ StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
   return write_identity();
 }
 
-// Not synced, because it is called on the event loop, and again at every start.
+// The file is not synced, because this function runs on the event loop, and every start calls it
+// again.
 void DataDirectory::note_list() const {
   const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
   if (fd >= 0) ::close(fd);
@@ -500,7 +503,7 @@ DataDirectory::DataDirectory(DataDirectory&& other) noexcept
       lock_(std::exchange(other.lock_, -1)) {}
 
 DataDirectory::~DataDirectory() {
-  // The kernel lets go of the lock; the file stays.
+  // Closing the descriptor releases the lock.  The lock file stays.
   if (lock_ >= 0) ::close(lock_);
 }
 
@@ -517,11 +520,12 @@ std::optional<NodeId> given_id(const Config& config) {
   return id == NodeId{} ? std::nullopt : std::optional(id);
 }
 
-// No edit of the file changes a quorum.  A member counts the list in its log if there is one, and
-// else `node.membership`.  For a founder that is always what `identity` says: either it is taken
-// from there, or take() refuses the difference.  The store then compares its own digest as well.
-// Any other machine is a newcomer, which has no vote until the log gives it a list.  So `listed`
-// decides only whether a difference is reported, and may be early, late or missing.
+// No edit of the configuration can change a quorum.  A member counts votes by the list in its log
+// if there is one, and otherwise by `node.membership`.  For a founder, that always equals the
+// founders in `identity`: either it is taken from there, or take() refuses the difference.  The
+// store also compares its own digest.  Any other machine is a newcomer, which has no vote until the
+// log gives it a list.  So the file `listed` decides only whether a difference is reported, and it
+// may be written early, late or never.
 Config with_given_id(Config config) {
   if (!config.self) return config;
   const std::string path = config.self->data_directory;
@@ -534,7 +538,8 @@ Config with_given_id(Config config) {
     config.give_id(id);
   NodeOptions& node = config.node;
   if (config.self->id != id || (node.newcomer && !is_founder)) return config;
-  // Then cluster.founders can only be left over from before a restore.
+  // If [[members]] lists exactly the founders, a different cluster.founders can only be left over
+  // from before a restore.
   const bool lists_founders = is_founder && config.listed_ids().digest() == founders->digest() &&
                               config.member(id).address == config.self->reached.address;
   std::error_code error;
@@ -545,8 +550,8 @@ Config with_given_id(Config config) {
 }
 
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
-  // What multiples of the golden ratio (40503/65536) have behind the point keeps apart, however
-  // many there are.
+  // The fractional parts of multiples of the golden ratio (40503/65536) are evenly spread for any
+  // number of members.
   const std::uint64_t fraction = member.value * 40503u % 65536;
   return write_buffer_bytes + write_buffer_bytes * fraction / (2 * 65536);
 }

@@ -81,9 +81,9 @@ StoreResult<void> verify_identity(const std::string& path, const std::optional<M
 // directory.  Returns nullopt if it has not been given one yet.
 std::optional<NodeId> given_id(const Config& config);
 
-// Returns `config` with what its directory knows better: the id, if the configuration names none,
-// and the founders (docs/reference/configuration.md, The file and the directory).  What contradicts
-// the directory stays, for DataDirectory::take() to refuse.  Idempotent.
+// Returns `config`, corrected from its directory: the id, if the configuration names none, and the
+// founders (docs/reference/configuration.md, The file and the directory).  Settings that contradict
+// the directory stay, so that DataDirectory::take() refuses them.  Idempotent.
 Config with_given_id(Config config);
 
 // Returns the size of LevelDB's memtable for this member, between 1 and 1.5 times

@@ -107,7 +107,8 @@ TEST_F(DataDirectoryTest, OfAnotherMemberOrClusterIsRefusedByName) {
 
 TEST_F(DataDirectoryTest, AnIdentityThatCannotBeReadIsNotTakenForNone) {
   ASSERT_TRUE(initialise(config()).has_value());
-  // Whoever runs as root reads any file, but nobody reads a directory as one.
+  // A directory replaces the file, because root can read any file, but cannot read a directory as
+  // one.
   fs::remove(path() + "/identity");
   fs::create_directory(path() + "/identity");
   const auto taken = DataDirectory::take(config());
@@ -143,7 +144,7 @@ TEST_F(DataDirectoryTest, OneOfTheVersionBeforeBecomesOneOfThis) {
   EXPECT_EQ(read_bytes(path() + "/identity"), own);
 }
 
-// A directory that was never marked, such as one of Mesos: the log itself says whose it is.
+// In a directory without `identity`, such as one imported from Mesos, the log names its owner.
 TEST_F(DataDirectoryTest, WithoutAnIdentityTheLogDecides) {
   ASSERT_TRUE(initialise(config()).has_value());
   fs::remove(path() + "/identity");
@@ -175,7 +176,7 @@ TEST(MemtableBytes, KeepApartInClustersOfAnySize) {
     EXPECT_GE(*sizes.begin(), kBytes);
     EXPECT_LE(*sizes.rbegin(), kBytes * 3 / 2);
     ASSERT_EQ(sizes.size(), static_cast<std::size_t>(members)) << "two have the same";
-    // A third as far as they could be.
+    // The sizes are at least a third as far apart as an even spread would put them.
     for (auto size = sizes.begin(); std::next(size) != sizes.end(); ++size)
       EXPECT_GE(*std::next(size) - *size, kBytes / 6 / members) << members << " members";
   }

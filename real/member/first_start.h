@@ -7,8 +7,8 @@
 // The first start has one hazard: it takes the loss of all directories for a new cluster.  Here a
 // founder leaves EMPTY that way only with a permit, and none votes before all have left EMPTY.  A
 // permit lasts for one process, which has one directory.  So after such a loss no log begins until
-// somebody has run the command again at every founder.  While a founder has the log, a permit does
-// nothing, because the member hears of that log or misses an answer.
+// an operator has run the command again at every founder.  While a founder has the log, a permit
+// does nothing, because the member hears of that log or misses an answer.
 
 #include <string>
 

@@ -16,10 +16,10 @@ namespace {
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
-// Before the envelope.
+// Each frame has a checksum before its envelope.
 constexpr std::size_t kChecksumBytes = 8;
 
-// The fields of wire.proto's Envelope that are messages.
+// These are the fields of wire.proto's Envelope that hold messages.
 constexpr std::array<std::pair<std::size_t, std::string_view>, 19> kNames{{
     {11, "write_request"},    {12, "write_reply"},     {13, "learned"},       {14, "chosen_notice"},
     {16, "promise_request"},  {17, "promise_reply"},   {20, "fetch_request"}, {21, "fetch_reply"},
@@ -28,7 +28,7 @@ constexpr std::array<std::pair<std::size_t, std::string_view>, 19> kNames{{
     {40, "watermark_notice"}, {41, "recall_request"},  {42, "recall_reply"},
 }};
 
-// From this field on they are newer than release 0.1.0.
+// Release 0.1.0 does not know the fields from this number on.
 constexpr std::size_t kFirstOfListsVersion = 40;
 
 const auto* find(std::size_t kind) {

@@ -15,7 +15,7 @@ namespace {
 template <std::size_t index>
 Message message() {
   std::variant_alternative_t<index, Message> made{};
-  // What is told is learned.
+  // A message that carries an action must carry a learned one.
   if constexpr (requires { made.action; }) {
     made.action = {.learned = true, .value = Value::nop()};
   }

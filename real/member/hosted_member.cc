@@ -73,8 +73,8 @@ ExitCode HostedMemberBase::run() {
   return end();
 }
 
-// The member waits for the jobs on its storage threads, then unwinds all fibers.  Only after that
-// may the machine be destroyed.
+// Member::end() waits for the jobs on the storage threads, and then unwinds all fibers.  The state
+// machine may be destroyed only after that.
 ExitCode HostedMemberBase::end() {
   std::vector<Body> never_begun;
   {
@@ -90,7 +90,8 @@ void HostedMemberBase::post(Body body) {
   const std::lock_guard lock(mutex_);
   if (has_ended_) return;
   posted_.push_back(std::move(body));
-  // Those that come before the loop gets to it begin in the same step, and so share a commit.
+  // Bodies that are posted before the loop runs the first one start in the same step, and so share
+  // a commit.
   if (posted_.size() > 1 || member_ == nullptr) return;
   member_->loop().post([this] { member_->act([this] { spawn_posted(); }); });
 }

@@ -14,7 +14,8 @@
 namespace holdfast::real {
 namespace {
 
-// What happened, in order; a job writes to it only while the member's thread waits for that job.
+// The diary lists the events in order.  A disk job writes to it only while the member's thread
+// waits for that job.
 using Diary = std::string;
 
 struct Scribe final : StateMachine {
@@ -54,7 +55,7 @@ class HostedMemberTest : public ::testing::Test {
     return HostedMember<Scribe>::open(config_, journal_, &diary_).value();
   }
 
-  // One life of the member, in which another thread calls `body` at once.
+  // Runs the member for one boot, during which another thread calls `body` at once.
   template <typename Body>
   auto live_for(const Body& body) {
     const auto hosted = open();

@@ -23,7 +23,7 @@
 namespace holdfast::real {
 namespace {
 
-// Events that are shown when storage failed; a flight record has more.
+// The member logs this many recent events when its storage fails.  The flight record has more.
 constexpr std::size_t kLastEvents = 20;
 
 // A large snapshot fills the cache of entries, and the queues for a slow disk or member.  A write
@@ -214,7 +214,7 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
 void Member::on_event(const TracedEvent& event) {
   flight_.record(event);
   if (trace_ != nullptr && !trace_->record(event)) {
-    // A trace with a gap would be judged wrongly.
+    // Tracing ends for good, because the judges would misjudge a trace with a gap.
     trace_ = nullptr;
     journal_.say(
         Level::kError, "trace_ended", {{"why", "no space left on the disk for more events"}});
@@ -248,7 +248,7 @@ tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
 }
 
 void Member::run_until(const std::function<bool()>& done) {
-  // This may be another thread than that of boot().
+  // run_until() may be called on another thread than boot(), and each thread needs a signal stack.
   log_stack_overflows(config_.logging);
   loop_.run_until([&] { return failed() || invited_ || done(); });
 }
@@ -266,7 +266,8 @@ ExitCode Member::end() {
     machine_.halt();
     node_.scheduler().shut_down();
     if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
-    // The store does not see all damage: only the replica misses an entry that a summary names.
+    // The damage is noted here because the store does not see all of it: only the Replica notices
+    // that an entry which a summary names is missing.
     if (outcome() == ExitCode::kDamaged) note_damage_in(directory_.path(), failure_->text);
     if (failure_ && outcome() != ExitCode::kService) say_failure();
     flight_.end(static_cast<int>(outcome()));
@@ -331,7 +332,8 @@ void Member::on_ready() {
   if (!failure_ && callbacks_.ready) callbacks_.ready();
 }
 
-// The others go by the list, whatever this member's file says.
+// Warns if the configured address differs from the one in the member list, which is the address
+// that the other members call.
 void Member::look_at_addresses() {
   const ListedMember* const own = node_.members().list()->find(config_.self->id);
   const std::string address = config_.self->reached.address.text();
@@ -352,7 +354,7 @@ std::vector<MemberAddress> Member::listed() const {
 void Member::on_members() {
   const Members& members = node_.members();
   follow_members();
-  // Only settings have changed.
+  // A list that changes only settings is neither logged nor reported.
   if (std::exchange(members_version_, members.list()->members_version()) ==
       members.list()->members_version())
     return;
@@ -368,7 +370,7 @@ void Member::on_members() {
   if (callbacks_.members) callbacks_.members();
 }
 
-// Until then it has no id, or one that another member has by now.
+// Until the invitation, this machine has no id, or an id that now belongs to another member.
 void Member::on_invited(NodeId id) {
   journal_.say(Level::kInfo, "joining", {{"member", std::to_string(int{id.value})}});
   if (const auto given = directory_.give_id(id); !given) failure_ = given.error();
@@ -381,7 +383,8 @@ void Member::on_other_founders(const Membership& founders) {
   on_invited(config_.self->id);
 }
 
-// The store forgets the founders first: after a crash in between, the member asks again.
+// The store forgets the founders before `identity` gets the new ones, so that after a crash in
+// between the member asks again.
 StoreResult<void> Member::take_other_founders() {
   if (!other_founders_ || failure_ || !knows_nothing(node_)) return {};
   if (auto forgotten = store_->write({.metadata = Metadata(), .actions = {}}); !forgotten)
@@ -402,13 +405,13 @@ void Member::say_failure() {
                {{"why", failure_->text}, {"next", std::string(advice_for(*failure_))}});
 }
 
-// How it came to this.
+// Logs the events that led to the failure.
 void Member::say_last_events() {
   const std::vector<TracedEvent> events = machine_.tracer().events();
   for (const TracedEvent& event : events) {
     Journal::Fields fields = event_fields(event);
     fields.insert(fields.begin(), {"what", std::string(event_name(event.kind))});
-    // As loud as what it explains.
+    // These lines have the level of the error that they explain, so that no log level hides them.
     journal_.say(Level::kError, "last_event", fields);
   }
 }

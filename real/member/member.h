@@ -149,7 +149,7 @@ class Member {
   Recording* recording() { return recording_.get(); }
 
  private:
-  // What open() has loaded or created for the member.
+  // The things that open() has loaded or created for the member.
   struct Resources {
     Security security;
     DataDirectory directory;

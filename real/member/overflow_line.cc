@@ -18,8 +18,8 @@
 namespace holdfast::real {
 namespace {
 
-// A signal handler finds only statics.  The lines lack their time, and are made beforehand, since
-// the overflow may have happened inside malloc.
+// A signal handler can reach only statics.  The log lines are formatted in advance, except for
+// their time, because the overflow may have happened inside malloc.
 std::string text_rest;
 std::string json_rest;
 std::atomic<bool> writes_json = false;
@@ -46,7 +46,7 @@ void write_line() {
                                            time.subseconds().count(),
                                            json ? json_rest : text_rest)
                               .out;
-  // A full pipe must not keep the process alive.
+  // The wait is limited, because a full pipe on stderr must not keep the process alive.
   pollfd output{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
   if (::poll(&output, 1, 1000) != 1) return;
   maybe(::write(STDERR_FILENO, line.data(), static_cast<std::size_t>(end - line.data())) < 0);
@@ -58,7 +58,7 @@ void on_fault(int number, siginfo_t* info, void* context) {
   const bool is_function = before.sa_handler != SIG_DFL && before.sa_handler != SIG_IGN;
   if (!is_function || (before.sa_flags & static_cast<int>(SA_RESETHAND)) != 0) {
     ::sigaction(number, &before, nullptr);
-    // A fault happens again when this returns; a signal that was sent has to be sent once more.
+    // A real fault recurs when this handler returns, but a signal from kill() must be raised again.
     if (info->si_code <= 0) ::raise(number);
   } else if ((before.sa_flags & SA_SIGINFO) != 0) {
     before.sa_sigaction(number, info, context);
