@@ -17,22 +17,24 @@ namespace holdfast::real {
 
 namespace asio = boost::asio;
 
-// Calls after which a turn ends though there may be more: what is deferred must not wait for ever.
+// A turn of the loop ends after this many callbacks even if more are ready, so that deferred tasks
+// are not starved.
 constexpr int kTurnCalls = 64;
 
 struct EventLoop::Impl {
-  // One thread runs it, others post.
+  // The hint 1 tells Asio that only one thread runs the context.  Other threads only post to it.
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
   asio::signal_set signals{context};
   std::function<void(int)> on_signal;
   std::deque<std::function<void()>> deferred;
-  // Of this turn, since something was deferred; and whether it ends.
+  // `calls` counts this turn's callbacks since a task was deferred.  `ending` is set once the turn
+  // runs only deferred tasks.
   int calls = 0;
   bool ending = false;
   std::array<char, kReadBytes> read_buffer;
 
-  // One call.
+  // Runs one callback or one deferred task.
   void run_one() {
     if (deferred.empty()) {
       calls = 0;
@@ -95,7 +97,8 @@ asio::io_context& EventLoop::context() {
 
 namespace {
 
-// Shared with the wait that is under way, which may end after the timer is gone.
+// A pending wait shares ownership of the alarm, because it may complete after the Timer is
+// destroyed.
 class AsioAlarm final : public Loop::Alarm, public std::enable_shared_from_this<AsioAlarm> {
  public:
   AsioAlarm(asio::io_context& context, std::function<void()> fired)
@@ -123,7 +126,8 @@ class AsioAlarm final : public Loop::Alarm, public std::enable_shared_from_this<
   asio::steady_timer timer_;
   std::function<void()> fired_;
   bool is_set_ = false;
-  // Tells the present wait from those it replaced: one that already ended cannot be cancelled.
+  // The generation distinguishes the current wait from earlier ones, because Asio cannot cancel a
+  // wait that has already completed.
   std::uint64_t generation_ = 0;
 };
 

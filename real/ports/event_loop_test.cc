@@ -17,7 +17,7 @@ TEST(EventLoop, WhatIsDeferredComesAfterWhatHasHappened) {
       loop.defer([&] { said += "e"; });
     });
   });
-  // Comes up later than that was deferred, and is handled before it all the same.
+  // "c" is posted after "d" was deferred, and still runs before it.
   loop.post([&] {
     said += "b";
     loop.post([&] { said += "c"; });

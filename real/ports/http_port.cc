@@ -1,4 +1,4 @@
-// The one file that knows Beast.
+// No other file includes Boost.Beast.
 
 #include "real/ports/http_port.h"
 
@@ -29,17 +29,18 @@ using boost::system::error_code;
 
 class AsioHttpPort;
 
-// Between two questions for an answer that is not there yet.
+// The server polls at this interval for an answer that is not ready yet.
 constexpr std::chrono::milliseconds kAskAgain(10);
 constexpr std::size_t kDrainBytes = 16 << 10;
 
-// What came is no request, and not only the end of a connection.
+// Returns true if the peer sent bytes that are not HTTP, as opposed to just closing the connection.
 bool is_nonsense(const error_code& error) {
   return error.category() == make_error_code(http::error::bad_method).category() &&
          error != http::error::end_of_stream && error != http::error::partial_message;
 }
 
-// RFC 9110, 5.6.7.  Not by strftime(), whose names depend on the locale of the program.
+// Formats the date as in RFC 9110, 5.6.7.  The names of days and months do not come from
+// strftime(), where they depend on the program's locale.
 std::string http_date() {
   const std::time_t now = std::time(nullptr);
   std::tm date{};
@@ -57,7 +58,7 @@ std::string http_date() {
          digits(" %Y %H:%M:%S GMT");
 }
 
-// One connection; it lives as long as something of it is under way.
+// One HTTP connection.  Its pending operations keep it alive.
 class Exchange : public std::enable_shared_from_this<Exchange> {
  public:
   Exchange(tcp::socket socket, AsioHttpPort& port)
@@ -67,14 +68,14 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
   void read();
 
-  // Nobody is there any more to answer.
+  // Closes the connection, and detaches it from the port, so that pending callbacks do nothing.
   void close() {
     port_ = nullptr;
     stream_.close();
     pause_.cancel();
   }
 
-  // No request has begun to come.
+  // Returns true unless the connection is answering a request.
   bool is_idle() const { return idle_; }
 
  private:
@@ -106,7 +107,7 @@ class AsioHttpPort final : public HttpPort {
       exchange->close();
   }
 
-  // What is wrong, or nothing.
+  // Returns the error text, or an empty string on success.
   std::string listen(EventLoop& loop, const Address& at) {
     auto acceptor =
         TcpAcceptor::open(loop, at, [this](tcp::socket socket) { take(std::move(socket)); });
@@ -143,7 +144,8 @@ class AsioHttpPort final : public HttpPort {
  private:
   void take(tcp::socket socket) {
     if (exchanges_.size() >= limits_.connections_max) {
-      // Whoever has to go, this one or an older one.
+      // One refusal is counted, whether make_room() closes an older connection or this one is
+      // dropped.
       refuse(socket, "too many connections");
       make_room();
     }
@@ -165,7 +167,7 @@ class AsioHttpPort final : public HttpPort {
   Answer answer_;
   std::uint64_t refused_ = 0;
   Refused tell_;
-  // The oldest first.
+  // The connections are ordered by age, the oldest first.
   std::list<std::shared_ptr<Exchange>> exchanges_;
   std::unique_ptr<TcpAcceptor> acceptor_;
 };
@@ -173,7 +175,7 @@ class AsioHttpPort final : public HttpPort {
 void Exchange::read() {
   parser_.emplace();
   parser_->header_limit(static_cast<std::uint32_t>(port_->limits().header_bytes_max));
-  // A body is never parsed, whatever its size.
+  // The server never parses a body, so its declared size must not cause an error.
   parser_->body_limit(std::numeric_limits<std::uint64_t>::max());
   stream_.expires_after(std::chrono::nanoseconds(port_->limits().patience.ns()));
   http::async_read_header(
@@ -220,7 +222,7 @@ void Exchange::await(HttpAnswer first, Instant since) {
 
 void Exchange::write(HttpAnswer answer) {
   const auto& request = parser_->get();
-  // What is left of a request would be taken for the next one.
+  // The connection is not kept if a body is unread, which would be parsed as the next request.
   const bool keep_alive = parser_->is_done() && request.keep_alive();
   response_ =
       http::response<http::string_body>(http::int_to_status(answer.status), request.version());
@@ -240,7 +242,7 @@ void Exchange::write(HttpAnswer answer) {
   response_.keep_alive(keep_alive);
   response_.body() = std::move(answer.body);
   response_.prepare_payload();
-  // The same header, and no body.
+  // The body is cleared only now, because HEAD must report the same Content-Length as GET.
   if (request.method() == http::verb::head) response_.body().clear();
   stream_.expires_after(std::chrono::nanoseconds(port_->limits().patience.ns()));
   http::async_write(stream_,
@@ -260,8 +262,8 @@ void Exchange::on_written(const error_code& error, bool keep_alive) {
   drain();
 }
 
-// Closing with unread bytes resets the connection, and the caller may lose the answer.  The
-// deadline of the answer ends this as well.
+// Reads and discards the rest of the request, because closing with unread bytes resets the
+// connection, and the client may lose the answer.  The answer's deadline also limits this loop.
 void Exchange::drain() {
   buffer_.clear();
   stream_.async_read_some(buffer_.prepare(kDrainBytes),

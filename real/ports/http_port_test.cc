@@ -38,7 +38,7 @@ class HttpPortTest : public ::testing::Test {
     holdfast::real::with_peers(loop_, port_->port(), body);
   }
 
-  // What comes back until the connection ends.
+  // Sends `request`, and returns everything that arrives until the connection ends.
   std::string ask(const std::string& request) {
     std::string heard;
     with_peers([&](std::uint16_t port) {
@@ -166,7 +166,7 @@ TEST_F(HttpPortTest, WhoDoesNotAskIsSentAway) {
   open({.patience = Duration::milliseconds(50)});
   EXPECT_EQ(ask("GET /there"), "");
   EXPECT_EQ(asked_, 0);
-  // Slow, or gone half way: no more than that.
+  // A client that is slow, or leaves in the middle of a request, does not count as refused.
   EXPECT_EQ(port_->refused(), 0u);
 }
 
@@ -177,7 +177,7 @@ TEST_F(HttpPortTest, TheOldestThatOnlyWaitsMakesRoom) {
   with_peers([&](std::uint16_t port) {
     TestPeer one(port);
     TestPeer two(port);
-    // Both have been accepted once the first of them is asked.
+    // Once the second connection has an answer, the server has accepted both.
     two.say("GET /there HTTP/1.1\r\nHost: a\r\n\r\n");
     two.hear(50);
     TestPeer three(port);

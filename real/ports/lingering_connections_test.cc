@@ -45,7 +45,7 @@ TEST(LingeringConnections, TheOldestOfTooManyIsClosed) {
     send_away();
   EXPECT_TRUE(stayers[0]->closed);
   EXPECT_FALSE(stayers[1]->closed);
-  // Whoever has left makes room.
+  // A connection that has ended frees its place.
   stayers[1] = nullptr;
   send_away();
   EXPECT_FALSE(stayers[2]->closed);

@@ -36,7 +36,8 @@ tl::expected<void, std::string> Machine::boot(Process& process) {
   auto opened = network_.open();
   if (!opened) return opened;
   process_ = &process;
-  // Before any connection can have been made: those take a turn of the loop each.
+  // The first step runs before any connection is established, because each connection takes a turn
+  // of the loop.
   first_step_.set(loop_.now());
   return {};
 }

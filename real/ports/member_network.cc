@@ -24,7 +24,8 @@ bool is_meant_as_loopback(const std::string& host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
-// Debian's installer gives the name of a machine the address 127.0.1.1.
+// Warns if the member's host name resolves to a loopback address.  That is common, because Debian's
+// installer gives the machine's name the address 127.0.1.1.
 void warn_of_loopback(const Address& own, const NetworkOptions& options, Journal& journal) {
   const bool has_others_elsewhere = std::ranges::any_of(options.members, [&](const auto& member) {
     return member.address.host != own.host && !is_meant_as_loopback(member.address.host);

@@ -1,4 +1,5 @@
-// What the conformance suite does not ask: strangers, garbage, and members that come and go.
+// These tests cover what the conformance suite leaves out: unknown callers, garbage, and members
+// that come and go.
 
 #include "real/ports/member_network.h"
 
@@ -15,10 +16,10 @@
 namespace holdfast::real {
 namespace {
 
-// Takes no more connections, as if what is sent there vanished: its queue is full.
+// A listening socket whose backlog is full, so that further connection attempts get no answer.
 class BlackHole {
  public:
-  // A numeric address of this machine.
+  // `at` must be a numeric address of this machine.
   explicit BlackHole(const Address& at) {
     addrinfo hints{};
     hints.ai_flags = AI_NUMERICHOST;
@@ -45,7 +46,7 @@ class BlackHole {
     return sockets_.back();
   }
 
-  // False: that one was not taken.
+  // Adds one connection to the backlog.  Returns false if the backlog is full.
   bool fill() {
     const int fd = make();
     ::connect(fd, at_->ai_addr, at_->ai_addrlen);
@@ -92,7 +93,8 @@ class MemberNetworkTest : public ::testing::Test {
     return open(network_options(NodeId{id}, members_));
   }
 
-  // A connection to member 1 that says `frames` and stays; `ended` is counted up at its end.
+  // Connects to member 1, sends `frames` and stays connected.  `ended` is incremented when the
+  // connection ends.
   ConnectionPtr hold(const std::vector<std::string>& frames, int& ended) {
     const auto self = std::make_shared<Connection*>();
     ConnectionPtr connection =
@@ -110,8 +112,7 @@ class MemberNetworkTest : public ::testing::Test {
     return connection;
   }
 
-  // What a member says to member 1, taken down from the wire: its hello, and what follows up to
-  // this frame.
+  // Records the frames that member `id` sends to member 1, from its hello up to the frame `last`.
   std::vector<std::string> recorded(std::uint8_t id, const std::string& last) {
     std::vector<std::string> said;
     ConnectionPtr caller;
@@ -139,7 +140,7 @@ class MemberNetworkTest : public ::testing::Test {
     return said;
   }
 
-  // Calls member 1 and says `frames`; returns what came back until the connection ended.
+  // Connects to member 1 and sends `frames`.  Returns the answers up to the end of the connection.
   std::vector<std::string> call(const std::vector<std::string>& frames) {
     std::vector<std::string> answers;
     bool ended = false;
@@ -176,13 +177,13 @@ TEST_F(MemberNetworkTest, AMemberThatComesLaterIsReached) {
   ASSERT_TRUE(run_until(loop_, [&] { return one->network->connected() == 1; }));
   one->network->send({2}, frame("first"));
   EXPECT_TRUE(one->network->links().at({2}).up);
-  // Nothing leaves before the loop turns.
+  // The frame stays queued until the loop runs.
   EXPECT_GE(one->network->links().at({2}).queued_bytes, 5u);
   ASSERT_TRUE(run_until(loop_, [&] { return !two->received.empty(); }));
   EXPECT_EQ(two->received.back(), "first");
   EXPECT_EQ(one->network->links().at({2}).queued_bytes, 0u);
 
-  // It ends, and another life of it takes over.
+  // Member 2 stops, and then starts again.
   two.reset();
   ASSERT_TRUE(run_until(loop_, [&] { return one->network->connected() == 0; }));
   two = open(2);
@@ -190,11 +191,11 @@ TEST_F(MemberNetworkTest, AMemberThatComesLaterIsReached) {
   one->network->send({2}, frame("again"));
   ASSERT_TRUE(run_until(loop_, [&] { return !two->received.empty(); }));
   EXPECT_EQ(two->received.back(), "again");
-  // Once per reason, not once per attempt.
+  // The failure is logged once for each reason, not for each attempt.
   EXPECT_LE(journal_.count("member_unreachable member=2"), 3u);
 }
 
-// Members are replaced by those of the next release one by one, and back.
+// The members are upgraded to the next release one by one, and downgraded again.
 TEST_F(MemberNetworkTest, AMemberOfTheNextVersionSpeaksThisOne) {
   const auto of_versions = [&](std::uint8_t id, std::uint16_t min, std::uint16_t max) {
     NetworkOptions options = network_options(NodeId{id}, members_);
@@ -223,7 +224,7 @@ TEST_F(MemberNetworkTest, AMemberOfTheNextVersionSpeaksThisOne) {
   ASSERT_TRUE(run_until(loop_, [&] { return one->network->connected() == 0; }));
   two = of_versions(2, 1, 1);
   exchange(*one, {2}, *two, {1});
-  // When all are of the next release they speak the next version, and an old one is told to go.
+  // Once all members run the next release, they speak the next version, and refuse an old member.
   one.reset();
   two.reset();
   two = of_versions(2, 2, 2);
@@ -296,12 +297,12 @@ TEST_F(MemberNetworkTest, WhoeverTakesACallAndSaysNothingIsCalledAgain) {
   listener->reset();
   const auto two = open(2);
   ASSERT_TRUE(run_until(loop_, [&] { return one->network->connected() == 1; }));
-  // Once it stands there is no deadline any more.
+  // The deadline no longer applies once the connection is established.
   EXPECT_FALSE(run_until(
       loop_, [&] { return one->network->connected() == 0; }, Duration::milliseconds(300)));
 }
 
-// Whoever has listened to the wire may say again what a member said.
+// An eavesdropper may replay the frames that a member has sent.
 TEST_F(MemberNetworkTest, AHelloThatIsRepeatedIsNoMembers) {
   const std::vector<std::string> said = recorded(2, "old news");
   ASSERT_EQ(said.size(), 3u);
@@ -325,7 +326,7 @@ TEST_F(MemberNetworkTest, AHelloThatIsRepeatedIsNoMembers) {
   EXPECT_EQ(one->network->counters().refused, 2u);
 }
 
-// Its host is gone without a word, say, and the old connection dead.
+// This happens when a member's host vanishes without closing the old connection.
 TEST_F(MemberNetworkTest, AMemberThatCallsAgainTakesThePlaceOfItsOldConnection) {
   const auto one = open(1);
   const std::string hello = encode(
@@ -359,7 +360,8 @@ TEST_F(MemberNetworkTest, AMemberThatCallsAgainTakesThePlaceOfItsOldConnection) 
   EXPECT_TRUE(run_until(loop_, [&] { return !one->disconnected.empty(); }));
 }
 
-// A machine was cloned.  Each of the two calls again at once when it loses its connection.
+// This happens when a machine is cloned.  Each copy calls again at once when it loses its
+// connection.
 TEST_F(MemberNetworkTest, ASecondProcessWithAMembersIdIsRefused) {
   const auto one = open(1);
   const auto two = open(2);
@@ -399,14 +401,15 @@ TEST_F(MemberNetworkTest, ALinkThatComesAndGoesSaysSoALimitedNumberOfTimes) {
     connection->close();
 }
 
-// The resolver reads a whole number as an IPv4 address: a name for 127.0.0.1 on every machine.
+// The resolver reads a plain number as an IPv4 address, so 2130706433 is a name for 127.0.0.1 on
+// every machine.
 TEST_F(MemberNetworkTest, ANameThatStandsForLoopbackIsWarnedOf) {
   members_[0].address.host = "2130706433";
   open(1);
   EXPECT_EQ(journal_.count("listens_on_loopback"), 0u) << "the others are on loopback as well";
   members_[1].address.host = "192.0.2.1";
   NetworkOptions options = network_options(NodeId{1}, members_);
-  // So it calls nobody.
+  // A newcomer calls no other member, so the test sends nothing to 192.0.2.1.
   options.is_newcomer = true;
   open(std::move(options));
   EXPECT_EQ(journal_.count("listens_on_loopback address=2130706433:"), 1u);
@@ -447,7 +450,7 @@ TEST_F(MemberNetworkTest, StrangersAreRefusedByNameOfTheReason) {
   client.party = Party::kClient;
   EXPECT_EQ(verdict_for(encode(client)), Verdict::kParty);
   EXPECT_EQ(verdict_for("short garbage"), Verdict::kGarbage);
-  // Longer than any hello: not even answered.
+  // A frame that is longer than any hello gets no answer at all.
   EXPECT_EQ(verdict_for(std::string(500, 'x')), std::nullopt);
   EXPECT_EQ(one->network->counters().refused, 5u);
   EXPECT_TRUE(one->received.empty());
@@ -544,7 +547,7 @@ TEST_F(MemberNetworkTest, APortInUseIsAnErrorThatSaysWhatToDo) {
   EXPECT_THAT(opened.error(), ::testing::HasSubstr("another program uses this port"));
 }
 
-// --- machines that are no members
+// --- machines that are not members
 
 class LinesTest : public MemberNetworkTest {
  protected:
@@ -574,7 +577,7 @@ class LinesTest : public MemberNetworkTest {
     return machine;
   }
 
-  // Machine 3, which has no id yet.
+  // Returns the options of machine 3, which has no id yet.
   NetworkOptions newcomer() const {
     NetworkOptions options = network_options(NodeId{}, {members_[0], members_[1]});
     options.members.push_back({NodeId{}, members_[2].address});
@@ -596,7 +599,7 @@ TEST_F(LinesTest, a_machine_without_an_id_calls_a_member_and_is_called) {
   EXPECT_EQ(other->heard[0], std::pair(ConnectionId{1}, std::string("answer")));
   EXPECT_EQ(one->network->connected(), 0u) << "it is no member";
 
-  // What was said before a line is hung up still arrives; the other side hears of its end.
+  // Frames that were sent before hang_up() still arrive, and then the other side sees the end.
   other->network->lines().send({1}, frame("goodbye"));
   other->network->lines().hang_up({1});
   ASSERT_TRUE(run_until(loop_, [&] { return !one->ended.empty(); }));

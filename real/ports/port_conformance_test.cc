@@ -1,4 +1,4 @@
-// The ports on Linux keep the contract of the ports.
+// Runs the ports' conformance suite against the ports on Linux.
 
 #include "protocol/env/conformance/port_conformance.h"
 
@@ -17,7 +17,7 @@
 namespace holdfast::conformance {
 namespace {
 
-// Machines on loopback, all on the loop that settle() runs.
+// All machines use the loopback interface, and share the loop that settle() runs.
 class LoopbackHarness final : public PortsHarness {
  public:
   explicit LoopbackHarness(real::ClockRate rate) : rate_(rate) {}
@@ -45,7 +45,7 @@ class LoopbackHarness final : public PortsHarness {
   }
 
   void settle() override {
-    // The first steps come before anything else.
+    // The machines' first steps must run before quiet() is checked.
     bool begun = false;
     loop_.post([&] { begun = true; });
     real::Timer turn(loop_, [&] { begun = true; });
@@ -79,7 +79,7 @@ class LoopbackHarness final : public PortsHarness {
   real::CapturingJournal journal_;
   real::TestFolder test_folder_{"ports"};
   std::string root_ = test_folder_.path();
-  // The processes go first.
+  // The processes are declared last, so that they are destroyed before their machines.
   std::vector<std::unique_ptr<real::Machine>> machines_;
   std::vector<std::unique_ptr<Process>> processes_;
 };

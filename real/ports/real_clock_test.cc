@@ -43,7 +43,7 @@ TEST(RealClock, AnAlarmIsNotEarlyAtAnyRate) {
   }
 }
 
-// By their times traces of several machines are merged.
+// Traces need the unscaled time, because those of several machines are merged by their times.
 TEST(Machine, TracesHaveTheMachinesTime) {
   class Recorder final : public Process {
    public:

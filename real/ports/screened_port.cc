@@ -23,8 +23,8 @@ using boost::system::error_code;
 
 class AsioScreenedPort;
 
-// A socket that somebody else closes.  No other gets its inode soon, though one may get its
-// descriptor.
+// A socket that the library now owns and will close.  Its inode identifies it, because the kernel
+// reuses descriptors at once, but not inodes.
 struct HandedOver {
   int descriptor;
   ino_t inode;
@@ -38,7 +38,7 @@ struct HandedOver {
   bool is_closed() const { return inode_of(descriptor) != inode; }
 };
 
-// Has not sent the greeting yet.  Lives as long as something of it is under way.
+// A connection that has not sent the greeting yet.  Its pending operations keep it alive.
 class Caller : public std::enable_shared_from_this<Caller> {
  public:
   Caller(tcp::socket socket, Address from, AsioScreenedPort& port)
@@ -66,7 +66,7 @@ class Caller : public std::enable_shared_from_this<Caller> {
   asio::steady_timer late_;
   const Address from_;
   AsioScreenedPort* port_;
-  // As long as the longer greeting, of which the first `read_` bytes have come.
+  // The buffer has the size of the longer greeting.  Its first `read_` bytes have arrived.
   std::string text_;
   std::size_t read_ = 0;
 };
@@ -83,7 +83,7 @@ class AsioScreenedPort final : public ScreenedPort {
       caller->close();
   }
 
-  // What is wrong, or nothing.
+  // Returns the error text, or an empty string on success.
   std::string listen(EventLoop& loop, const Address& at) {
     auto acceptor =
         TcpAcceptor::open(loop, at, [this](tcp::socket socket) { accept(std::move(socket)); });
@@ -145,9 +145,9 @@ class AsioScreenedPort final : public ScreenedPort {
 
   const Limits limits_;
   const Events events_;
-  // The oldest first.
+  // The callers are ordered by age, the oldest first.
   std::list<std::shared_ptr<Caller>> callers_;
-  // Some of them may be closed by now.
+  // The library may already have closed some of these sockets.
   std::vector<HandedOver> handed_over_;
   std::unique_ptr<TcpAcceptor> acceptor_;
 };

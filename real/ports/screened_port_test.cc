@@ -30,7 +30,7 @@ class ScreenedPortTest : public ::testing::Test {
              [this](int descriptor, std::string_view read, const Address& from) {
                EXPECT_EQ(from.host, "127.0.0.1");
                taken_.emplace_back(read);
-               // Who has it now speaks, and hangs up.
+               // The new owner of the socket answers, and closes it.
                EXPECT_EQ(::send(descriptor, "welcome", 7, MSG_NOSIGNAL), 7);
                EXPECT_EQ(::close(descriptor), 0);
              },
@@ -44,7 +44,7 @@ class ScreenedPortTest : public ::testing::Test {
     port_ = std::move(*opened);
   }
 
-  // What comes back until the connection ends.
+  // Sends `parts`, and returns everything that arrives until the connection ends.
   std::string call(const std::vector<std::string>& parts) {
     std::string heard;
     with_peers(loop_, port_->port(), [&](std::uint16_t port) {
@@ -82,7 +82,7 @@ TEST_F(ScreenedPortTest, WhatFollowsTheGreetingIsLeftToBeRead) {
                                           char next[8] = {};
                                           EXPECT_EQ(::recv(descriptor, next, sizeof(next), 0), 5);
                                           taken_.emplace_back(next);
-                                          // It does not block.
+                                          // The socket is non-blocking.
                                           EXPECT_EQ(::recv(descriptor, next, sizeof(next), 0), -1);
                                           EXPECT_EQ(errno, EAGAIN);
                                           ::close(descriptor);
@@ -153,7 +153,7 @@ TEST_F(ScreenedPortTest, OneTooManyIsRefusedUntilAnotherIsClosed) {
     for (int i = 0; i < 2; ++i)
       TestPeer(port).say("HELLO");
   });
-  // They hang up, but whoever has the connections has not closed them.
+  // The peers have hung up, but the owner of the two sockets has not closed them.
   ASSERT_TRUE(run_until(loop_, [&] { return held.size() == 2; }));
   with_peers(loop_, port_->port(), [&](std::uint16_t port) {
     TestPeer three(port);
@@ -161,7 +161,7 @@ TEST_F(ScreenedPortTest, OneTooManyIsRefusedUntilAnotherIsClosed) {
     EXPECT_EQ(three.hear(), "");
   });
   EXPECT_THAT(refused_, ElementsAre("crowd"));
-  // The next connection may get the same descriptor; it is another one all the same.
+  // The next connection may get the same descriptor, and must still count as a different socket.
   ::close(held.front());
   with_peers(loop_, port_->port(), [](std::uint16_t port) { TestPeer(port).say("HELLO"); });
   ASSERT_TRUE(run_until(loop_, [&] { return held.size() == 3; }));

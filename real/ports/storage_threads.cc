@@ -16,7 +16,7 @@ namespace holdfast::real {
 class StorageThreads::Worker {
  public:
   explicit Worker(const char* name) : thread_([this] { run(); }) {
-    // For whoever looks at the process with top -H.
+    // The name identifies the thread in top -H.
     pthread_setname_np(thread_.native_handle(), name);
   }
 
@@ -50,7 +50,7 @@ class StorageThreads::Worker {
       tasks_.pop_front();
       lock.unlock();
       task();
-      // What the task holds is let go of outside the lock.
+      // The task's captures are destroyed outside the lock.
       task = nullptr;
       lock.lock();
     }
@@ -60,7 +60,7 @@ class StorageThreads::Worker {
   std::condition_variable wake_;
   std::deque<std::function<void()>> tasks_;
   bool ending_ = false;
-  // Last: it uses what is above.
+  // The thread is declared last, because it uses the fields above as soon as it starts.
   std::thread thread_;
 };
 
@@ -84,7 +84,7 @@ void StorageThreads::submit(Lane lane, Job job, Done done) {
   Worker* worker = workers_[static_cast<std::size_t>(lane)].get();
   if (worker == nullptr) return;
   ++pending_;
-  // `owner` is only looked into on the loop's thread.
+  // The worker only carries `owner` along.  It is dereferenced only on the loop's thread.
   Times times{.lane = lane, .submitted = monotonic_now(), .began = {}, .ended = {}};
   submitted_[static_cast<std::size_t>(lane)].push_back(times.submitted);
   worker->add(
@@ -92,7 +92,8 @@ void StorageThreads::submit(Lane lane, Job job, Done done) {
         times.began = monotonic_now();
         job();
         times.ended = monotonic_now();
-        // The job goes where it ran: what it holds may be expensive to let go of.
+        // The job is destroyed on the worker's thread, because its captures may be expensive to
+        // free.
         job = nullptr;
         loop_.post([owner, times, done = std::move(done)] {
           if (owner->threads != nullptr) owner->threads->finished(times, done);

@@ -1,4 +1,5 @@
-// Connections over TCP: the one file that knows how Asio moves bytes.
+// This file implements connections over TCP.  No other file sends or receives their bytes with
+// Asio.
 
 #include <algorithm>
 #include <chrono>
@@ -33,19 +34,20 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-// About so many bytes leave in one call of the kernel.
+// One system call sends about this many bytes.
 constexpr std::size_t kGatherBytes = 256 << 10;
-// Smaller frames are copied, which costs less than a buffer of their own.
+// Frames up to this size are copied into one buffer, which is cheaper than a buffer for each.
 constexpr std::size_t kSmallBytes = 4 << 10;
-// What a queued frame costs besides its bytes, at least.
+// A queued frame takes at least this much memory in addition to its bytes.
 constexpr std::size_t kFrameOverhead = 64;
-// The first byte of a call by TLS.  No hello is as short as that.
+// A TLS connection begins with this byte.  A plain connection begins with the length of its hello,
+// and no hello is that short.
 constexpr char kTlsHandshake = 22;
 constexpr std::chrono::seconds kLinger(1);
-// Of a name with several addresses, one that says nothing for so long gives way to the next.
+// If a name has several addresses, the next one is tried after this time without an answer.
 constexpr std::chrono::seconds kAddressPatience(1);
 
-// Failures are ignored: they cost speed, or time until a dead peer is noticed.
+// Errors are ignored, because they only cost speed or delay the detection of a dead peer.
 void tune(tcp::socket& socket) {
   error_code ignored;
   socket.set_option(tcp::no_delay(true), ignored);
@@ -62,8 +64,8 @@ std::vector<asio::const_buffer> after(std::vector<asio::const_buffer> buffers, s
   return buffers;
 }
 
-// For async_write, which by itself hands over 64 KiB at a time: a frame of 64 entries of 1 KiB left
-// in two pieces, and the second one waited for a turn of the loop.
+// The completion condition for async_write().  The default one sends only 64 KiB at a time, so the
+// rest of a larger frame would wait for another turn of the loop.
 std::size_t all_there_is(const error_code& error, std::size_t) {
   return error ? 0 : kGatherBytes * 2;
 }
@@ -83,7 +85,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
         tls_(std::move(tls)),
         limits_(limits),
         decoder_(limits.frame_bytes_max),
-        // Nothing leaves before the handshake.
+        // With TLS, no frame may be sent before the handshake.
         connected_(tls_ == nullptr) {
     error_code ignored;
     endpoint_ = socket_.remote_endpoint(ignored);
@@ -98,7 +100,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
       if (auto& all = found.all; !all.empty())
         std::rotate(
             all.begin(), all.begin() + static_cast<std::ptrdiff_t>(turn % all.size()), all.end());
-      // While the look-up is there, so is the loop.
+      // Using `loop_` is safe, because the loop outlives the lookup, whose destructor waits for
+      // this callback.
       loop_.post([weak, found = std::move(found)] {
         const auto self = weak.lock();
         if (self != nullptr && !self->closed_) self->connect(found);
@@ -136,7 +139,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
 
   void resume_reading() override {
     if (!std::exchange(paused_, false) || !started_ || closed_ || reading_) return;
-    // What has arrived already is handed over first, in a call of its own.
+    // Frames that have already arrived are delivered first, in a callback of their own.
     asio::post(socket_.get_executor(), [self = shared_from_this()] { self->deliver(); });
     reading_ = true;
   }
@@ -181,7 +184,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     if (events && events->closed) events->closed(why);
   }
 
-  // A connection is classed once, so one whose class has changed ends, and is made again.
+  // A peer is classified as a member or a client only once.  If new certificates change its class,
+  // this function closes the connection, so that it is made again, and returns true.
   bool ends_as_outdated() {
     if (!secured_ || !connected_) return false;
     const std::uint64_t changes = tls_->changes();
@@ -221,7 +225,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
                           });
   }
 
-  // Closing the socket fails what it waits for.
+  // Closes the socket after kAddressPatience, which fails the pending connect, so that the next
+  // address is tried.
   void give_way_in_time() {
     give_way_.emplace(socket_.get_executor(), kAddressPatience);
     give_way_->async_wait([self = shared_from_this(), tried = trying_](const error_code&) {
@@ -242,7 +247,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     stand();
   }
 
-  // Frames can travel.
+  // Marks the connection as ready to carry frames.
   void stand() {
     connected_ = true;
     schedule_flush();
@@ -267,7 +272,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
                        });
   }
 
-  // By the caller's first byte, which in clear text is the length of a hello.
+  // Decides between TLS and plain text by the peer's first byte, which in plain text is the length
+  // of a hello.
   void choose_kind() {
     char first = 0;
     error_code error;
@@ -284,11 +290,11 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     read();
   }
 
-  // Into a buffer that all connections of the loop share: most of them have nothing to read.
+  // Reads into a buffer that all connections of the loop share, because most of them are idle.
   void receive() {
     if (may_be_clear_) return choose_kind();
     std::span<char> buffer = loop_.read_buffer();
-    // With TLS what it says needs the rest.
+    // With TLS, the second part of the buffer receives the decrypted text.
     std::span<char> said;
     if (secured_) {
       const std::size_t sealed = (buffer.size() - TlsSession::kRecordBytes) / 2;
@@ -306,10 +312,11 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     deliver();
   }
 
-  // What arrived is now what that says, in `into`.  False: the connection has ended.
+  // Decrypts `sealed` into `into`, and points `arrived_` at the plain text.  Returns false if the
+  // connection has ended.
   bool open(std::string_view sealed, std::span<char> into) {
     const auto said = secured_->open(sealed, into);
-    // Its part of the handshake, or what it does not like.
+    // The session may have a handshake message or an alert to send.
     if (secured_->has_outgoing()) flush();
     if (closed_) return false;
     if (!said) {
@@ -321,7 +328,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     return !closed_;
   }
 
-  // Hands over what has arrived, frame by frame; then reads on.
+  // Delivers the frames that have arrived, one by one, and then continues to read.
   void deliver() {
     reading_ = false;
     if (finishing_) return read();
@@ -334,12 +341,12 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
                     " allowed");
       }
       if (!frame) return read();
-      // A handler may end the connection; what it holds must live until it returns.
+      // A handler may close the connection, so this copy keeps the handler alive until it returns.
       const std::shared_ptr<Events> events = events_;
       if (events->frame) events->frame(frame);
     }
     if (finishing_) return read();
-    // Others read before it is handed over.
+    // The undelivered bytes are copied, because other connections will overwrite the shared buffer.
     if (paused_) arrived_ = buffer_.assign(arrived_);
   }
 
@@ -371,7 +378,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     asio::async_write(socket_, after(buffers, sent), all_there_is, std::move(on_written));
   }
 
-  // False: the connection has ended.
+  // Replaces `buffers` with their encrypted form.  Returns false if the connection has ended.
   bool seal(std::vector<asio::const_buffer>& buffers) {
     for (const asio::const_buffer& buffer : buffers) {
       const auto done = secured_->seal({static_cast<const char*>(buffer.data()), buffer.size()});
@@ -385,18 +392,18 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     return true;
   }
 
-  // The kernel nearly always takes it at once: then no end has to be waited for.  Returns how many
-  // bytes went.  An error shows again at the next attempt.
+  // Sends without waiting, and returns the number of bytes sent.  The kernel nearly always takes
+  // all of them, which saves an asynchronous write.  An error recurs at the next attempt.
   std::size_t send_now(const std::vector<asio::const_buffer>& buffers) {
     error_code ignored;
-    // One buffer takes the kernel less than a list of one.
+    // Sending one buffer is cheaper for the kernel than sending a list with one buffer.
     return buffers.size() == 1 ? socket_.send(buffers.front(), 0, ignored)
                                : socket_.send(buffers, 0, ignored);
   }
 
-  // Asio hands at most 16 buffers to one call of the kernel: small frames are copied into one.
+  // Asio passes at most 16 buffers to one system call, so small frames are copied into one buffer.
   std::vector<asio::const_buffer> gather() {
-    // Of `small_`, where a large frame's body comes.
+    // Each element has the body of a large frame, and the offset in `small_` at which it belongs.
     std::vector<std::pair<std::size_t, const std::string*>> large;
     small_.clear();
     std::size_t bytes = 0;
@@ -434,9 +441,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     flush();
   }
 
-  // The other side must be able to read what was sent to it: closing now, with bytes of its own
-  // unread here, would reset the connection and might take them back.  So it is given a moment to
-  // close.
+  // Gives the peer a moment to close first.  Closing now, with unread bytes, would reset the
+  // connection, and the peer could lose data that it has not read yet.
   void end() {
     error_code ignored;
     socket_.shutdown(tcp::socket::shutdown_send, ignored);
@@ -448,16 +454,17 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::unique_ptr<NameLookup> lookup_;
   tcp::socket socket_;
   TlsPtr tls_;
-  // Tls::changes() when the other side was last classed, or before.
+  // This is Tls::changes() at or before the time when the peer was last classified.
   std::uint64_t tls_changes_ = tls_ == nullptr ? 0 : tls_->changes();
-  // Once the handshake has begun.
+  // The session exists once the TLS handshake has begun.
   std::optional<TlsSession> secured_;
   tcp::endpoint endpoint_;
   Limits limits_;
-  // None once closed, or on the way there.
+  // The handlers are null after close() or finish().
   std::shared_ptr<Events> events_;
   FrameDecoder decoder_;
-  // It was called, takes both kinds of calls, and has not heard anything yet.
+  // This is true for an accepted connection that may be TLS or plain text, until its first byte
+  // arrives.
   bool may_be_clear_ = false;
   bool connected_ = false;
   bool started_ = false;
@@ -465,28 +472,29 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   bool finishing_ = false;
 
   std::optional<asio::steady_timer> linger_;
-  // Which of its addresses is tried, and until when, if that is not the last.
+  // `trying_` is the index of the address being dialled.  The timer limits each attempt but the
+  // last.
   std::optional<std::size_t> trying_;
   std::optional<asio::steady_timer> give_way_;
 
-  // What was not handed over when reading was paused.
+  // This buffer owns the bytes that were not yet delivered when reading was paused.
   std::string buffer_;
-  // Not handed over yet.
+  // These bytes have been received but not yet delivered as frames.
   std::string_view arrived_;
-  // The kernel may have more: it need not be asked first.
+  // The kernel probably has more bytes, so the next read does not wait for readiness first.
   bool has_more_ = false;
   bool reading_ = false;
   bool paused_ = false;
 
   std::deque<Frame> queue_;
-  // Of `queue_` and `in_flight_`.
+  // This counts the frames in `queue_` and `in_flight_`.
   std::size_t queued_bytes_ = 0;
   bool flush_scheduled_ = false;
   bool writing_ = false;
   std::vector<Frame> in_flight_;
-  // Headers, and small frames in flight.
+  // This buffer holds the headers of the frames in flight, and the bodies of the small ones.
   std::string small_;
-  // With TLS all of them.
+  // With TLS, this buffer holds the encrypted form of all frames in flight.
   std::string sealed_;
 };
 

@@ -11,7 +11,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-// Outlives the acceptor while an accept is under way.
+// This state outlives the TcpAcceptor while an accept is pending.
 struct TcpAcceptor::Shared : std::enable_shared_from_this<Shared> {
   Shared(asio::io_context& context, Accepted a)
       : acceptor(context),
@@ -22,7 +22,7 @@ struct TcpAcceptor::Shared : std::enable_shared_from_this<Shared> {
     error_code error;
     acceptor.close(error);
     acceptor.open(endpoint.protocol(), error);
-    // A port whose last owner's connections have not quite ended may be taken over.
+    // A restarted member must be able to bind the port while its old connections are in TIME_WAIT.
     if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
     if (!error) acceptor.bind(endpoint, error);
     if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);

@@ -63,7 +63,7 @@ tl::expected<std::string_view, std::string> TlsSession::open(std::string_view se
   ::ERR_clear_error();
   incoming_ = sealed;
   std::size_t bytes = 0;
-  // Shakes hands first.
+  // SSL_read() also performs the handshake, if that is not complete yet.
   while (true) {
     const int got =
         ::SSL_read(session_.get(), into.data() + bytes, static_cast<int>(into.size() - bytes));
@@ -72,7 +72,7 @@ tl::expected<std::string_view, std::string> TlsSession::open(std::string_view se
       continue;
     }
     const int why = ::SSL_get_error(session_.get(), got);
-    // It said that nothing follows: the connection itself ends next.
+    // The peer has sent close_notify, so further bytes are dropped.  The TCP connection ends next.
     if (why == SSL_ERROR_ZERO_RETURN) incoming_ = {};
     if (why != SSL_ERROR_WANT_READ && why != SSL_ERROR_ZERO_RETURN) {
       return tl::unexpected(last_tls_error());
@@ -89,7 +89,7 @@ bool TlsSession::established() const {
 tl::expected<void, std::string> TlsSession::seal(std::string_view bytes) {
   HOLDFAST_REQUIRE(established());
   ::ERR_clear_error();
-  // What a record adds is less than a part in a hundred of a full one.
+  // The overhead of a TLS record is below 1 % of a full record.
   outgoing_.reserve(outgoing_.size() + bytes.size() + bytes.size() / 100 + 64);
   while (!bytes.empty()) {
     const int part = static_cast<int>(std::min(bytes.size(), kRecordBytes));

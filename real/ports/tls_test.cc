@@ -35,11 +35,12 @@ class TlsTest : public ::testing::Test {
     return tls ? *tls : nullptr;
   }
 
-  // Calls a listener that says back whatever it hears; what was heard, or how it ended.
+  // Sends `text` to an echo server.  Returns the echo, or why the connection ended.
   std::string call(const TlsPtr& called, const TlsPtr& caller, const std::string& text = "hello") {
     std::string heard;
     ConnectionPtr theirs;
-    // In clear text as much as a hello, so that the beginning of TLS passes for no frame.
+    // In plain text the limit is that of a hello, so that a TLS handshake is not mistaken for a
+    // frame.
     const Connection::Limits limits{.frame_bytes_max = called ? std::size_t{10} << 20 : 64,
                                     .queue_bytes_max = 20 << 20};
     auto listener = TcpListener::open(
@@ -72,7 +73,7 @@ class TlsTest : public ::testing::Test {
     return heard;
   }
 
-  // Gives `to` what `from` has for it, in pieces.  What that said.
+  // Passes the outgoing bytes of `from` to `to` in pieces, and returns the decrypted text.
   static std::string carry(TlsSession& from, TlsSession& to, std::size_t piece) {
     const std::string sealed = from.take_outgoing();
     std::string heard;
@@ -106,7 +107,7 @@ TEST_F(TlsTest, StrangersAreRefusedByBothSides) {
   const TlsPtr theirs = loaded(stranger_->issue("one"));
   EXPECT_THAT(call(ours, theirs), StartsWith("closed: "));
   EXPECT_THAT(call(theirs, ours), StartsWith("closed: "));
-  // Who trusts us and is not trusted by us.
+  // This caller trusts our authority, but we do not trust its authority.
   TlsFiles files = stranger_->issue("two");
   files.authority = authority_->issue("three").authority;
   EXPECT_THAT(call(ours, loaded(files)), StartsWith("closed: "));
@@ -163,7 +164,7 @@ TEST_F(TlsTest, BytesComeInPiecesOfAnySize) {
     EXPECT_FALSE(called.established());
     carry(called, caller, piece);
     ASSERT_TRUE(caller.established());
-    // What follows the handshake may come with its end.
+    // The first data may arrive together with the end of the handshake.
     ASSERT_TRUE(caller.seal("hello").has_value());
     EXPECT_EQ(carry(caller, called, piece), "hello");
     ASSERT_TRUE(called.established());
@@ -188,7 +189,7 @@ TEST_F(TlsTest, AChangedByteEndsTheSession) {
   const auto said = called.open(sealed, into);
   ASSERT_FALSE(said.has_value());
   EXPECT_THAT(said.error(), HasSubstr("bad record mac"));
-  // The other side is told.
+  // The session has an alert for the other side.
   EXPECT_TRUE(called.has_outgoing());
 }
 
@@ -196,7 +197,7 @@ TEST_F(TlsTest, TellsWhenItsCertificateExpires) {
   const auto now = static_cast<std::int64_t>(std::time(nullptr));
   const auto expires = loaded(authority_->issue("one"))->expires();
   ASSERT_TRUE(expires.has_value());
-  // Those of tests are for an hour.
+  // Test certificates are valid for an hour.
   EXPECT_NEAR(static_cast<double>(*expires), static_cast<double>(now + 3600), 120);
 }
 
@@ -227,7 +228,7 @@ TEST_F(TlsTest, FilesAreReadAgainAndOldOnesKeptIfThatFails) {
   const TlsPtr one = loaded(files);
   const TlsFiles other = stranger_->issue("one");
   const TlsPtr theirs = loaded(other);
-  // From now on it is one of theirs.
+  // The files of `one` are replaced with a certificate of the other authority.
   const TlsFiles moved = stranger_->issue("moved");
   std::filesystem::rename(moved.certificate, files.certificate);
   std::filesystem::rename(moved.key, files.key);
@@ -241,7 +242,7 @@ TEST_F(TlsTest, FilesAreReadAgainAndOldOnesKeptIfThatFails) {
   ASSERT_FALSE(damaged.has_value());
   EXPECT_THAT(damaged.error(), StartsWith(files.key));
   EXPECT_EQ(call(one, theirs), "hello");
-  // Of two that are read together the sound one keeps its old files as well.
+  // If one of two contexts fails to reload, the other one keeps its old certificates too.
   const TlsFiles changed = authority_->issue("changed");
   std::filesystem::rename(changed.certificate, other.certificate);
   std::filesystem::rename(changed.key, other.key);
@@ -249,7 +250,7 @@ TEST_F(TlsTest, FilesAreReadAgainAndOldOnesKeptIfThatFails) {
   EXPECT_EQ(call(one, theirs), "hello");
 }
 
-// A mix-up of two clusters: from the next connection on everybody would refuse this member.
+// If the files of two clusters were mixed up, all peers would refuse this member's new connections.
 TEST_F(TlsTest, ACertificateOfAnotherAuthorityIsNotTaken) {
   const TlsFiles files = authority_->issue("own");
   const TlsPtr tls = loaded(files);
