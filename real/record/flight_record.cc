@@ -23,21 +23,22 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// About ten thousand events at least, and little enough to copy.
+// This size holds about ten thousand events or more, and is small enough to copy cheaply.
 constexpr TraceFile::Size kSize{.window_bytes = 512 << 10, .windows = 2};
 
-// A life that lasted longer is no part of a loop.
+// A process that ran at least this long before it crashed is not in a crash loop.
 constexpr std::uint64_t kLoopSeconds = 600;
 
 constexpr std::array kCrashes{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
-// As shells and container runtimes report a signal.
+// Shells and container runtimes report death by a signal as this number plus the signal's.
 constexpr int kExitBySignal = 128;
 
-// For the handler, which has nothing else: the record, and who handled the signals before.
+// The signal handler can reach only statics, so the record and the previous handlers are kept here.
 TraceFile* crashing = nullptr;
 std::array<struct sigaction, kCrashes.size()> handlers_before{};
 
-// An older copy that a Saver writes after the handler's would erase the mark of the crash.
+// Savers stop after a crash, because an older copy that is written after the handler's would erase
+// the mark of the crash.
 std::atomic<bool> has_crashed{false};
 std::atomic<int> saves_under_way{0};
 
@@ -63,7 +64,7 @@ void on_crash(int number, siginfo_t* info, void*) {
   }
   for (std::size_t i = 0; i < kCrashes.size(); ++i)
     if (kCrashes[i] == number) ::sigaction(number, &handlers_before[i], nullptr);
-  // A fault happens again when this returns; what somebody sent has to be sent once more.
+  // A real fault recurs when this handler returns, but a signal from kill() must be raised again.
   if (info->si_code > 0) return;
   // The kernel drops a signal that process 1 does not handle.
   if (::getpid() == 1) ::_exit(kExitBySignal + number);
@@ -125,10 +126,10 @@ class FlightRecord::Saver {
   const std::unique_ptr<TraceFile> file_;
   std::mutex mutex_;
   std::condition_variable wake_;
-  // Since it was last saved.
+  // This is true if events were recorded since the last save.
   bool changed_ = false;
   bool stopping_ = false;
-  // Last: it uses the others.
+  // The thread is declared last, because it uses the other fields as soon as it starts.
   std::thread thread_;
 };
 
@@ -142,7 +143,7 @@ void FlightRecord::record(const TracedEvent& event) {
 
 FlightRecord::FlightRecord(const std::string& folder) : path_(folder + "/flight") {
   const auto former = TraceReader::open(path_);
-  // None, or not even its head was written.
+  // There is no earlier record, or the process died before it wrote the record's header.
   if (!former) return;
   former_ = (*former)->end();
   if (former_->kind != ProcessEnd::Kind::kAborted) return;
@@ -166,13 +167,13 @@ void FlightRecord::begin(TraceHead head, Journal& journal) {
   }
 }
 
-// A loop's first crash is the one that people want to see, and its last the one that they can
-// still ask about.
+// Moves the record of a crash into flight.crashed, and returns its new path.  The first crash of a
+// loop shows the original cause, and the last one the current state, so both are kept.
 std::string FlightRecord::keep_crashed(std::error_code& error) const {
   const std::string folder = path_ + ".crashed";
-  // An earlier release kept one file of that name, and replaced it.
+  // Earlier releases kept a single file under the folder's name.
   if (fs::is_regular_file(folder, error)) fs::remove(folder, error);
-  // One that is missing or there is no error, and what is one shows when the record is moved.
+  // A missing or already existing folder is not an error.  Real errors show up in the rename below.
   error.clear();
   fs::create_directory(folder, error);
   const bool is_first = crashes_ == 1;
@@ -208,7 +209,7 @@ void FlightRecord::keep_former(Journal& journal) const {
 
 void FlightRecord::end(int exit_code) {
   if (saver_ == nullptr) return;
-  // What crashes from here on is no part of this life.
+  // A crash after this point is not noted in the record, because the member has already ended.
   if (crashing == &saver_->file()) crashing = nullptr;
   saver_->mark({.kind = ProcessEnd::Kind::kEnded,
                 .number = static_cast<std::uint32_t>(exit_code),
@@ -218,7 +219,7 @@ void FlightRecord::end(int exit_code) {
 
 void FlightRecord::catch_crashes() {
   crashing = saver_ == nullptr ? nullptr : &saver_->file();
-  // A fiber that overflows its stack has none left for a handler.
+  // The handler needs a stack of its own, because a fiber that overflows its stack has none left.
   static char stack[64 << 10];
   const stack_t other{.ss_sp = stack, .ss_flags = 0, .ss_size = sizeof(stack)};
   HOLDFAST_CHECK(::sigaltstack(&other, nullptr) == 0);
@@ -231,7 +232,7 @@ void FlightRecord::catch_crashes() {
     struct sigaction before {};
 
     HOLDFAST_CHECK(::sigaction(kCrashes[i], &action, &before) == 0);
-    // A machine that has joined comes here a second time; the handler must not pass on to itself.
+    // A machine that has joined calls this function again, and on_crash() must not chain to itself.
     if (before.sa_sigaction != on_crash) handlers_before[i] = before;
   }
 }

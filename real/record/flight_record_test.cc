@@ -22,8 +22,8 @@ using ::testing::IsEmpty;
 
 class FlightRecordTest : public ::testing::Test {
  protected:
-  // A life in a process of its own that says one event, of that word, and then does that; the
-  // signal it died of.
+  // In a child process, records one event with `word` and then calls `end`.  Returns the signal
+  // that killed the child, or 0.
   int live_and(const std::function<void(FlightRecord&)>& end, std::uint64_t word = 42) {
     const pid_t child = ::fork();
     if (child == 0) {
@@ -70,7 +70,7 @@ void abort_now(FlightRecord&) {
 
 TEST_F(FlightRecordTest, ACrashIsToldOfAndItsEventsKept) {
   EXPECT_EQ(live_and(abort_now), SIGABRT);
-  // To look changes nothing.
+  // Reading the record does not change it.
   EXPECT_EQ(FlightRecord(folder_).crashes(), 1u);
   EXPECT_EQ(event_in("flight"), "42");
   EXPECT_EQ(begin().crashes(), 1u);
@@ -80,11 +80,11 @@ TEST_F(FlightRecordTest, ACrashIsToldOfAndItsEventsKept) {
   EXPECT_EQ(event_in("flight"), "none");
 }
 
-// As in a machine that has joined, and runs as a member in the same process.
+// catch_crashes() is called twice when a machine has joined, and restarts within the same process.
 TEST_F(FlightRecordTest, ACrashEndsAProcessThatCaughtCrashesTwice) {
   EXPECT_EQ(live_and([](FlightRecord& record) {
               record.catch_crashes();
-              // A handler that passes on to itself never ends.
+              // The alarm ends the test if the handler chains to itself forever.
               ::alarm(30);
               ::abort();
             }),
@@ -93,7 +93,7 @@ TEST_F(FlightRecordTest, ACrashEndsAProcessThatCaughtCrashesTwice) {
 
 TEST_F(FlightRecordTest, AFaultOfTheProgramIsACrash) {
   const int died_of = live_and([](FlightRecord&) { ::raise(SIGSEGV); });
-  // Under a sanitizer, whose handler comes next, it ends in another way.
+  // Under a sanitizer, whose handler runs next, the child ends in another way.
   EXPECT_TRUE(died_of == SIGSEGV || died_of == SIGABRT || died_of == 0);
   EXPECT_EQ(begin().crashes(), 1u);
   EXPECT_EQ(journal_.count("signal=SEGV"), 1u);

@@ -18,10 +18,10 @@
 namespace holdfast::real {
 namespace {
 
-// Which job the thread is in, whose calls of the store are written down.
+// This is the disk job that the thread is running, to which its calls of the store are added.
 thread_local recording::Job* job_of_thread = nullptr;
 
-// All lanes call it, each from a thread of its own.
+// A store that records its calls.  Each disk lane calls it from a thread of its own.
 class RecordedStore final : public ReplicaStore {
  public:
   explicit RecordedStore(std::shared_ptr<ReplicaStore> store) : store_(std::move(store)) {}
@@ -63,7 +63,7 @@ class RecordedStore final : public ReplicaStore {
     return erased;
   }
 
-  // Recorded as the call of erase_below() with the same result, which a replay makes instead.
+  // The call is recorded as an erase_below() with the same result, which is what a replay calls.
   StoreResult<bool> free_below(Position bound,
                                std::size_t records_max,
                                std::size_t bytes_max) override {
@@ -86,10 +86,10 @@ class RecordedStore final : public ReplicaStore {
   }
 
  private:
-  // `fill` says what the call was given, and what it returned if that is no error.
+  // Records one call.  `fill` adds the call's arguments and, unless it failed, its result.
   template <typename Result, typename Fill>
   static void note(recording::Call::Kind kind, const Result& result, const Fill& fill) {
-    // Of a job that was submitted after the recording had ended.
+    // A job that was submitted after the recording ended is not recorded.
     if (job_of_thread == nullptr) return;
     recording::Call& call = *job_of_thread->add_calls();
     call.set_kind(kind);
@@ -104,7 +104,8 @@ class RecordedStore final : public ReplicaStore {
 
 }  // namespace
 
-// Stands for the ports towards the process, and for the process towards the machine.
+// Sits between the process and the machine: the process uses it as its ports, and the machine calls
+// it as its process.
 struct Recording::Impl final : public Clock,
                                public NonVoterNetwork,
                                public Network,
@@ -119,13 +120,13 @@ struct Recording::Impl final : public Clock,
   recording::Head head;
   std::optional<Ports> ports;
   Process* process = nullptr;
-  // What the present step, or the making of the node, did so far.
+  // This collects the outputs of the current step, or of the node's construction.
   recording::Came came;
   Instant last;
   std::uint64_t jobs = 0;
 
-  // What the step is given stands in the file before it is tried: if it is the last thing that the
-  // process does, that is what people want to know.
+  // The input is written before the step runs, so that the file has it if the process dies in the
+  // step.
   template <typename Body>
   void step(recording::Given given, const Body& body) {
     if (writer == nullptr) return body();
@@ -138,7 +139,7 @@ struct Recording::Impl final : public Clock,
     came.Clear();
   }
 
-  // With a gap it could not be played.
+  // A failed write ends the recording, because a recording with a gap could not be replayed.
   void write(const google::protobuf::MessageLite& message) {
     if (writer == nullptr || writer->add(message)) return;
     journal.say(
@@ -263,7 +264,7 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   auto impl = std::make_unique<Impl>(std::move(*writer), journal);
   impl->head.set_version(build.version);
   impl->head.set_core(build.core);
-  // It may be replayed on another machine.
+  // The host name is expanded now, because the recording may be replayed on another machine.
   impl->head.set_config(with_host_name(config.text));
   impl->head.set_config_file(config.file);
   impl->head.set_started(static_cast<std::uint64_t>(::time(nullptr)));

@@ -21,7 +21,7 @@ namespace {
 constexpr std::string_view kMagic = "holdfast-recording 1\n";
 constexpr std::size_t kSizeBytes = 4;
 constexpr std::size_t kHeadBytes = 16;
-// A message is one step of a member.
+// A message holds one step of a member, so this limit is generous.
 constexpr std::uint64_t kMessageBytesMax = std::uint64_t{1} << 30;
 
 bool write_all(int file, std::string_view bytes) {
@@ -73,7 +73,7 @@ bool RecordingWriter::add(const google::protobuf::MessageLite& message) {
     return true;
   }
   const int why = errno;
-  // If this fails too, its reader finds half a message at the end.
+  // If the truncation fails too, the reader finds a torn message at the end of the file.
   maybe(::ftruncate(file_, static_cast<off_t>(size_)) == 0);
   errno = why;
   return false;

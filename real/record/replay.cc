@@ -41,7 +41,7 @@ std::string given_text(const recording::Given& step) {
   return step.has_alarm() ? "an alarm" : "its start";
 }
 
-// What happens again, held against what is written down.  The first thing that differs is kept.
+// Compares the replay with the recording, and keeps the first difference.
 class Comparison {
  public:
   void differs(std::string text) {
@@ -79,12 +79,12 @@ class Comparison {
   std::optional<std::string> text_;
 };
 
-// Answers as the store did.
+// A store that returns the recorded results.
 class RecordedAnswers final : public ReplicaStore {
  public:
   explicit RecordedAnswers(Comparison& comparison) : comparison_(comparison) {}
 
-  // A job runs, which made these calls.
+  // Starts to replay `job`, whose recorded calls are then expected in order.
   void begin(const recording::Job& job) {
     job_ = &job;
     next_ = 0;
@@ -131,7 +131,8 @@ class RecordedAnswers final : public ReplicaStore {
   }
 
  private:
-  // Null: it failed, or was not made, which lost() tells.
+  // Returns the next recorded call, or null if that call failed or does not match.  lost() then
+  // returns the error.
   const recording::Call* take(recording::Call::Kind kind, std::uint64_t given) {
     error_ = {};
     const char* name = kNames[kind - recording::Call::OPEN];
@@ -148,7 +149,8 @@ class RecordedAnswers final : public ReplicaStore {
       return nullptr;
     }
     if (call.given() != given) {
-      // An answer to another question would make the node fail for that reason.
+      // The recorded result is not returned, because it belongs to other arguments, and would make
+      // the node fail for a misleading reason.
       comparison_.differs(
           fmt::format("call {} of the store, {}, has different arguments", next_, name));
       return nullptr;
@@ -179,7 +181,7 @@ class RecordedAnswers final : public ReplicaStore {
   std::uint64_t writes_ = 0;
 };
 
-// The ports of a life that is over.
+// Ports that supply the recorded inputs to the node, and collect its outputs.
 class RecordedWorld final : public Clock,
                             public NonVoterNetwork,
                             public Network,
@@ -195,7 +197,8 @@ class RecordedWorld final : public Clock,
 
   Ports all() { return {*this, *this, *this, *this, *this, this}; }
 
-  // Of the step that comes; before the first one the node is made.
+  // Sets the recorded random numbers of the next step.  Those of the first step include the node's
+  // construction.
   void expect(const recording::Came& came) {
     draws_ = &came.draws();
     drawn_ = 0;
@@ -207,7 +210,7 @@ class RecordedWorld final : public Clock,
 
   Duration after_birth() const { return now_ - born_; }
 
-  // What came of it, against what did.
+  // Compares the outputs of the replayed step with the recorded ones.
   void compare(const recording::Came& step) {
     comparison_.lists("event", step.events(), events_, [](std::uint64_t digest) {
       return std::string(event_name(kind_of_event(digest)));
@@ -239,7 +242,7 @@ class RecordedWorld final : public Clock,
     wake_at_.reset();
   }
 
-  // Null: it was never submitted, or ended before.
+  // Returns nullopt if the job was never submitted, or has already ended.
   std::optional<std::pair<Job, Done>> take_job(std::uint64_t number) {
     const std::uint64_t place = number - jobs_ended_;
     if (number < jobs_ended_ || place >= jobs_.size() || !jobs_[place].first) return std::nullopt;
@@ -300,7 +303,7 @@ class RecordedWorld final : public Clock,
 
   void reach(Point) override {}
 
-  // Of all steps that were compared.
+  // These counts cover all steps that were compared.
   std::uint64_t events_count() const { return events_count_; }
 
   std::uint64_t sent_count() const { return sent_count_; }
@@ -320,7 +323,7 @@ class RecordedWorld final : public Clock,
   std::vector<std::uint64_t> submitted_;
   std::vector<std::uint64_t> answered_;
   std::optional<Instant> wake_at_;
-  // From the oldest on that has not ended; those that have are empty.
+  // The queue begins with the oldest job that has not ended.  Later jobs that have ended are empty.
   std::deque<std::pair<Job, Done>> jobs_;
   std::uint64_t jobs_ended_ = 0;
 };
@@ -341,7 +344,7 @@ class Replay {
         founders_(std::move(founders)),
         store_(std::make_shared<RecordedAnswers>(comparison_)) {}
 
-  // The node's fibers use the answers.
+  // The node's fibers use `answers_`, so they must end before it is destroyed.
   ~Replay() {
     if (node_ != nullptr) node_->scheduler().shut_down();
   }
@@ -360,7 +363,8 @@ class Replay {
                         "hold; only recordings of holdfastd can be replayed",
                         report_.steps));
       }
-      // The life ended in this step: what it drew there is not known.
+      // If the outputs are missing, the process died in this step, and its random numbers are
+      // unknown.
       came.Clear();
       report_.died = !reader_.next(came) && reader_.problem().empty();
       if (!reader_.problem().empty()) break;
@@ -480,7 +484,8 @@ class Replay {
   std::unique_ptr<RequestHandler> answers_;
 };
 
-// What the member took from its directory.  False: no member can have run like that.
+// Applies to `config` what the recorded member took from its data directory.  Returns false if no
+// member can have had that identity.
 bool take_identity(const recording::Head& head, Config& config) {
   if (head.first_start()) config.node.auto_initialise = AutoInitialise::kOn;
   if (head.has_member()) config.give_id(NodeId{static_cast<std::uint8_t>(head.member())});
@@ -489,7 +494,7 @@ bool take_identity(const recording::Head& head, Config& config) {
     if (id > 255 || id <= (founders.empty() ? 0u : founders.back().value)) return false;
     founders.push_back(NodeId{static_cast<std::uint8_t>(id)});
   }
-  // Releases up to 0.2.0 record none.
+  // Releases up to 0.2.0 do not record the founders.
   if (founders.empty()) return true;
   config.node.membership = Membership(std::move(founders));
   config.node.newcomer = head.has_member();
@@ -503,7 +508,7 @@ tl::expected<ReplayReport, std::string> replay_recording(const std::string& file
   auto reader = RecordingReader::open(file);
   if (!reader) return tl::unexpected(reader.error());
   recording::Head head;
-  // It died before it was anything.
+  // The process died before it wrote the header, so there is nothing to replay.
   if (!reader->next(head) && reader->problem().empty()) return ReplayReport{};
   if (!reader->problem().empty()) return tl::unexpected(reader->problem());
   auto config = parse_config(head.config(), head.config_file());
