@@ -104,7 +104,8 @@ void CertificateKeeper::look_at_end() {
 }
 
 void CertificateKeeper::look_at_files() {
-  // Files that have just changed may be the first half of a renewal.
+  // The files must be unchanged for one period, because a renewal may have written only some of
+  // them.
   const Stamp now = stamp();
   if (std::exchange(seen_, now) != now || now == supplied_) return;
   const CertificatesPtr in_use = security_.clients->certificates();
@@ -129,7 +130,7 @@ CertificateKeeper::Stamp CertificateKeeper::stamp() const {
                                   source.client_authority}) {
     struct stat found {};
 
-    // A file that is missing has zeros.
+    // A missing file leaves `found` zeroed, which is a valid stamp too.
     ::stat(file.c_str(), &found);
     all.insert(all.end(),
                {static_cast<std::int64_t>(found.st_ino),

@@ -18,10 +18,10 @@ constexpr std::array kFatalSignals{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 // The loop polls, because the crash may have happened inside malloc, which a post would call.
 constexpr Duration kCrashPoll = Duration::milliseconds(100);
 constexpr Duration kTimeForReplies = Duration::milliseconds(300);
-// The loop may need a lock that the crashed thread holds.
+// The crashed thread waits no longer than this, because the loop may need a lock that it holds.
 constexpr int kCrashWaitMaxMs = 5000;
 
-// A signal handler finds only statics.
+// A signal handler can reach only statics.
 std::array<struct sigaction, kFatalSignals.size()> earlier_handlers{};
 pthread_t watched_thread;
 std::atomic<int> fatal_signal{0};
@@ -40,7 +40,7 @@ void delay_crash(int number, siginfo_t* info, void*) {
       ::nanosleep(&millisecond, nullptr);
   }
   restore_earlier_handlers();
-  // A fault happens again when this returns; a signal that was sent has to be sent once more.
+  // A real fault recurs when this handler returns, but a signal from kill() must be raised again.
   if (info->si_code <= 0) ::raise(number);
 }
 

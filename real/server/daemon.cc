@@ -37,10 +37,10 @@
 namespace holdfast::real {
 namespace {
 
-// What an operator tells the process.  Threads that are made while they are held back never take
-// them, so that the one that owns the core is the only one that does; and a second one while the
-// process ends, when nobody handles it any more, does not kill it: it would look as if it had not
-// ended cleanly.
+// Blocks and unblocks the signals that an operator sends.  Threads that are created while the
+// signals are blocked never receive them, so only the member's thread does.  They are blocked again
+// at the end, because a second signal would otherwise kill the process, and the shutdown would look
+// unclean.
 class Signals {
  public:
   Signals() {
@@ -49,7 +49,8 @@ class Signals {
       ::sigaddset(&set_, number);
   }
 
-  // Waits so long, while they are held back; false: it is to end.
+  // Waits for `time`, and returns false if SIGTERM or SIGINT arrives.  Requires: signals are
+  // blocked.
   bool pause(Duration time) const {
     sigset_t ends;
     ::sigemptyset(&ends);
@@ -73,7 +74,8 @@ class Signals {
   sigset_t set_;
 };
 
-// A program that crashes at once whenever it starts must not take the machine with it.
+// Pauses after repeated crashes, so that a crash loop does not overload the machine.  Returns false
+// if the operator stops the process meanwhile.
 bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Journal& journal) {
   const Duration pause = pause_after(flight.crashes());
   if (pause == Duration()) return true;
@@ -96,10 +98,10 @@ std::string keys_for_restart(const Config& running, const Config& changed) {
   return all;
 }
 
-// One life of a member, with everything around it.
+// One boot of a member, with its ports, metrics and monitors.
 class Daemon final : public MemberPorts {
  public:
-  // The references outlive it.
+  // The arguments passed by reference must outlive the daemon.
   Daemon(const Config& config, DaemonOptions options, Journal& journal, Member& member)
       : config_(config),
         options_(std::move(options)),
@@ -139,15 +141,15 @@ class Daemon final : public MemberPorts {
       journal_.say(Level::kError, "cannot_listen", {{"why", opened.error()}});
       return tl::unexpected(ExitCode::kAddress);
     }
-    // The store may need what the ballast takes.
+    // The disk is checked before the store opens, which may need the space that the ballast takes.
     server_.watch_disk();
     return {};
   }
 
   Server& server() { return server_; }
 
-  // The whole life of a member that has this process to itself.  The signals are held back before
-  // and after.
+  // Runs a member that has this process to itself, from its boot to its end.  The signals are
+  // blocked before and after this call.
   ExitCode run_alone(const Signals& signals) {
     member_.node().scheduler().use_small_stacks();
     catch_signals();
@@ -356,7 +358,8 @@ class Daemon final : public MemberPorts {
     return client_port_.waiting() + (endpoint_ == nullptr ? 0 : endpoint_->waiting());
   }
 
-  // For the roles in the log.  Certificates that were refused are tried again at SIGHUP.
+  // Returns true if certificates can identify clients, which the roles in the log need.
+  // Certificates that were refused are tried again at SIGHUP.
   bool identifies_clients() {
     if (!config_.tls || config_.tls->mode != TlsMode::kRequire) return false;
     return certificates_.turn_roles_on();
@@ -370,8 +373,8 @@ class Daemon final : public MemberPorts {
     certificates_.keep("the configuration was refused");
   }
 
-  // Roles and certificates are safe only for each other, so both change or neither does.  Roles
-  // apply to connections that stand as well.  [tls] stays as it was at the start.
+  // Roles are safe only with certificates that were checked for them, so both change or neither
+  // does.  New roles also apply to open connections.  The [tls] table stays as it was at the start.
   void reload() {
     const auto config = load_config(config_.file);
     if (!config) {
@@ -496,7 +499,8 @@ OpenedPorts open_operator_ports(const Config& config,
 }
 
 ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions& options) {
-  // From its first word on it ends cleanly.
+  // The signals are blocked before the first log line, so that from then on they cause a clean
+  // stop.
   const Signals signals;
   signals.hold_back();
   Config own = with_given_id(config);
@@ -510,7 +514,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
          {"data_directory", own.self->data_directory}});
     raise_limits(journal);
     if (const auto code = run_member(own, journal, signals, of_boot)) return *code;
-    // Files of a life are never written over.
+    // Each boot gets its own trace file and recording, so that none is overwritten.
     const std::string suffix = "." + std::to_string(boots);
     if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;
     if (!options.extras.recording_file.empty()) {

@@ -19,12 +19,12 @@ using nlohmann::ordered_json;
 
 constexpr std::string_view kPaths = "/, /metrics, /healthz, /readyz, /status.json, /cluster.json";
 
-// A page waits for a new survey if the last one is older.
+// A page waits for a new survey if the last one is older than this.
 constexpr Duration kFresh = Duration::seconds(2);
-// How long it waits.  /status.json is polled by programs that expect it at once.
+// Pages wait this long for a survey.  Programs poll /status.json, and expect a quick answer.
 constexpr Duration kStatusPatience = Duration::milliseconds(250);
 constexpr Duration kClusterPatience = Duration::seconds(4);
-// Beyond this age, what the member knows itself is the better answer.
+// A survey older than this is ignored, because the member's own status is then more accurate.
 constexpr Duration kStale = Duration::seconds(5);
 
 std::int64_t ms_of(Duration time) {
@@ -44,7 +44,7 @@ ordered_json events_json(const RecentEvents* recent_events) {
   return all;
 }
 
-// Null: the members stay as they are.
+// Returns null if no change of the members is under way.
 ordered_json change_json(const ListOfMembers& list) {
   if (list.goal.empty()) return nullptr;
   ordered_json goal = ordered_json::array();
@@ -53,7 +53,7 @@ ordered_json change_json(const ListOfMembers& list) {
   return {{"goal", std::move(goal)}, {"waits_for", list.waits_for}};
 }
 
-// Null: this member votes, or is to vote again.
+// Returns null if this machine votes, or is recovering its vote.
 ordered_json learns_json(const Branch& branch) {
   if (branch.votes || (!branch.upstream && branch.waits_for.empty())) return nullptr;
   return {{"upstream", branch.upstream ? ordered_json(*branch.upstream) : ordered_json(nullptr)},
@@ -75,7 +75,7 @@ ordered_json listeners_json(const Branch& branch) {
 
 }  // namespace
 
-// Null: it has none, or is not in the configuration.
+// Returns null if neither the member list nor the configuration has an HTTP address for the member.
 ordered_json HttpPages::http_address_of(const ListedClient& listed) const {
   if (!listed.http_address.empty()) return listed.http_address;
   for (const Config::Member& member : config_.members)
@@ -83,19 +83,20 @@ ordered_json HttpPages::http_address_of(const ListedClient& listed) const {
   return nullptr;
 }
 
-// The page of a member or listener reads the coordinator's metrics.  No other site may read them.
+// Returns the origins of the status pages of members and listeners, which read the coordinator's
+// metrics.  No other site may read them.
 std::vector<std::string> HttpPages::origins_of_pages() const {
   std::vector<std::string> origins;
   const auto add = [&origins](const std::string& http_address, const std::string& client_address) {
     const auto http = Address::parse(http_address);
     if (!http) return;
     std::vector<std::string> hosts{http->host};
-    // A page that listens at all addresses is opened by the name of its machine.
+    // If the HTTP port listens at all addresses, browsers open it by the machine's host name.
     if (const auto client = Address::parse(client_address)) hosts.push_back(client->host);
     if (http->host == "127.0.0.1" || http->host == "::1") hosts.emplace_back("localhost");
     for (const std::string& host : hosts) {
       std::string origin = "http://" + Address{host, http->port}.text();
-      // Browsers leave the default port out.
+      // Browsers omit the default port from an origin.
       if (origin.ends_with(":80")) origin.resize(origin.size() - 3);
       origins.push_back(std::move(origin));
     }
@@ -119,11 +120,11 @@ HttpAnswer HttpPages::answer(std::string_view path) const {
             .body = sources_.metrics(),
             .readers = origins_of_pages()};
   }
-  // Whoever gets an answer at all knows that the loop turns.
+  // Any answer at all shows that the event loop is running.
   if (path == "/healthz") return {.body = "ok\n"};
   if (path == "/readyz") {
     HttpAnswer plain = ready();
-    // A probe causes no question to the others.
+    // A plain probe does not make this member ask the others.  Only ?verbose does.
     plain.instead = [this](std::string_view query, Duration waited) -> std::optional<HttpAnswer> {
       if (!is_verbose(query)) return ready();
       return when_asked(&HttpPages::ready_in_words, kClusterPatience, waited);
@@ -145,7 +146,7 @@ HttpPages::Asked HttpPages::ask_others() const {
   return asked;
 }
 
-// None: it is worth waiting longer.
+// Returns nullopt while it is worth waiting for a newer survey.
 std::optional<HttpAnswer> HttpPages::when_asked(Page page,
                                                 Duration patience,
                                                 Duration waited) const {

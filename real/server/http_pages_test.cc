@@ -103,10 +103,10 @@ TEST_F(HttpPagesTest, those_that_learn_from_it_are_listed) {
   EXPECT_TRUE(json["listeners"][1]["http_address"].is_null());
 }
 
-// The same member, which can ask the others.
+// These tests use the same member, but with pages that can ask the other members.
 class AskingPagesTest : public HttpPagesTest {
  protected:
-  // As the port asks; none: it would go on waiting.
+  // Asks for a page as HttpPort does.  Returns nullopt if the port would keep waiting.
   std::optional<HttpAnswer> get(std::string_view path, std::string_view query, Duration waited) {
     const HttpAnswer first = asking_.answer(path);
     return first.instead ? first.instead(query, waited) : first;

@@ -1,4 +1,4 @@
-// The one file that knows prometheus-cpp.
+// No other file includes prometheus-cpp.
 
 #include "real/server/metrics.h"
 
@@ -36,7 +36,7 @@ using prometheus::Family;
 using prometheus::Gauge;
 using prometheus::Histogram;
 
-// Seconds: from a write to a fast disk to a client's patience.
+// The buckets, in seconds, range from a write to a fast disk up to a client's timeout.
 const Histogram::BucketBoundaries kSeconds{0.0001,
                                            0.00025,
                                            0.0005,
@@ -266,7 +266,7 @@ void add_links(prometheus::Registry& moment,
   }
 }
 
-// Positions up to the last one that this member has heard of, and has not learned.
+// Counts the positions that this member has not learned, up to the last one that it has heard of.
 std::uint64_t lag_of(const MemberStatus& status) {
   if (!status.end) return 0;
   const Position next = status.learned ? status.learned->next() : status.begin;
@@ -320,7 +320,7 @@ struct Metrics::Impl {
     return prometheus::BuildHistogram().Name(name).Help(help).Labels(who).Register(registry);
   }
 
-  // Made when it is first needed, and known from then on.
+  // Returns the histogram for this kind and outcome, which is created at its first use and cached.
   Histogram& request(std::size_t kind, ErrorKind error) {
     auto& known = requests_known[{kind, error}];
     if (known == nullptr) {
@@ -354,7 +354,8 @@ struct Metrics::Impl {
 
   void count_events(const std::vector<std::uint64_t>& left_out) {
     for (std::size_t kind = 0; kind < event_counts.size(); ++kind) {
-      // Those that are logged exist from the start.
+      // The series of logged events exist from the start.  The others appear with their first
+      // event.
       if (event_counts[kind] == 0 && !is_for_operators(static_cast<EventKind>(kind))) continue;
       const std::string name(event_name(static_cast<EventKind>(kind)));
       Counter& counter = events.Add({{"event", name}});
@@ -373,7 +374,8 @@ struct Metrics::Impl {
   prometheus::Labels labels;
   std::map<std::pair<std::size_t, ErrorKind>, Histogram*> requests_known;
   std::array<std::array<Histogram*, 3>, 2> jobs_known{};
-  // By kind; put into `events` when somebody asks: some are recorded with every append.
+  // Events are counted here by kind, and copied to `events` only at a scrape, because some kinds
+  // occur with every append.
   std::vector<std::uint64_t> event_counts = std::vector<std::uint64_t>(256);
   std::optional<Instant> election_began;
 };
@@ -392,7 +394,8 @@ Metrics::Metrics(std::string_view cluster, NodeId member, const Build& build)
     impl_->job(impl_->jobs, lane);
     impl_->job(impl_->job_waits, lane);
   }
-  // What alerts count exists from the start: increase() misses the event that begins a series.
+  // The series that alerts use exist from the start, because increase() in Prometheus misses the
+  // event that begins a series.
   for (const char* const outcome : {"won", "lost"})
     impl_->elections.Add({{"outcome", outcome}}, kSeconds);
   impl_->begin_series_of({.body = AppendRequest{}});
@@ -409,7 +412,7 @@ void Metrics::answered(std::size_t kind,
                        const Response& response,
                        Duration took,
                        std::size_t appends) {
-  // Each entry counts as a request, however the client has packed them.
+  // Each entry counts as one request, however the client has batched its entries.
   if (appends > 1) {
     std::map<ErrorKind, double> counts;
     for (const AppendOutcome& each : outcomes_of(response, appends))
@@ -457,7 +460,7 @@ void Metrics::on_event(const TracedEvent& event) {
 }
 
 std::string Metrics::text(const MetricsSnapshot& now) const {
-  // Nothing of a moment outlives it.
+  // Each scrape gets a new registry, so that series such as those of a removed member disappear.
   prometheus::Registry moment;
   const auto gauge = [&](const char* name, const char* help, double value) {
     prometheus::BuildGauge()
@@ -472,7 +475,7 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   gauge("holdfast_begin",
         "The first position that is not truncated",
         static_cast<double>(status.begin.value));
-  // Of a log without records both are below its first position.
+  // For a log without records, the next two gauges are -1, which is below any position.
   gauge("holdfast_end",
         "The last position with any record on this member; -1: none",
         status.end ? static_cast<double>(status.end->value) : -1);

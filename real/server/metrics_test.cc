@@ -103,7 +103,7 @@ TEST(Metrics, TheLagIsWhatIsHeardOfAndNotLearned) {
   EXPECT_EQ(lag(now), 3);
   now.status.learned = Position{20};
   EXPECT_EQ(lag(now), 0);
-  // A truncation has passed what there was.
+  // A truncation has moved the begin past the member's last position.
   now.status.learned.reset();
   now.status.begin = Position{21};
   EXPECT_EQ(lag(now), 0);

@@ -49,10 +49,11 @@ Said look_at_certificates(const Config& config) {
   return "certificate valid until " + date_text(expiry.at) + " (" + expiry.file + ")";
 }
 
-// The store lists its directory, makes files there, reads all of them and writes its lock.
+// Checks the permissions that the store needs: it lists its directory, creates files there, reads
+// all of them, and writes LOCK and SYNCED.
 std::optional<Obstacle> look_at_store(const std::string& path) {
   const auto try_it = [](const fs::path& file, int use) -> std::optional<Obstacle> {
-    // A member that runs removes files at any time.
+    // A missing file is fine, because a running member removes files at any time.
     if (::access(file.c_str(), use) == 0 || errno == ENOENT) return std::nullopt;
     const StoreError error{StoreError::Kind::kIo, file.string() + ": " + system_text(errno)};
     return Obstacle{ExitCode::kStorage, error.text + "; " + std::string(advice_for(error))};
@@ -94,7 +95,7 @@ std::array<std::optional<Address>, 4> addresses_of(const Config::Member& own) {
   return {own.address, own.client_address, own.http_address, own.grpc_address};
 }
 
-// No obstacle: the machine may get its address before the member starts.
+// Returns only a warning, because the machine may get its address before the member starts.
 std::string look_at_addresses(const Config::Member& own) {
   for (const std::optional<Address>& address : addresses_of(own)) {
     if (!address || error_of_bind({address->host, 0}) != EADDRNOTAVAIL) continue;
@@ -105,7 +106,7 @@ std::string look_at_addresses(const Config::Member& own) {
   return "";
 }
 
-// The ports of the running member are free when it starts again.
+// Ports that the running member holds are not tried, because they are free when it restarts.
 std::string why_cannot_listen(const Config::Member& running, const Config::Member& changed) {
   const auto held = addresses_of(running);
   for (const std::optional<Address>& address : addresses_of(changed)) {
@@ -138,7 +139,7 @@ Said look_at_directory(const Config& config) {
   }
   if (auto closed = look_at_store(path + "/log")) return tl::unexpected(std::move(*closed));
   const auto taken = DataDirectory::take(config);
-  // No obstacle: the check at the start may pass.
+  // Noted damage is only a warning, because the check at the member's start may pass.
   if (const auto noted = taken ? damage_noted_in(path) : std::nullopt) {
     return path + " belongs to this member; warning: the member has found damage, and starts " +
            "only if `holdfast check` passes: " + *noted;
@@ -147,7 +148,7 @@ Said look_at_directory(const Config& config) {
   if (taken.error().kind != StoreError::Kind::kLocked) {
     return obstacle(exit_code_of(taken.error().kind), taken.error().text);
   }
-  // A restart of the member that runs must work as well.
+  // The directory is locked by a running member, whose restart with this file must work too.
   const auto own = check_owner(config);
   if (!own) return obstacle(exit_code_of(own.error().kind), own.error().text);
   return path + " is in use by a member";
@@ -173,7 +174,7 @@ std::string why_restart_fails(const Config& running,
                               const MemberExtras& extras) {
   if (!changed.self) return "it has no [member] table, so it is a client's configuration";
   const Config own = with_given_id(changed);
-  // The files in use are checked when they are read again.
+  // Unchanged certificate paths are not checked here, because the reload checks those files.
   const bool has_same_files = running.tls && own.tls && running.tls->files == own.tls->files &&
                               running.tls->client_authority == own.tls->client_authority;
   if (!has_same_files) {

@@ -18,7 +18,7 @@ struct MemberExtras;
 struct Obstacle {
   // The exit code with which the member would fail.
   ExitCode code;
-  // What is wrong, and what to do.
+  // The text says what is wrong, and what to do.
   std::string text;
 };
 

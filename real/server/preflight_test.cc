@@ -28,7 +28,7 @@ class PreflightTest : public ::testing::Test {
     config_.node.membership = Membership({NodeId{1}});
   }
 
-  // What is in the way; kDone: nothing.
+  // Returns the obstacle, or the code kDone with the summary if there is none.
   Obstacle obstacle() const {
     const auto looked = check_before_start(config_);
     return looked ? Obstacle{ExitCode::kDone, *looked} : looked.error();

@@ -12,11 +12,12 @@
 namespace holdfast::real {
 namespace {
 
-// By their numbers in proc(5); empty: the file cannot be read.
+// Returns the fields of /proc/self/stat, indexed by their numbers in proc(5), or an empty vector if
+// the file cannot be read.
 std::vector<double> stat_fields() {
   std::string line;
   std::getline(std::ifstream("/proc/self/stat"), line);
-  // The name of the program, field 2, may contain anything.
+  // Field 2 is the program's name, which may contain spaces and parentheses.
   const std::size_t name_end = line.rfind(") ");
   if (name_end == std::string::npos) return {};
   std::istringstream words(line.substr(name_end + 4));
@@ -26,7 +27,7 @@ std::vector<double> stat_fields() {
   return fields.size() > 24 ? fields : std::vector<double>();
 }
 
-// In seconds since 1970; 0: not known.
+// Returns when the machine booted, in Unix seconds, or 0 if that is unknown.
 double boot_time() {
   std::ifstream in("/proc/stat");
   double seconds = 0;
@@ -41,7 +42,7 @@ std::vector<ProcessFigure> process_figures() {
   std::vector<ProcessFigure> figures{
       {"process_max_fds", "How many files may be open", static_cast<double>(descriptor_limit())}};
   std::error_code error;
-  // Without the one that lists them.
+  // The count starts at -1 to leave out the descriptor that lists the directory.
   double open = -1;
   for (std::filesystem::directory_iterator at("/proc/self/fd", error), end; !error && at != end;
        at.increment(error))

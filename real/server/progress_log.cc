@@ -7,9 +7,9 @@ namespace {
 
 constexpr Duration kFirstLine = Duration::seconds(2);
 constexpr Duration kNextLine = Duration::seconds(5);
-// While it makes no progress.
+// While there is no progress, the line is repeated only at this interval.
 constexpr Duration kSameLine = Duration::seconds(60);
-// Without a fetch for so long, what follows is another catch-up.
+// After this time without a fetch, the next fetch counts as a new catch-up.
 constexpr Duration kLull = Duration::seconds(3);
 constexpr Duration kAskAgain = Duration::seconds(60);
 
@@ -51,7 +51,8 @@ void ProgressLog::end(const Moment& moment) {
   }
   said_.reset();
   since_.reset();
-  // Under load a listener never stops fetching, and there may be hundreds of them.
+  // A listener does not ask again, because under load it never stops fetching, and there may be
+  // hundreds of listeners.
   asks_again_ = moment.listens ? Instant::never() : moment.now + kAskAgain;
 }
 

@@ -25,7 +25,8 @@ void RecentEvents::note(Moment now) {
   const MemberStatus& status = now_->status;
   if (!before) {
     add(member_name(status.member) + " started, with version " + status.version);
-    // Then only what is amiss is news.
+    // The first snapshot is compared with a default status, so that it reports only the coordinator
+    // and any problems.
     before = now_;
     before->status = {.status = status.status};
   }
@@ -41,7 +42,7 @@ std::optional<std::uint64_t> RecentEvents::last_seen_ms(NodeId member) const {
   return found == last_seen_ms_.end() ? std::nullopt : std::optional(found->second);
 }
 
-// `text` begins with a word in lower case.
+// Requires: `text` begins with a lower-case letter.
 void RecentEvents::add(std::string text) {
   text[0] = static_cast<char>(text[0] - 'a' + 'A');
   events_.push_front({now_->status.clock_ms, std::move(text) + "."});
@@ -49,7 +50,7 @@ void RecentEvents::add(std::string text) {
 }
 
 void RecentEvents::note_links(const Moment& before) {
-  // Not of those that have left.
+  // Only current members are checked, so a member that has left causes no "connection lost" event.
   for (const ListedClient& member : now_->list.members) {
     const bool is_up = now_->connected.contains(member.id);
     if (is_up == before.connected.contains(member.id)) continue;

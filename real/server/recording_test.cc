@@ -29,10 +29,10 @@ namespace {
 namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 
-// What a tampered recording is to have that the true one has not, and what is said of it.
+// A change to a recording, and the text with which the replay must report it.
 struct Tampering {
   const char* name;
-  // False: not this step.
+  // The function returns false if it does not apply to this step.
   std::function<bool(recording::Given&, recording::Came&)> change;
   const char* said;
 };
@@ -53,7 +53,7 @@ class RecordingTest : public ::testing::Test {
     HOLDFAST_CHECK(initialise(config_).has_value());
   }
 
-  // A life of the only member, which coordinates when `deeds` begins.
+  // Runs the only member for one boot, and calls `deeds` once the member coordinates.
   void live_through(const std::function<void(Member&, Service&)>& deeds) {
     auto opened = Member::open(config_, journal_, extras_);
     HOLDFAST_CHECK(opened.has_value());
@@ -70,7 +70,7 @@ class RecordingTest : public ::testing::Test {
     EXPECT_EQ(member.end(), ExitCode::kDone);
   }
 
-  // In which it is asked for these, one after the other.
+  // Runs the member for one boot, and sends it `requests` one after the other.
   void live(std::vector<decltype(Request::body)> requests, bool application = false) {
     live_through([&](Member& member, Service& service) {
       for (auto& body : requests) {
@@ -96,7 +96,7 @@ class RecordingTest : public ::testing::Test {
           TruncateRequest{.to = Position{1}}});
   }
 
-  // Writes it anew; the steps that `change` says false of stay as they are.
+  // Copies the recording, and applies `change` to the first step for which it returns true.
   std::string rewritten(
       const std::function<bool(recording::Given&, recording::Came&)>& change) const {
     std::string file = root_ + "/rewritten";
@@ -138,7 +138,7 @@ TEST_F(RecordingTest, HappensAgain) {
   EXPECT_FALSE(report->died);
 }
 
-// Appends that come while others are under way, each in a turn of its own, begin in one step.
+// Appends that arrive in separate turns of the loop, while others are in flight, begin in one step.
 TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
   live_through([](Member& member, Service& service) {
     std::size_t under_way = 0;
@@ -153,9 +153,9 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
       member.loop().defer([&] { over = true; });
       member.run_until([&] { return over; });
     };
-    // Another process may have the core just then: they would begin when the patience is over.
+    // The attempt is repeated if another process delays it so much that the batch's wait runs out.
     for (bool in_time = false; !in_time;) {
-      // Large ones take longer than a few turns.
+      // Large appends stay in flight for more than a few turns of the loop.
       append_in_one_turn(32, 1 << 18);
       const Instant begun = member.loop().now();
       for (int i = 0; i < 3; ++i)
@@ -180,7 +180,7 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
   EXPECT_EQ(together.end()[-1], 3);
 }
 
-// A second life begins with what the store finds.
+// The second boot begins with the store's contents, which the recording must therefore hold.
 TEST_F(RecordingTest, NeedsNoStore) {
   live_somehow();
   fs::remove(file_);
@@ -192,7 +192,7 @@ TEST_F(RecordingTest, NeedsNoStore) {
 }
 
 TEST_F(RecordingTest, SaysWhereSomethingElseHappens) {
-  // Of a second life, which has something to read from the disk.
+  // The test uses the recording of a second boot, which has something to read from the disk.
   live_somehow();
   fs::remove(file_);
   live_somehow();
@@ -343,7 +343,7 @@ TEST_F(RecordingTest, SaysWhereSomethingElseHappens) {
   }
 }
 
-// Other code finds something else: here a member that is told less time for the same.
+// A replay notices different behaviour, here that of a member with a shorter heartbeat interval.
 TEST_F(RecordingTest, FindsOtherSettings) {
   live_somehow();
   auto reader = RecordingReader::open(file_);
@@ -362,7 +362,7 @@ TEST_F(RecordingTest, FindsOtherSettings) {
   EXPECT_TRUE(report->divergence);
 }
 
-// Whatever byte of a recording is another one, it is noticed; wherever it ends, that is all.
+// Every changed byte of a recording is noticed.  A recording that is cut off replays up to its end.
 TEST_F(RecordingTest, NoticesDamage) {
   live({});
   std::ifstream in(file_, std::ios::binary);
@@ -385,7 +385,7 @@ TEST_F(RecordingTest, NoticesDamage) {
   }
 }
 
-// What it did not get to write down is done again without being compared.
+// The last step, whose outputs were never recorded, is replayed without being compared.
 TEST_F(RecordingTest, TriesTheStepInWhichTheLifeEnded) {
   live({});
   auto reader = RecordingReader::open(file_);

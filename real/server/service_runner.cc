@@ -17,7 +17,7 @@ namespace holdfast::real {
 ServiceRunner::ServiceRunner(ServiceType type, const ServiceOptions& options)
     : type_(std::move(type)),
       options_(options) {
-  // A thread inherits the mask, so an operator's signal never interrupts the service's code.
+  // The new thread inherits this mask, so an operator's signal never interrupts the service's code.
   sigset_t blocked;
   sigset_t before;
   ::sigemptyset(&blocked);
@@ -100,7 +100,8 @@ void ServiceRunner::run_jobs() {
     is_busy_ = true;
     lock.unlock();
     job();
-    // After detach(), this destroys the service's object.
+    // After detach(), the job holds the last reference to the service's object, and destroys it
+    // here.
     job = nullptr;
     lock.lock();
     is_busy_ = false;

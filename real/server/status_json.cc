@@ -14,7 +14,7 @@ ordered_json number_or_null(const std::optional<T>& value) {
   return value ? ordered_json(value->value) : ordered_json(nullptr);
 }
 
-// Null: a member of 0.1.0 does not say.
+// Returns null for a member of release 0.1.0, which does not report its disk.
 ordered_json disk_json(const std::optional<DiskStatus>& disk) {
   if (!disk) return nullptr;
   return {{"free_bytes", disk->free_bytes},

@@ -1,4 +1,4 @@
-// What the status poller feeds: the recent events, and the lines of progress.
+// These tests cover the consumers of the status poller: RecentEvents and ProgressLog.
 
 #include <string>
 #include <vector>
@@ -55,7 +55,7 @@ TEST(RecentEvents, TellsWhatChangedAndWhenAMemberWasLastSeen) {
 
 class ProgressLogTest : public ::testing::Test, private Journal {
  protected:
-  // So many seconds, in each of which it fetches so many positions.
+  // Lets `seconds` seconds pass, in each of which the machine fetches `positions` positions.
   void run(int seconds, std::uint64_t positions) {
     for (int i = 0; i < seconds; ++i) {
       moment_.now = moment_.now + Duration::seconds(1);

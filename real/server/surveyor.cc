@@ -11,18 +11,19 @@ namespace holdfast::real {
 namespace {
 
 constexpr Duration kPatience = Duration::seconds(1);
-// However many look, the others are asked at most so often.
+// The other members are asked at most once in this time, however many pages are requested.
 constexpr std::chrono::milliseconds kPause(500);
-// And so much longer for each listener.
+// The pause between surveys grows by this much for each listener.
 constexpr std::chrono::milliseconds kPausePerListener(10);
-// After so long without a look, the connections are closed.
+// The connections are closed after this time without a call of look().
 constexpr std::chrono::seconds kIdle(10);
-// An older survey says nothing about the present.
+// An older survey is discarded, because it says nothing about the present.
 constexpr Duration kAgeMax = Duration::seconds(15);
 
-// With a member that is silent, there is still time to ask another one for the list of members.
+// The client gives up on a silent member after half of kPatience, which leaves time to ask another
+// one for the member list.
 tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr& tls) {
-  // The files may hold certificates that the member has refused.
+  // The member's own TLS context is used, because the files may hold certificates that it refused.
   if (tls != nullptr) config.tls.reset();
   auto options = config.client_options();
   if (!options) return options;
@@ -47,7 +48,7 @@ tl::expected<AgedSurvey, std::string> Surveyor::look() {
   is_wanted_ = true;
   changed_.notify_all();
   if (!thread_.joinable()) {
-    // Signals are for the member's own thread.
+    // The new thread blocks all signals, so that they go to the member's own thread.
     sigset_t all;
     sigset_t before;
     ::sigfillset(&all);

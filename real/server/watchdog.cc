@@ -7,7 +7,8 @@
 namespace holdfast::real {
 namespace {
 
-// So often within the time after which it would be taken for hung: one that comes late is no alarm.
+// The member notifies systemd this many times in each period, so that one late notification does
+// not count as a hang.
 constexpr std::int64_t kPerPeriod = 3;
 
 }  // namespace

@@ -13,7 +13,7 @@
 namespace holdfast::real {
 namespace {
 
-// Stands for systemd: an abstract socket that what is told arrives at.
+// The fixture plays systemd: it receives the notifications at an abstract socket.
 class WatchdogTest : public ::testing::Test {
  protected:
   WatchdogTest() : socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0)) {
@@ -36,7 +36,7 @@ class WatchdogTest : public ::testing::Test {
     HOLDFAST_CHECK(::setenv(name, value.c_str(), 1) == 0);
   }
 
-  // How often it was told while the loop ran for so long.
+  // Runs the loop for `time`, and returns the number of notifications.
   int told_in(Duration time) {
     EventLoop loop;
     const Watchdog watchdog(loop);
@@ -57,7 +57,8 @@ class WatchdogTest : public ::testing::Test {
 
 TEST_F(WatchdogTest, TellsOfTheLoopInTime) {
   set("WATCHDOG_USEC", "150000");
-  // Of two periods; on a busy machine the timers are late.  The socket holds ten.
+  // Two periods should bring six notifications, but timers are late on a busy machine.  The socket
+  // holds at most ten.
   EXPECT_GE(told_in(Duration::milliseconds(300)), 3);
 }
 
