@@ -12,7 +12,7 @@ namespace {
 
 class ClientPortTest : public ::testing::Test {
  protected:
-  // What came back on one connection.
+  // One connection, and the frames that it has received.
   struct Caller {
     ConnectionPtr connection;
     std::vector<std::string> frames;
@@ -38,7 +38,7 @@ class ClientPortTest : public ::testing::Test {
     return {.party = Party::kClient, .cluster = 5, .log = 1, .receiver = NodeId{1}};
   }
 
-  // A connection that says these frames.
+  // Opens a connection that sends these frames.
   std::unique_ptr<Caller> call(std::vector<std::string> frames) {
     auto caller = std::make_unique<Caller>();
     Caller* const raw = caller.get();
@@ -155,7 +155,7 @@ TEST_F(ClientPortTest, AnAnswerForWhoHasLeftGoesNowhere) {
   ASSERT_TRUE(run([&] { return requests_.size() == 3; }));
   requests_[0].second({1, Written{Position{1}}});
   EXPECT_EQ(port_->waiting(), 2u);
-  // Nor does one after the port's own end.
+  // A reply after the port is destroyed is dropped too.
   const ClientPort::Reply late = requests_[1].second;
   port_.reset();
   late({2, Written{Position{1}}});
@@ -187,7 +187,7 @@ TEST_F(ClientPortTest, ConnectionsAreBounded) {
   ASSERT_TRUE(run([&] { return !three->ended.empty(); }));
   ASSERT_EQ(three->frames.size(), 1u);
   EXPECT_EQ(decode_welcome(three->frames[0])->verdict, Verdict::kFull);
-  // Those two are served.
+  // The first two connections are still served.
   say(*one, {status_request(1)});
   ASSERT_TRUE(run([&] { return requests_.size() == 1; }));
   one->connection->close();
@@ -208,7 +208,7 @@ TEST_F(ClientPortTest, SilentStrangersGiveWayToClients) {
         silent.begin(), silent.end(), [](const auto& caller) { return !caller->ended.empty(); });
   };
   ASSERT_TRUE(run([&] { return ended() == 7; }));
-  // Each says hello and makes room for the next; those that are let in stay.
+  // Each client sends its hello, which frees its place for the next one.  Admitted clients stay.
   std::vector<std::unique_ptr<Caller>> clients;
   for (std::uint64_t i = 1; i <= 4; ++i) {
     clients.push_back(call({encode(hello()), status_request(i)}));

@@ -121,7 +121,7 @@ class WriterCall : public ReactorCall<Reactor, Decisions> {
 
   void OnWriteDone(bool ok) override {
     this->post([this, ok] {
-      // An idle Tail would keep its last page.
+      // The buffer is released now, because an idle Tail call would otherwise keep its last page.
       outgoing_.Clear();
       ok ? this->written() : this->cancel();
     });

@@ -7,8 +7,8 @@
 namespace holdfast::real::grpc_api {
 namespace {
 
-// Its address for clients of this API; empty: it has none.  `listed`: the present members, if they
-// have changed.
+// Returns the member's gRPC address, or an empty string if it has none.  `listed` has the current
+// members if they have changed, and takes precedence over the configuration.
 std::string address_of(NodeId id,
                        const Config& config,
                        const std::vector<ListedClient>& listed = {}) {
@@ -57,7 +57,7 @@ grpc::StatusCode code_of(ErrorKind kind) {
     case ErrorKind::kBroken:
       break;
   }
-  // Kinds of the client library, which no member says.
+  // Only the client library produces these kinds.  No member sends them.
   return grpc::StatusCode::INTERNAL;
 }
 

@@ -15,7 +15,8 @@
 namespace holdfast::real {
 namespace {
 
-// gRPC's C++ credentials take certificates either once or from files that nobody has checked.
+// Wraps credentials of gRPC's C API, because the C++ API takes certificates either only once, or
+// from files that holdfast has not validated.
 class FetchedCredentials final : public grpc::ServerCredentials {
  public:
 #if GRPC_CPP_VERSION_MINOR >= 64
@@ -47,7 +48,7 @@ std::string pem_of(Write write) {
   return {bytes, static_cast<std::size_t>(size)};
 }
 
-// gRPC ends a chain only at a root, or at a certificate that is marked as trusted.
+// gRPC ends a certificate chain only at a root, or at a certificate that is marked as trusted.
 void write_as_trusted(BIO* out, const X509* authority) {
   const std::unique_ptr<X509, void (*)(X509*)> copy(::X509_dup(authority), ::X509_free);
   HOLDFAST_CHECK(copy != nullptr &&
@@ -99,7 +100,7 @@ grpc_ssl_certificate_config_reload_status Credentials::fetch(
   return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
 }
 
-// Members do not call by gRPC, so every caller is a client.
+// Members do not call each other over gRPC, so every caller is a client.
 std::shared_ptr<const Peer> Credentials::peer_of(const grpc::CallbackServerContext& context) const {
   Peer peer;
   if (const auto known = config_.tls ? context.auth_context() : nullptr) {

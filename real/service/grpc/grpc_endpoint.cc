@@ -22,7 +22,7 @@ namespace {
 
 using namespace grpc_api;
 
-// What messages that are being received may take.
+// gRPC may use this much memory for the messages that it is receiving.
 constexpr std::size_t kMemoryMax = 256 << 20;
 constexpr int kThreadsMax = 8;
 
@@ -69,7 +69,7 @@ void take_start(const In& in, RpcReading& reading) {
   }
 }
 
-// What a client sends first, whatever it wants: the beginning of a TLS handshake, or of HTTP/2.
+// Every gRPC client begins with one of these: the start of a TLS handshake, or HTTP/2's preface.
 constexpr const char* kTlsGreeting = "\x16\x03";
 constexpr const char* kClearGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
@@ -95,7 +95,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   ~GrpcEndpoint() override { close(); }
 
-  // The error says what to do.
+  // Starts the server.  The error tells the operator what to do.
   tl::expected<void, std::string> open() {
     grpc::EnableDefaultHealthCheckService(true);
     grpc::ServerBuilder builder;
@@ -113,7 +113,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     builder.AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
         static_cast<int>(GrpcLog::kHandshakeMax.ns() / Duration::milliseconds(1).ns()));
-    // Many clients ask more often than gRPC allows by itself whether a silent Tail still lives.
+    // Many clients ping a silent Tail call more often than gRPC allows by default.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
@@ -131,7 +131,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   void wind_down() override {
     calls_.wind_down();
-    // Later words are ignored.
+    // After Shutdown(), the health service reports NOT_SERVING, and ignores later updates.
     if (server_ != nullptr) server_->GetHealthCheckService()->Shutdown();
   }
 
@@ -164,7 +164,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
       server_->GetHealthCheckService()->SetServingStatus(service, is_ready_);
   }
 
-  // The port is ours, and not gRPC's, which does not tell whom it refuses.
+  // holdfast accepts the connections itself, because gRPC does not report which peers it refuses.
   tl::expected<void, std::string> listen() {
     const ConnectionLimits connection_limits = connection_limits_for(descriptor_limit());
     auto port = ScreenedPort::open(
@@ -196,7 +196,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     (read.starts_with(kTlsGreeting) ? tls_calls_ : clear_calls_)->HandleNewConnection(&connection);
   }
 
-  // Begins on the loop's thread, and is kept until gRPC has done with it.
+  // Begins `call` on the loop's thread, and keeps it alive until gRPC has finished with it.
   template <typename T>
   T* begin(std::shared_ptr<T> call) {
     T* const reactor = call.get();
@@ -205,18 +205,20 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
         if (!call->ended()) call->begin_if_meant();
       });
     } else {
-      // The loop runs no more, and the server that is shut down waits for this one as well.
+      // The loop no longer runs, and the server's shutdown waits for this call too, so it ends
+      // here.
       call->stop();
     }
     return reactor;
   }
 
-  // Releases the bytes, which gRPC would count against kMemoryMax until the call is over.
+  // Parses the request and frees its bytes, which gRPC would otherwise count against kMemoryMax
+  // until the call ends.
   std::optional<Failed> parse(const Bytes* in, google::protobuf::MessageLite& request) const {
     return parse_payload(*const_cast<Bytes*>(in), config_, request);
   }
 
-  // `convert` makes the member's request of an In.
+  // Starts a unary call.  `convert` turns the gRPC request, of type In, into the member's request.
   template <typename In, typename Out, typename Body, typename Convert>
   grpc::ServerUnaryReactor* ask(Context* context,
                                 const Bytes* in,
@@ -272,7 +274,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   grpc::ServerUnaryReactor* Truncate(Context* context, const Bytes* in, Bytes* out) override {
     const auto convert = [](const v1::TruncateRequest& request) {
-      // No log is as long; further than that a request cannot say.
+      // The position is capped at the largest one that a request can express.  No log is that long.
       return TruncateRequest{Position{std::min(request.to(), Position::max().value)}};
     };
     return ask<v1::TruncateRequest, v1::TruncateResponse, Written>(
@@ -316,7 +318,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
   Credentials credentials_;
   Calls calls_;
   bool is_ready_ = false;
-  // Null: such calls are not taken.
+  // An acceptor is null if the port does not accept that kind of connection.
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> tls_calls_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> clear_calls_;
   std::unique_ptr<grpc::Server> server_;

@@ -18,13 +18,13 @@
 namespace holdfast::real {
 namespace {
 
-// Who was handed over before that has no handshake any more that could fail.
+// A connection that was handed to gRPC longer ago than this can no longer fail its handshake.
 constexpr Duration kLately = GrpcLog::kHandshakeMax + Duration::seconds(5);
-// More are only counted.
+// A log line names the recent callers only if there are at most this many.
 constexpr std::size_t kCallersNamed = 4;
 constexpr std::size_t kCallersKept = 1024;
 
-// Guards which one hears; it is held while that one does.
+// The mutex guards `current`, and is held while `current` handles a message.
 std::mutex hearing;
 GrpcLog* current = nullptr;
 
@@ -42,14 +42,14 @@ void redirect_errors(ErrorHandler handler) {
     }
 
     void Send(const absl::LogEntry& entry) override {
-      // These versions log a failed handshake below the level of errors.
+      // These versions of gRPC log a failed handshake below the level of errors.
       const std::string_view text = entry.text_message();
       if (entry.log_severity() >= absl::LogSeverity::kError || text.starts_with("Handshake "))
         kHandler(entry.source_filename(), entry.source_line(), text);
     }
   };
 
-  // gRPC's threads may log until the process ends.
+  // The sink is never destroyed, because gRPC's threads may log until the process ends.
   [[maybe_unused]] static const Sink* const kSink = new Sink;
 #else
   gpr_set_log_function([](gpr_log_func_args* said) {
@@ -81,7 +81,7 @@ GrpcLog::~GrpcLog() {
 void GrpcLog::hear(const std::string& place, const std::string& message) {
   if (message.find("Handshake ") != std::string::npos) {
     loop_.post([message] {
-      // It may be over by now; it ends on this thread.
+      // The GrpcLog may be gone by now.  No lock is needed, because it is destroyed on this thread.
       if (current != nullptr) current->note_failed_handshake(message);
     });
     return;

@@ -22,11 +22,11 @@
 namespace holdfast::real::grpc_api {
 namespace {
 
-// The limit of a request, unless one entry may be larger.
+// A request may have this size, or more if the configuration allows a larger entry.
 constexpr std::size_t kRequestBytes = 4 << 20;
-// As many as members remember keys of, so that a whole request can be repeated.
+// Members remember this many keys, so a client can safely repeat a whole request.
 constexpr std::size_t kRequestEntriesMax = 65'536;
-// Up to this size a request is refused with a Failure; a larger one by gRPC itself.
+// An oversized request up to this size is refused with a Failure.  gRPC itself refuses larger ones.
 constexpr std::size_t kReceivedBytes = 64 << 20;
 constexpr std::size_t kHealthRequestBytesMax = 64 << 10;
 
@@ -46,7 +46,8 @@ Failed malformed(const std::string& why) {
   return {.kind = ErrorKind::kBadRequest, .text = "nothing written: " + why};
 }
 
-// ByteBuffer has no accessor for this, but asserts that it is only a pointer to gRPC's C struct.
+// ByteBuffer has no accessor for the compression, but gRPC asserts that a ByteBuffer is only a
+// pointer to its C struct.
 bool is_compressed(const grpc::ByteBuffer& payload) {
   static_assert(std::is_standard_layout_v<grpc::ByteBuffer> && sizeof(payload) == sizeof(void*));
   const auto* const buffer = *reinterpret_cast<const grpc_byte_buffer* const*>(&payload);
@@ -54,7 +55,7 @@ bool is_compressed(const grpc::ByteBuffer& payload) {
 }
 
 Bytes inflated(std::string packed, std::size_t bytes_max) {
-  // Either header: gRPC's algorithms are "gzip" and "deflate", which is zlib's format.
+  // Adding 32 makes zlib accept both of gRPC's algorithms: "gzip", and "deflate" (zlib's format).
   constexpr int kWindowBits = MAX_WBITS + 32;
   z_stream stream{};
   HOLDFAST_CHECK(::inflateInit2(&stream, kWindowBits) == Z_OK);
@@ -89,7 +90,8 @@ Bytes take_bytes(grpc::ByteBuffer& from, std::size_t bytes_max) {
   return bytes;
 }
 
-// The entries of a request are its field 1.  Parsed, an empty one takes 30 times its two bytes.
+// Counts the entries (field 1) without parsing them, because an empty entry has two bytes on the
+// wire, but takes 30 times as much when parsed.
 std::size_t count_entries(const std::string& bytes) {
   using Wire = google::protobuf::internal::WireFormatLite;
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
@@ -100,7 +102,8 @@ std::size_t count_entries(const std::string& bytes) {
   return count;
 }
 
-// gRPC's own health service parses its requests from a ByteBuffer, and refuses an empty one.
+// Decompresses the requests for gRPC's own health service.  A request that cannot be decompressed
+// becomes an empty ByteBuffer, which that service refuses.
 class HealthInflater final : public grpc::experimental::Interceptor {
  public:
   void Intercept(grpc::experimental::InterceptorBatchMethods* batch) override {
