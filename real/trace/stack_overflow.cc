@@ -15,10 +15,10 @@
 namespace holdfast::real {
 namespace {
 
-// The checker's handler formats a whole schedule.  Untouched pages cost nothing.
+// The model checker's signal handler formats a whole schedule.  Untouched pages cost nothing.
 constexpr std::size_t kSignalStackBytes = 1 << 20;
 
-// An instruction that makes a frame may write this far below the stack pointer.
+// An instruction that builds a stack frame may write this far below the stack pointer.
 constexpr std::uintptr_t kReachBytes = 1024;
 
 class SignalStack {
@@ -66,7 +66,7 @@ void use_signal_stack() {
 }
 
 bool is_stack_overflow(const siginfo_t& info, const void* context) {
-  // A signal that a process sent has no positive code.
+  // A signal that another process sent has an si_code of 0 or less.
   if (info.si_signo != SIGSEGV || info.si_code <= 0) return false;
   const auto pointer = stack_pointer(*static_cast<const ucontext_t*>(context));
   return pointer && !is_readable(*pointer - kReachBytes);

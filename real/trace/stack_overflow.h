@@ -1,6 +1,6 @@
 #pragma once
 
-// What a signal handler needs to report a stack overflow, of a fiber or of a thread.
+// Helpers with which a signal handler reports a stack overflow, of a fiber or of a thread.
 
 #include <csignal>
 #include <string_view>

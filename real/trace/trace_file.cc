@@ -20,7 +20,7 @@ namespace {
 
 constexpr char kMagic[] = "holdfast trace 1\n";
 constexpr std::size_t kHeadBytes = 4096;
-// Of a window: its number.
+// A window begins with its sequence number.
 constexpr std::size_t kWindowHeadBytes = 8;
 constexpr std::size_t kWindowBytesMax = std::size_t{1} << 30;
 
@@ -47,7 +47,7 @@ std::string problem_of_magic(int file) {
 
 }  // namespace
 
-// In the mapped page.  A copy of it is what a reader sees.
+// The header as it lies in the first mapped page.  TraceReader works on a copy.
 struct TraceFile::Head {
   char magic[24];
   std::uint64_t window_bytes;
@@ -75,7 +75,7 @@ TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& he
                           (errno == EEXIST ? "; name a file that does not exist yet" : ""));
   }
   std::unique_ptr<TraceFile> made(new TraceFile(path, file, size));
-  // Of a ring all; it never needs more.
+  // For a ring this allocates the whole file, so a ring never runs out of space later.
   const std::size_t bytes = made->first_bytes();
   const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
   if (error == 0) made->head_ = reinterpret_cast<Head*>(made->map(0, bytes));
@@ -91,7 +91,7 @@ TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& he
   written.member = head.member.value;
   written.started = head.started;
   written.crashes = head.crashes;
-  // Whoever dies here leaves a file that is empty, not one that is damaged.
+  // The magic is written last, so a process that dies here leaves an empty file, not a damaged one.
   std::atomic_signal_fence(std::memory_order_seq_cst);
   std::memcpy(written.magic, kMagic, sizeof(kMagic));
   if (made->is_ring()) made->save(made->ring());
@@ -102,7 +102,7 @@ TraceFile::~TraceFile() {
   if (head_ != nullptr) ::munmap(head_, first_bytes());
   if (window_ != nullptr && !is_ring()) {
     ::munmap(window_, size_.window_bytes);
-    // A file that cannot be cut ends with zeros, which are no records.
+    // If the truncation fails, the file ends with zeros, which a reader takes for the end.
     const std::size_t used = kHeadBytes + (windows_opened_ - 1) * size_.window_bytes + at_;
     maybe(::ftruncate(file_, static_cast<off_t>(used)) == 0);
   }
@@ -154,7 +154,7 @@ char* TraceFile::map(std::size_t offset, std::size_t bytes) const {
 }
 
 char* TraceFile::map_window(std::size_t offset) const {
-  // Without its blocks a write to a mapped page would be a signal when the disk is full.
+  // The blocks are allocated first, because on a full disk a write to a mapped hole raises SIGBUS.
   const int error =
       ::posix_fallocate(file_, static_cast<off_t>(offset), static_cast<off_t>(size_.window_bytes));
   if (error != 0) {
@@ -175,7 +175,7 @@ bool TraceFile::open_window() {
     if (window_ != nullptr) ::munmap(window_, size_.window_bytes);
     window_ = window;
   }
-  // Empty before it is the newest.
+  // The window is emptied before it gets the newest number, so that its old records never look new.
   std::memset(window_ + kWindowHeadBytes, 0, sizeof(RecordHead));
   std::atomic_signal_fence(std::memory_order_seq_cst);
   const std::uint64_t shown = number + 1;
@@ -190,7 +190,7 @@ bool TraceFile::record(const TracedEvent& event) {
   const std::size_t words = event.words.size() * sizeof(std::uint64_t);
   const std::size_t size = sizeof(RecordHead) + words + event.bytes.size();
   HOLDFAST_REQUIRE(kWindowHeadBytes + aligned(size) + sizeof(std::uint32_t) <= size_.window_bytes);
-  // The size that ends the window has room as well.
+  // The window must also have room for the zero size that ends it.
   if (!full_ && at_ + aligned(size) + sizeof(std::uint32_t) > size_.window_bytes) {
     full_ = !open_window();
   }
@@ -206,7 +206,8 @@ bool TraceFile::record(const TracedEvent& event) {
     std::memcpy(to + sizeof(head) + words, event.bytes.data(), event.bytes.size());
   }
   std::memset(to + aligned(size), 0, sizeof(std::uint32_t));
-  // Whoever dies here leaves a window that ends before this record.
+  // The size is written last, so a process that dies here leaves a window that ends before this
+  // record.
   std::atomic_signal_fence(std::memory_order_seq_cst);
   const auto shown = static_cast<std::uint32_t>(size);
   std::memcpy(to, &shown, sizeof(shown));
@@ -241,7 +242,7 @@ tl::expected<std::unique_ptr<TraceReader>, std::string> TraceReader::open(const 
   const bool is_known = ::fstat(file, &status) == 0;
   const bool is_short =
       is_known && S_ISREG(status.st_mode) && status.st_size < static_cast<off_t>(kHeadBytes);
-  // Before the file is mapped, for which a large file of another kind may lack the address space.
+  // The magic is checked first, because a large file of another kind may be too large to map.
   const std::string foreign = S_ISREG(status.st_mode) && !is_short ? problem_of_magic(file) : "";
   if (is_known && !is_short && foreign.empty()) {
     bytes =
@@ -282,7 +283,7 @@ std::string TraceReader::take_head() {
   for (std::size_t at = kHeadBytes; at + kWindowHeadBytes <= size_; at += window_bytes_) {
     std::uint64_t number = 0;
     std::memcpy(&number, bytes_ + at, sizeof(number));
-    // 0: never opened.
+    // A window with the number 0 was never opened.
     if (number != 0) numbered.emplace_back(number, at);
   }
   std::sort(numbered.rbegin(), numbered.rend());

@@ -65,7 +65,7 @@ TEST_F(TraceFileTest, KeepsEveryEventOverManyWindows) {
       EXPECT_TRUE((*file)->record(event(i)));
     expect_events(0, 1000);
   }
-  // And when it was closed, and cut.
+  // The events are still there after the file was closed and truncated.
   EXPECT_NE(std::filesystem::file_size(path_) % 4096, 0u);
   expect_events(0, 1000);
   const auto reader = TraceReader::open(path_);
@@ -78,7 +78,8 @@ TEST_F(TraceFileTest, KeepsEveryEventOverManyWindows) {
 
 TEST_F(TraceFileTest, AFullWindowEndsWithItsSize) {
   const auto file = TraceFile::create(path_, kHead, {.window_bytes = 4096, .windows = 0});
-  // 32 bytes each, but the last one in the first window, which leaves no room for an end.
+  // Each record has 32 bytes, so the last one that fits into a window would leave no room for the
+  // size that ends the window.
   for (std::uint64_t i = 0; i < 300; ++i)
     EXPECT_TRUE((*file)->record(event(i * 30)));
   const auto reader = TraceReader::open(path_);

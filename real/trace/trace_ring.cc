@@ -16,7 +16,7 @@ void TraceRing::record(EventKind kind,
                        std::initializer_list<std::uint64_t> words,
                        std::string_view bytes) {
   if (events_.size() < events_max_) events_.emplace_back();
-  // The oldest one's memory serves the newest.
+  // The new event reuses the memory of the oldest one.
   TracedEvent& event = events_[std::exchange(next_, (next_ + 1) % events_max_)];
   event.at = now_;
   event.kind = kind;
