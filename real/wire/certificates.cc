@@ -26,11 +26,11 @@ using Chain = Certificates::Chain;
 using Expiry = Certificates::Expiry;
 
 constexpr std::int64_t kRenewalSeconds = std::int64_t{30} * 86'400;
-// The clock of the machine that signed may be ahead.
+// A certificate may become valid this far in the future, because the signer's clock may be ahead.
 constexpr std::int64_t kEarlySeconds = 60;
 constexpr int kAnyPurpose = 0;
 
-// What `parse` makes of the file; it returns null if the text is not what it should be.
+// Reads `file` and returns the result of `parse`, which must return null for invalid text.
 template <typename Parse>
 auto read_pem(const std::string& file, const std::string& what, Parse parse)
     -> tl::expected<decltype(parse(nullptr)), std::string> {
@@ -73,8 +73,8 @@ bool have_same_key(const X509* one, const X509* other) {
   return same;
 }
 
-// The chain from `leaf` to an authority of `store`, by way of `helpers`, whatever the date is; or
-// why there is none.
+// Returns the chain from `leaf` to an authority in `store`, or why there is none.  The chain may
+// pass through `helpers`.  Validity dates are ignored.
 tl::expected<List, std::string> chain_to(X509_STORE* store,
                                          X509* leaf,
                                          Chain helpers,
@@ -102,7 +102,8 @@ tl::expected<List, std::string> chain_to(X509_STORE* store,
   return chain;
 }
 
-// How far up in `chain` the first key of `authorities` is; SIZE_MAX: nowhere.
+// Returns the index of the first certificate in `chain` that has the key of one of `authorities`,
+// or SIZE_MAX if there is none.
 std::size_t distance_to(const List& authorities, const List& chain) {
   for (std::size_t at = 0; at < chain.size(); ++at) {
     for (const auto& authority : authorities)
@@ -111,7 +112,7 @@ std::size_t distance_to(const List& authorities, const List& chain) {
   return SIZE_MAX;
 }
 
-// The last date of the certificates in `list` that have the subject and the key of `wanted`.
+// Returns the latest expiry of the certificates in `list` with the subject and key of `wanted`.
 std::optional<Expiry> last_date_of(const X509* wanted, const List& list, const std::string& file) {
   std::optional<Expiry> last;
   for (const auto& each : list) {
@@ -214,7 +215,8 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
                           " did not sign this certificate for a member (" + why +
                           "), so others would refuse this member");
   }
-  // It would turn an authority that is in both files from the clients' into the members'.
+  // If an authority is in both files, a new certificate signed by it would turn it from the
+  // clients' authority into the members'.
   const std::vector<X509*> own = pointers_to((*made)->own_);
   if (!(*made)->overlap().empty() && !members_vouch_for_clients() &&
       bearer_of(own, own) == Bearer::kClient) {
@@ -252,7 +254,8 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
       client = std::min(client, height + more);
   };
   follow(chain.front(), 0);
-  // Of two certificates for one intermediate authority, OpenSSL follows only the first.
+  // If an intermediate authority has two certificates, OpenSSL follows only the first, so the
+  // others are tried here.
   for (std::size_t height = 1; height + 1 < to_members.size(); ++height) {
     for (X509* const other : extra)
       if (have_same_key(other, to_members[height].get())) follow(other, height);
@@ -261,7 +264,8 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   return client == SIZE_MAX ? Bearer::kUnknown : Bearer::kClient;
 }
 
-// The file of the clients' authority may have the members' as well, to let members use gRPC.
+// The clients' authority file may also contain the members' authority, so that members'
+// certificates work with gRPC.  That authority does not make a certificate a client's.
 List Certificates::find_client_signers() const {
   List signers = clients_.all;
   const auto chain = chain_to(members_.store.get(), own_.front().get(), pointers_to(own_));
@@ -285,7 +289,7 @@ bool Certificates::members_vouch_for_clients() const {
   });
 }
 
-// Members call and are called.
+// Both purposes are checked, because a member both accepts and opens connections.
 std::string Certificates::why_untrusted() const {
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
     const auto chain = chain_to(members_.store.get(), own_[0].get(), pointers_to(own_), purpose);
@@ -302,12 +306,13 @@ Expiry Certificates::find_end() const {
   const auto add = [&dates](const std::optional<Expiry>& date) {
     if (date) dates.push_back(*date);
   };
-  // A client does not have the authority that signed its certificate.
+  // A client may lack the authority that signed its certificate, and then has no complete chain.
   const List chain =
       chain_to(members_.store.get(), own_.front().get(), pointers_to(own_)).value_or(own_);
   for (const auto& link : chain) {
     add(last_date_of(link.get(), members_.all, source_.files.authority));
-    // Nobody looks at a root that is sent along.
+    // A root in the certificate's own file does not count, because peers ignore a root that is
+    // sent.
     if (::X509_self_signed(link.get(), 0) != 1)
       add(last_date_of(link.get(), own_, source_.files.certificate));
   }

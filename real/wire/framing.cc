@@ -32,7 +32,7 @@ Frame FrameDecoder::next(std::string_view& bytes) {
       return nullptr;
     }
     body_ = std::make_shared<std::string>();
-    // A caller that only announces a long frame gets no more memory than this.
+    // A peer that only announces a long frame gets no more memory than this.
     body_->reserve(std::min<std::size_t>(length_, 32 << 10));
   }
   const std::size_t taken = std::min(bytes.size(), length_ - body_->size());

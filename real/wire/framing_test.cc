@@ -15,7 +15,7 @@ std::string framed(std::string_view body) {
   return std::string(header.data(), header.size()).append(body);
 }
 
-// What comes out when `bytes` arrive in pieces.
+// Returns the frames that the decoder yields when `bytes` arrive in pieces of `piece` bytes.
 std::vector<std::string> cut(FrameDecoder& decoder, std::string_view bytes, std::size_t piece) {
   std::vector<std::string> frames;
   for (std::size_t at = 0; at < bytes.size() && !decoder.refused(); at += piece) {
@@ -37,7 +37,7 @@ RC_GTEST_PROP(Framing, FramesComeOutAsTheyWentIn, (const std::vector<std::string
   RC_ASSERT(!decoder.refused());
 }
 
-// Whatever arrives, no more is held than has arrived, and nothing crashes.
+// For any input, the decoder yields no more bytes than have arrived, and does not crash.
 RC_GTEST_PROP(Framing, GarbageIsCutOrRefused, (const std::string& garbage)) {
   constexpr std::size_t kMax = 32;
   FrameDecoder decoder(kMax);

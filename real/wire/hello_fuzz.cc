@@ -1,4 +1,5 @@
-// What strangers say first: frames cut out of a stream in any pieces, and the hello and its answer.
+// Fuzzes the first bytes from an unknown caller: the framing of a stream that arrives in any
+// pieces, the hello, and the answer to it.
 
 #include <cstdint>
 #include <string_view>
@@ -29,7 +30,7 @@ void check_hello(std::string_view bytes) {
   if (const auto challenge = decode_proof(bytes)) HOLDFAST_CHECK(encode_proof(*challenge) == bytes);
 }
 
-// However a stream is cut, the same frames come out of it.
+// The frames must not depend on the size of the pieces in which the stream arrives.
 std::vector<std::string> frames_of(std::string_view stream, std::size_t piece) {
   FrameDecoder decoder(kFrameBytesMax);
   std::vector<std::string> frames;
@@ -49,7 +50,7 @@ std::vector<std::string> frames_of(std::string_view stream, std::size_t piece) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast::real;
-  // Longer streams only have more of such frames, and take long when they come byte by byte.
+  // Longer streams only contain more such frames, and are slow to feed byte by byte.
   if (size > 3 * kFrameBytesMax) return -1;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   check_hello(bytes);

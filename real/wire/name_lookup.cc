@@ -46,7 +46,7 @@ FoundAddresses resolve(const Address& host, int flags) {
 
 struct NameLookup::Shared {
   std::mutex mutex;
-  // Nothing once it was called, or nobody waits for it any more.
+  // The callback is null once it has been called, or the NameLookup has been destroyed.
   Done done;
 
   void finish(FoundAddresses found) {
@@ -56,7 +56,8 @@ struct NameLookup::Shared {
 };
 
 NameLookup::NameLookup(const Address& host, Done done) : shared_(std::make_shared<Shared>()) {
-  // A name never reaches the resolver on this thread: a replacement of it may ignore the flag.
+  // Names are never resolved on this thread, not even with AI_NUMERICHOST, because a replacement of
+  // getaddrinfo() may ignore that flag and block.
   if (looks_numeric(host.host)) {
     if (FoundAddresses numeric = resolve(host, AI_NUMERICHOST); numeric.error.empty()) {
       done(std::move(numeric));

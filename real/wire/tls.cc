@@ -21,8 +21,8 @@ namespace {
 
 using Bearer = Certificates::Bearer;
 
-// Why the last handshake on this thread did not accept a certificate.  OpenSSL's error queue only
-// says that it did not.
+// This says why the last handshake on this thread rejected a certificate.  OpenSSL's error queue
+// only says that it did.
 thread_local std::string rejection;
 
 int note_rejection(int accepted, X509_STORE_CTX* check) {
@@ -30,7 +30,7 @@ int note_rejection(int accepted, X509_STORE_CTX* check) {
   return accepted;
 }
 
-// An alert by which the other side says that it does not accept our certificate.
+// Returns true for the alerts with which the peer rejects our certificate.
 bool is_about_our_certificate(int reason) {
   return reason == SSL_R_TLSV1_ALERT_UNKNOWN_CA || reason == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE ||
          reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ||
@@ -38,7 +38,7 @@ bool is_about_our_certificate(int reason) {
          reason == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN;
 }
 
-// Where a context keeps the certificates that it was made of.
+// Returns the index of the ex_data slot in which an SSL_CTX keeps its Certificates.
 int certificates_slot() {
   static const int slot = SSL_CTX_get_ex_new_index(
       0, nullptr, nullptr, nullptr, [](void*, void* kept, CRYPTO_EX_DATA*, int, long, void*) {
@@ -68,7 +68,8 @@ bool has_roles(const Certificates& certificates) {
   return certificates.source().roles == Certificates::WithRoles::kYes;
 }
 
-// The members' authority may be a root that stands above the clients' authority as well.
+// Accepts only members' certificates.  OpenSSL's check is not enough, because the members'
+// authority may be a root above the clients' authority too.
 int verify_member(X509_STORE_CTX* check, void* context) {
   if (::X509_verify_cert(check) != 1) return 0;
   const Bearer bearer = certificates_of(static_cast<SSL_CTX*>(context))
@@ -95,12 +96,12 @@ tl::expected<std::shared_ptr<SSL_CTX>, std::string> context_of(const Certificate
                                        std::make_unique<CertificatesPtr>(certificates).release()) ==
                  1);
   ::SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
-  // Nothing comes later than the handshake that nobody asked for.
+  // Session tickets are off, so that no unrequested data arrives after the handshake.
   ::SSL_CTX_set_num_tickets(context.get(), 0);
   ::SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
   ::SSL_CTX_set_mode(context.get(),
                      SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  // An authority need not be a root.
+  // The flag lets a trusted authority be an intermediate one, and not only a root.
   ::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   ::SSL_CTX_set_verify(
       context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, note_rejection);
@@ -196,7 +197,8 @@ Peer Tls::peer_of(ssl_st* session) {
   return {.name = common_name_of(certificate), .is_member = bearer == Bearer::kMember};
 }
 
-// A connection whose authority was removed stays, so that authorities can be replaced in steps.
+// A connection stays open if its authority was removed, so that authorities can be replaced in
+// steps.
 bool Tls::is_outdated(ssl_st* session) const {
   const CertificatesPtr now = certificates();
   if (!has_roles(*now)) return false;
@@ -241,10 +243,10 @@ std::string why_members_refuse(const Tls& tls) {
 }
 
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {
-  // The session's slot for its owner holds the count itself.
+  // The session's app_data pointer holds the count of records itself.
   auto records = reinterpret_cast<std::uintptr_t>(SSL_get_app_data(session));
   if (records >= records_per_key) {
-    // Refused while an earlier write is unfinished: then the next call tries again.
+    // OpenSSL refuses the update while an earlier write is unfinished.  The next call then retries.
     if (::SSL_key_update(session, SSL_KEY_UPDATE_NOT_REQUESTED) == 1) records = 0;
     ::ERR_clear_error();
   }
