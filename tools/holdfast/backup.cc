@@ -75,7 +75,7 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
-  // 0: by the format of the log.
+  // With 0, the format of the backup follows that of the log.
   int format = 0;
 
   bool to_pipe() const { return output == "-"; }
@@ -175,7 +175,7 @@ class BackupOutput {
 
   void hide_progress() { line_.reset(); }
 
-  // Returns the exit code.
+  // Completes the backup, prints its summary or the error, and returns the exit code.
   int finish(const real::ClientResult<real::BackupEnd>& end) {
     hide_progress();
     if (!end) return complain(end.error());
@@ -196,7 +196,7 @@ class BackupOutput {
   const Call& call_;
   const BackupArguments& arguments_;
   real::BackupHead head_;
-  // Null until begin(); the error of the output once it has failed.
+  // The writer is null until begin().  After a failure, this holds the error instead.
   real::BackupResult<std::unique_ptr<BackupWriter>> out_;
   std::optional<ProgressLine> line_;
 };
@@ -228,7 +228,7 @@ int back_up(const BackupArguments& arguments) {
                                           .at = source}));
 }
 
-// Shows how far a backup is read, for as long as the result lives.
+// Returns a callback that shows the progress of reading a backup, until the callback is destroyed.
 real::BackupProgress progress_of(const char* work) {
   return
       [work, line = std::make_shared<ProgressLine>()](const real::BackupHead& head, Position at) {
@@ -238,7 +238,7 @@ real::BackupProgress progress_of(const char* work) {
 }
 
 int check_backup(const CheckArguments& arguments) {
-  // Release 0.2.0 reads a file of that name.
+  // If a file named "-" exists, it is read instead of standard input, as in release 0.2.0.
   const bool is_piped = arguments.file == "-" && ::access("-", F_OK) != 0;
   if (is_piped && ::isatty(STDIN_FILENO) == 1)
     return complain_of_file("-: a backup is not text; send it through a pipe, or name its file");
@@ -306,7 +306,8 @@ int restore(const RestoreArguments& arguments) {
   if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
   const auto reader = BackupReader::open(arguments.input);
   if (!reader) return complain(reader.error(), ExitCode::kDamaged);
-  // Before the others are asked: under a wrong id their answers would mean nothing.
+  // The id is checked before the other members are asked, because with a wrong id their answers
+  // would mean nothing.
   const auto fits = real::check_restored_cluster(arguments.input, *config, progress_of("checking"));
   if (!fits) return complain(fits.error().text, real::exit_code_of(fits.error().kind));
   if (const auto refused = refuse_to_make(*config, arguments.never_started)) return *refused;
@@ -381,7 +382,7 @@ std::string stored_retention_text(const std::optional<Retention>& retention) {
   return text;
 }
 
-// With the names of `holdfast retention show --json`.
+// The field names are those of `holdfast retention show --json`.
 void print_backup_json(std::FILE* to,
                        nlohmann::ordered_json summary,
                        const std::optional<Retention>& retention) {
@@ -395,7 +396,7 @@ void print_backup_json(std::FILE* to,
     for (const Retention::Hold& hold : retention->holds)
       kept["holds"].push_back({{"name", hold.name}, {"from", hold.from.value}});
   }
-  // The name of a file may be any bytes.
+  // Invalid UTF-8 is replaced, because a file name may contain any bytes.
   std::fprintf(to, "%s\n", summary.dump(-1, ' ', false, Json::error_handler_t::replace).c_str());
 }
 

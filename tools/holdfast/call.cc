@@ -96,7 +96,7 @@ int complain(const Failed& failed) {
                             exit_code_for(failed.kind));
   if (failed.kind == ErrorKind::kDiskLow)
     complain("if a hold prevents a truncation, `holdfast status` names it", ExitCode::kDone);
-  // A coordinator says the same of a newcomer from another cluster.
+  // The hint is left out for a change of the members, where the other cluster is the newcomer's.
   if (real::is_other_cluster(failed) && failed.kind != ErrorKind::kChangeRefused &&
       failed.kind != ErrorKind::kNewcomerWaits)
     complain(std::string(real::kClusterHasChanged), ExitCode::kDone);
@@ -131,7 +131,8 @@ void learn_members(Call& call) {
 }
 
 std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag) {
-  // Its id may have been another machine's when the file was written.
+  // The cluster is asked first, because the id may have belonged to another machine when the
+  // configuration was written.
   learn_members(call);
   std::string ids;
   for (const real::ClientOptions::Member& member : call.client.members) {
@@ -152,7 +153,8 @@ CLI::App* add_command(CLI::App& app, const char* name, const char* what, CommonA
                    "The configuration file of any member, or of a client, or its folder (default: "
                    "$HOLDFAST_CONFIG, else the "
                    "one in /etc/holdfast)")
-      // An unset variable in a script must not lead to the default cluster.
+      // An empty name is refused, so that an unset variable in a script does not lead to the
+      // default cluster.
       ->check([](const std::string& file) { return file.empty() ? "the name is empty" : ""; });
   command->add_option("--deadline", common.deadline, "How long to keep trying")
       ->capture_default_str();

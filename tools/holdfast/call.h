@@ -36,11 +36,11 @@ int complain(const real::Failed& failed);
 void warn(const std::string& text);
 
 // Returns false for a script that redirects standard input, output or error, or that runs in the
-// background: nobody would answer a question.
+// background, because a question would get no answer.
 bool has_person_at_terminal();
 
-// Shows that person `consequence`, and asks whether to go on.  If not, it prints that nothing was
-// changed, and the command should exit with kUsage.
+// Shows `consequence` on the terminal, and asks whether to go on.  If not, it prints that nothing
+// was changed, and the command should exit with kUsage.
 bool is_confirmed(const std::string& consequence);
 
 // The first function parses --deadline, and the second also loads the configuration.  On failure

@@ -31,7 +31,7 @@ constexpr const char* kCatchupFooter =
 constexpr Duration kStatusAnswer = Duration::seconds(1);
 constexpr std::chrono::milliseconds kCatchupLook(100);
 
-// The last position that any member has learned.
+// Returns the highest position that any member has learned.
 Position furthest(Client& client) {
   Position most;
   for (const real::ClientOptions::Member& member : client.options().members)
@@ -40,7 +40,7 @@ Position furthest(Client& client) {
   return most;
 }
 
-// Until `over` is ready.
+// Shows the progress of the machine at `at` until `over` is ready.
 void show_progress(const real::ClientOptions& options,
                    const Address& at,
                    const std::future<void>& over,
@@ -106,7 +106,7 @@ real::ClientResult<std::optional<Position>> catch_up_visibly(Client& client,
   ProgressLine line;
   if (!line.is_on_terminal()) return client.catchup(at, patience);
   std::promise<void> over;
-  // Its destructor waits for the thread.
+  // The destructor of `showing` waits for the thread.
   const auto showing =
       std::async(std::launch::async, [&, options = client.options(), until = over.get_future()] {
         show_progress(options, at, until, line);

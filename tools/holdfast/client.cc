@@ -110,11 +110,11 @@ void add_place(CLI::App& command, WriteArguments& arguments) {
 
 // --- append and submit
 
-// Writes one entry or command, and prints the result or complains.
+// Writes one entry or command, and prints the result or an error.
 using Write = std::function<ExitCode(std::string)>;
 
-// Appends each entry under a key of its own, so that whatever becomes of the connection and of
-// coordinators, it is in the log once.
+// Appends each entry under its own key, so that the log holds it once, even if the connection
+// breaks or the coordinator changes.
 class Appender {
  public:
   Appender(Client& client, Duration patience, const LineKeys& keys)
@@ -122,7 +122,7 @@ class Appender {
         patience_(patience),
         keys_(keys) {}
 
-  // Prints the position, or complains.
+  // Prints the entry's position, or an error.
   ExitCode append(std::string entry) {
     const auto position = client_.append_again(
         std::move(entry), patience_, keys_.key_of(line_), keys_.after_of(line_));
@@ -161,13 +161,15 @@ void print_answer(const real::Answered& answered,
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
 
-// The earlier run that has printed --after cannot have sent a later command.
+// --after applies only to the first command, because the invocation that printed that flag cannot
+// have sent a later one.
 Write submitter(Client& client,
                 const Call& call,
                 LineKeys keys,
                 const std::function<void(const real::Answered&)>& print) {
   return [=, &client, &call](std::string command) mutable {
-    // Its flags are known, and the error says what must change before another attempt.
+    // A repeat gets no advice on retrying: the user already has the flags, and the error says what
+    // must change first.
     const bool is_repeat = keys.after.has_value();
     const auto answered = client.submit_again(
         std::move(command), call.patience, keys.first, std::exchange(keys.after, std::nullopt));
@@ -188,13 +190,13 @@ Write submitter(Client& client,
   };
 }
 
-// One that nobody has used.
+// Returns a key with a random client number, so that no other client has used it.
 IdempotencyKey new_key() {
   real::OsRandom random;
   return {random.draw(RandomStream::kWorkload), 1};
 }
 
-// "CLIENT:SEQUENCE", of which not both are 0.
+// Parses "CLIENT:SEQUENCE".  The two numbers must not both be 0.
 std::optional<IdempotencyKey> parse_key(const std::string& text) {
   IdempotencyKey key;
   const char* const end = text.data() + text.size();
@@ -237,7 +239,7 @@ int write_whole_file(const Write& write, const std::string& path) {
                   ExitCode::kRefused);
 }
 
-// Returns nullopt after it has complained.
+// Prints an error and returns nullopt if --key or --after is invalid.
 std::optional<LineKeys> keys_of(const AppendArguments& arguments, const CLI::App& command) {
   const auto key = command.count("--key") == 0 ? new_key() : parse_key(arguments.key);
   if (!key) {
@@ -325,7 +327,8 @@ int truncate(const TruncateArguments& arguments) {
 
 constexpr Duration kShortLook = Duration::milliseconds(500);
 
-// A member that does not answer leaves half of the remaining time to the hand-over itself.
+// Waits for at most half of the remaining time, so that a silent member leaves time for the
+// hand-over itself.
 real::ClientResult<real::MemberStatus> status_before(Client& client, NodeId member, Instant end) {
   return client.status(member, (end - client.dialer().now()) / 2);
 }
@@ -335,7 +338,8 @@ std::string trouble_of(Client& client, NodeId member, Instant end) {
   return status && status->disk ? real::trouble_of(*status->disk) : "";
 }
 
-// A member whose disk is in trouble hands over to such a one at once.
+// Returns true if some member votes and has a healthy disk.  A member whose disk is in trouble
+// would at once hand over to that member.
 bool anybody_is_fit(Client& client, Instant end) {
   return std::ranges::any_of(client.options().members, [&](const auto& member) {
     const auto status = status_before(client, member.id, end);

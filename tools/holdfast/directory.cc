@@ -88,9 +88,9 @@ void add_inspection(CLI::App& app,
   command->callback([=] { done(inspect(*request, detail)); });
 }
 
-// Why this member is no new one; "" where nobody who answers proves that.  An empty directory is
-// then a lost one, and what it had promised must not be forgotten by a second initialisation.  A
-// member that was never started loses nothing by being refused: it recovers from those who vote.
+// Returns the evidence that the cluster has been in use, or "" if no answer shows that.  In such a
+// cluster an empty directory is a lost one, and a second initialisation would forget the member's
+// promises.  Refusing a member that was never started does no harm: it recovers from the voters.
 std::string proves_use(const real::Config& config, const real::ClientOptions& options) {
   std::string voters;
   std::size_t voting = 0;
@@ -104,9 +104,9 @@ std::string proves_use(const real::Config& config, const real::ClientOptions& op
   return voting >= quorum ? voters + " already vote, which is a quorum" : "";
 }
 
-// Gives away a directory of root's with all that is in it.  The new owner can rename things in
-// `parent`, so this follows no links, and changes a directory only after its content.  Returns 0 or
-// the error number.
+// Changes the owner of a directory of root's and of its contents.  The new owner can rename things
+// in `parent`, so this function follows no links, and changes a directory only after its contents.
+// Returns 0 or an errno value.
 int give_away(int parent, const char* name, const struct stat& owner) {
   const int folder = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (folder < 0) return errno;
@@ -152,8 +152,8 @@ int init(const std::string& file) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Returns the exit code unless every member says by `end` that it has no log.  The members check
-// that again (real/member/first_start.h); this tells the operator why no log would begin.
+// Returns an exit code unless every member reports by `end` that it has no log.  The members check
+// that again (real/member/first_start.h), but this check tells the operator why no log would begin.
 std::optional<int> refuse_first_start(const real::Config& config,
                                       real::Client& client,
                                       Instant end) {

@@ -35,7 +35,8 @@ const char* severity_name(Severity level) {
   return kLevelNames[static_cast<std::size_t>(level)];
 }
 
-// The only file of the other kind (a member's, or a client's) for this cluster in the same folder.
+// Returns the only configuration of the other kind (a member's or a client's) for this cluster in
+// the same folder.
 std::optional<real::Config> companion_of(const real::Config& config) {
   std::vector<real::Config> found;
   for (const std::string& file :
@@ -48,7 +49,8 @@ std::optional<real::Config> companion_of(const real::Config& config) {
   return found.size() == 1 ? std::optional(std::move(found.front())) : std::nullopt;
 }
 
-// A member's certificate may not be one that its clients' port accepts.
+// The cluster is examined with a client's file if needed, because the client port may not accept a
+// member's certificate.
 Findings examine(const real::Config& config, Duration patience) {
   const std::optional<real::Config> companion = companion_of(config);
   const real::Config& of_member = config.self || !companion ? config : *companion;
@@ -96,7 +98,7 @@ std::string findings_text(const Findings& findings) {
   return text;
 }
 
-// Without prepare(): a certificate that cannot be used is a finding.
+// This command does not call prepare(), because an unusable certificate is a finding, not an error.
 int doctor(const CommonArguments& arguments) {
   const auto file = arguments.config.empty() ? default_config_or_complain() : arguments.config;
   const auto config = file ? load_or_complain(*file) : std::nullopt;

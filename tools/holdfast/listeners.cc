@@ -44,13 +44,14 @@ constexpr const char* kListenersFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time, or\n"
     "`reset` has set the upstreams but the listener is not connected to one yet.";
 
-// For one machine: a dead one holds nothing else up.
+// Each machine gets only this long to answer, so that a dead one does not delay the rest.
 constexpr Duration kBranchAnswer = Duration::seconds(1);
 constexpr Duration kBranchLook = Duration::milliseconds(200);
 
-// A machine, and those that learn from it.
+// A machine, and the listeners that learn from it.
 struct Machine {
-  // Where others reach it: of a member, and of one that is asked by --at, its client port.
+  // This is the address at which other machines reach it.  For a root of the tree, it may be the
+  // client address instead.
   std::string address;
   std::optional<Address> clients{};
   ClientResult<Branch> branch;
@@ -68,7 +69,7 @@ class Forest {
         .branch = tl::unexpected(real::Failed{.kind = real::ErrorKind::kUnreachable,
                                               .text = "it does not report a client address"})};
     const auto at = Address::parse(client_address);
-    // What changes while it is looked at may be met twice.
+    // A machine may be met twice, because the tree can change while it is being walked.
     if (!at || !seen_.insert(client_address).second) return machine;
     machine.clients = *at;
     machine.branch = client_.listeners(*at, kBranchAnswer);
@@ -92,7 +93,7 @@ class Forest {
  private:
   Client& client_;
   std::set<std::string> seen_;
-  // The first position that nobody who answered has learned.
+  // This is the first position that none of the answering machines has learned.
   std::uint64_t learned_ = 0;
 };
 
@@ -193,7 +194,8 @@ int show(Client& client, const ListenerArguments& arguments, Duration patience) 
   return static_cast<int>(answered ? ExitCode::kDone : ExitCode::kNoAnswer);
 }
 
-// The machine with either address, and the one it learns from; null: it is nobody's listener.
+// Returns the listener with this address or client address, and sets `upstream` to the machine that
+// it learns from.  Returns null if no tree has that listener.
 const Machine* find(const std::vector<Machine>& machines,
                     const std::string& address,
                     const Machine*& upstream) {
@@ -232,11 +234,12 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   const std::vector<Machine> roots = look(client, forest, patience);
   const Machine* upstream = nullptr;
   const Machine* const listener = find(roots, arguments.listener, upstream);
-  // One that has found no place is in no tree.
+  // A listener without an upstream is in no tree, so the argument is taken as its client address.
   const auto at = listener != nullptr && listener->clients ? *listener->clients
                                                            : Address::parse(arguments.listener);
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
-  // A member that has lost its disk does not answer under its listed id.
+  // The call names no id, because a member that has lost its disk does not answer under its listed
+  // one.
   real::ClientOptions any_id = client.options();
   any_id.members = {{NodeId{}, *at}};
   any_id.configured.clear();
@@ -250,7 +253,7 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   }
   const Instant deadline = real::monotonic_now() + patience;
   const NodeId id = branch->member;
-  // Such a member starts again when it gets its id back.
+  // Errors are retried, because a member that has lost its disk restarts when it gets its id back.
   while ((!branch || (!branch->upstream && branch->member == id)) &&
          real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);
@@ -283,7 +286,7 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
   command->add_option("--at", arguments->at, "Begin with the machine at this client_address");
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(kListenersFooter);
-  // The flags above may follow these.
+  // The flags of `listeners` may also follow these subcommands.
   CLI::App* const kicking =
       command->add_subcommand("kick", "Make a listener switch to another upstream");
   kicking

@@ -33,7 +33,7 @@ constexpr const char* kLoadFooter =
     "appends failed, or the cluster did not keep up.";
 
 constexpr std::size_t kConnectionsMax = 8192;
-// Open besides the connections, at most.
+// The process has at most this many files open besides its connections.
 constexpr std::size_t kOtherFiles = 16;
 constexpr std::size_t kOutstandingMax = 100'000;
 constexpr std::uint64_t kRateMax = 1'000'000;
@@ -103,7 +103,7 @@ std::string load_json(const LoadOptions& options, const LoadResult& result) {
   return json.dump();
 }
 
-// By the machine's clock, so that it can be laid beside what else happened there.
+// The timeline uses the wall clock, so that it can be compared with the machine's other logs.
 std::string timeline_of(const LoadResult& result) {
   const auto clock = std::chrono::system_clock::now().time_since_epoch();
   const Instant now = real::monotonic_now();
@@ -122,7 +122,7 @@ std::string timeline_of(const LoadResult& result) {
   return text;
 }
 
-// What is wrong, or nothing.
+// Converts `arguments` into `options`.  Returns an error message, or "" on success.
 std::string understand(const Arguments& arguments, LoadOptions& options) {
   auto size = real::parse_size(arguments.size);
   if (arguments.command) size = arguments.command->size();
@@ -167,7 +167,7 @@ int bench(Arguments arguments) {
   LoadOptions options;
   options.client = call->client;
   options.patience = call->patience;
-  // In an open loop nothing bounds what is under way.
+  // An open loop ignores --outstanding, so that flag must not fail the check against --connections.
   if (arguments.rate > 0)
     arguments.outstanding = std::max(arguments.outstanding, arguments.connections);
   if (const auto wrong = understand(arguments, options); !wrong.empty()) {
@@ -181,7 +181,7 @@ int bench(Arguments arguments) {
                     ExitCode::kUsage);
   }
   if (!arguments.timeline.empty()) {
-    // Not only when the load is over.
+    // The file is created now, so that a bad path fails before the load and not after it.
     if (const auto wrong = write_file(arguments.timeline, ""); !wrong.empty()) {
       return complain("--timeline: " + wrong, ExitCode::kUsage);
     }

@@ -23,7 +23,8 @@ namespace {
 using real::monotonic_now;
 
 constexpr Duration kTick = Duration::milliseconds(200);
-// Open loop: beyond so many the cluster does not keep up, and this process would only grow.
+// In an open loop, more appends in flight than this mean that the cluster does not keep up, and
+// this process would only grow.
 constexpr std::size_t kUnderWayMax = 200'000;
 
 Duration processor_time() {
@@ -147,14 +148,14 @@ void LoadRun::append_due(Instant now) {
   for (std::size_t count = under_way(); count <= most && due_at(sent_) <= std::min(now, to_);
        ++count, ++sent_)
     append(*streams_[sent_ % streams_.size()].appends, due_at(sent_));
-  // What is due on one connection leaves together.
+  // The streams send only now, so that all due appends of one connection leave together.
   for (std::uint64_t i = first; i < std::min(sent_, first + streams_.size()); ++i)
     progress(i % streams_.size());
   result_.overloaded = under_way() > most;
 }
 
-// Until something can be sent or read, or then.  Of many streams only those are looked at that have
-// something to do: asking all of them would take processor time from the members on this machine.
+// Waits until a stream can send or read, or until `until`.  Only the streams that are ready are
+// served, because polling all of them would take processor time from members on this machine.
 void LoadRun::wait(Instant until) {
   const Instant now = monotonic_now();
   if (now >= look_at_) look_at_all(now);
@@ -165,7 +166,8 @@ void LoadRun::wait(Instant until) {
   std::array<epoll_event, 64> events;
   const int count = ::epoll_wait(ready_, events.data(), events.size(), 0);
   if (count == 0) {
-    // epoll_wait() itself sleeps whole milliseconds, which an open loop can not.
+    // ppoll() does the sleeping, because epoll_wait() sleeps whole milliseconds, which is too
+    // coarse for an open loop.
     pollfd any{.fd = ready_, .events = POLLIN, .revents = 0};
     ::ppoll(&any, 1, &time, nullptr);
   }

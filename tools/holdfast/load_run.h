@@ -95,8 +95,8 @@ class LoadRun {
  private:
   struct Stream {
     std::unique_ptr<real::AppendStream> appends;
-    // What was last registered for this stream with the epoll instance `ready_`: the number of the
-    // stream's connection (AppendStream::connections()), and the poll events.
+    // The connection number (AppendStream::connections()) and the poll events that were last
+    // registered for this stream with the epoll instance `ready_`.
     std::uint64_t connection = 0;
     short events = 0;
   };

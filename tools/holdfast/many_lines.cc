@@ -17,7 +17,7 @@ namespace {
 
 using real::ExitCode;
 
-// So much may be under way at once, besides one line.
+// The lines in flight may have this many bytes, plus one more line.
 constexpr std::size_t kBytesInFlightMax = 8 << 20;
 
 class Feeder {
@@ -27,7 +27,7 @@ class Feeder {
         output_(output),
         stream_(call.client, call.patience) {}
 
-  // Until the input ends, a line fails or the output is closed.
+  // Appends lines until the input ends, a line fails or the output is closed.
   void feed(LineReader& reader) {
     while (true) {
       while (has_room()) {
@@ -42,7 +42,7 @@ class Feeder {
     }
   }
 
-  // Says what became of the lines whose positions were not printed; returns the exit code.
+  // Reports what became of the lines whose positions were not printed, and returns the exit code.
   int conclude() const {
     if (open_.empty() && is_output_open_) return 0;
     if (open_.empty()) {
@@ -56,7 +56,7 @@ class Feeder {
       written += line.result->has_value() ? 1 : 0;
       is_unknown |= !*line.result && line.result->error().kind == real::ErrorKind::kUnknown;
     }
-    // The other codes promise that nothing was written from this line on.
+    // The other exit codes promise that nothing was written from this line on.
     if (written > 0 || is_unknown) code = static_cast<int>(ExitCode::kUnknown);
     fmt::print(
         stderr,
@@ -123,7 +123,7 @@ class Feeder {
 
   const ManyLines& lines_;
   Output& output_;
-  // From the first line whose position is not printed.
+  // These are the lines that were sent, from the first one whose position is not printed yet.
   std::deque<Line> open_;
   std::size_t printed_ = 0;
   std::size_t bytes_ = 0;

@@ -22,7 +22,8 @@ struct LineKeys {
 
   IdempotencyKey key_of(std::size_t line) const { return {first.client, first.sequence + line}; }
 
-  // The command that has printed --after cannot have sent later lines.
+  // --after applies only to the first lines, because the invocation that printed that flag cannot
+  // have sent later ones.
   std::optional<Position> after_of(std::size_t line) const {
     return line < kInFlightMax ? after : std::nullopt;
   }

@@ -42,11 +42,11 @@ using real::names_of;
 struct MemberArguments : CommonArguments {
   std::vector<std::string> add;
   std::vector<unsigned> remove;
-  // Of `replace` and `move`.
+  // These three are the arguments of `member replace` and `member move`.
   unsigned id = 0;
   std::string address;
   std::string client_address;
-  // Of `config`.
+  // These are the files of `member config --write`.
   std::vector<std::string> write;
   bool instead = false;
   bool two = false;
@@ -75,10 +75,11 @@ constexpr const char* kUpgradeFooter =
 constexpr const char* kRiskOfOneMember =
     "appends stop when it stops, and the log is lost with its disk";
 
-// How long a member may take to say how it is.
+// A member gets this long to report its status.
 constexpr Duration kAnswer = Duration::seconds(3);
 
-// Members that have just been started neither listen nor answer yet.
+// Asks repeatedly for the member list, because members that have just started may not listen or
+// answer yet.
 real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
   const Duration pause = client.options().pause;
   const Instant end = client.dialer().now() + patience;
@@ -94,8 +95,8 @@ real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) 
 
 // --- changes
 
-// Holds SIGINT and SIGTERM back while it lives: a request that has left may still begin a change,
-// so the command waits for the answer and reports it.  The signal then ends the process.
+// Blocks SIGINT and SIGTERM while it exists.  A request that has been sent may still begin a
+// change, so the command waits for the answer and reports it.  The signal then ends the process.
 class Interruption {
  public:
   Interruption() {
@@ -133,7 +134,8 @@ class Interruption {
   sigset_t before_{};
 };
 
-// What the change waits for is shown on one line of a terminal, or else on a line for each reason.
+// Runs `change`, and shows what it waits for: on one line of a terminal, or else with a line for
+// each reason.
 template <typename Change>
 int run_visibly(const Call& call, const Change& change) {
   Client client(call.client);
@@ -194,8 +196,8 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
                      .two = arguments.two});
 }
 
-// A person is asked before one member is left.  Scripts of release 0.2.0 do that without a flag, so
-// a script gets only the warning afterwards.
+// Asks for confirmation before only one member is left.  Scripts written for release 0.2.0 do that
+// without a flag, so a script gets only the warning afterwards.
 int remove_members(const MemberArguments& arguments) {
   if (!arguments.yes && has_person_at_terminal()) {
     const auto call = prepare(arguments);
@@ -264,9 +266,9 @@ int move(const MemberArguments& arguments) {
   return run_change(*call, {.moved = moved});
 }
 
-// --- what there is
+// --- list and config
 
-// A member of release 0.2.0 sends its list as it is, with any bytes in the addresses.
+// Escapes the addresses, because a member of release 0.2.0 sends them unchecked, with any bytes.
 real::ClientResult<ListOfMembers> printable_list(Client& client, Duration patience) {
   auto list = await_list(client, patience);
   if (!list) return list;
@@ -321,7 +323,7 @@ int show_list(const MemberArguments& arguments) {
   };
   std::string text = line("member", "address", "client address", "status", "learned");
   for (const ListedClient& member : list->members) {
-    // The client knows no member whose listed address is invalid, unless its file does.
+    // A member whose listed address is invalid can be asked only if the client's file has it.
     const auto& known = client.options().members;
     const auto status = known[real::place_of(client.options(), member.id)].id == member.id
                             ? client.status(member.id, std::min(call->patience, kAnswer))
@@ -364,7 +366,7 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
   if (own == members->end()) text.set("member", "id", "");
   if (text.has("member", "address")) return text.as_file(config.file);
   if (own == members->end()) {
-    // A machine that was removed has its addresses nowhere else.
+    // A removed machine is no longer in [[members]], so [member] must hold its addresses.
     const auto value = [](const std::optional<real::Address>& address) {
       return address ? toml_text(address->text()) : "";
     };
@@ -458,7 +460,8 @@ void say_finished(std::uint32_t format) {
       format == kFormat2 ? "0.1.0" : "0.1.0 and of 0.2.0");
 }
 
-// The listeners that cannot read `format`.  Their upstreams refuse them after the finish.
+// Returns a warning for each listener that cannot read `format`, because its upstream will refuse
+// it once the upgrade is finished.
 std::vector<std::string> older_listeners(Client& client, Duration patience, std::uint32_t format) {
   std::vector<std::string> lines;
   for (const auto& listener : real::survey(client, patience).listeners) {

@@ -22,8 +22,8 @@ using real::ExitCode;
 
 constexpr std::size_t kBufferBytes = 64 << 10;
 
-// What a caller closed must not become a connection that is printed into: nobody can write to what
-// stands there now.
+// Opens /dev/null, read-only, for each standard descriptor that is closed.  Otherwise a socket
+// could get that descriptor, and the output would be printed into the connection.
 void fill_closed_descriptors() {
   int made = 0;
   do {
@@ -37,7 +37,8 @@ bool reader_is_gone() {
   return ::poll(&output, 1, 0) == 1 && (output.revents & POLLERR) != 0;
 }
 
-// Where the last character begins, if it has several bytes; else the size.
+// Returns the offset of the last character if it may be an incomplete UTF-8 sequence, and otherwise
+// the size of `text`.
 std::size_t before_last_character(std::string_view text) {
   for (std::size_t back = 1; back <= std::min<std::size_t>(3, text.size()); ++back) {
     const auto byte = static_cast<unsigned char>(text[text.size() - back]);
@@ -54,7 +55,8 @@ ExitCode code_of(int error) {
 
 }  // namespace
 
-// Why a stream of its own: stdio forgets why it failed, when that was in the middle of a call.
+// stdout is replaced with a stream of our own, because stdio loses the cause of a write that fails
+// in the middle of a call.
 Output::Output() : inherited_(stdout) {
   fill_closed_descriptors();
   stdout = ::fopencookie(
@@ -102,7 +104,7 @@ void Output::print_unescaped(std::string_view text) {
 
 bool Output::flush() {
   std::fflush(stdout);
-  // Nothing may have been printed for long.
+  // The pipe is polled, because a command that prints nothing would not notice that it is closed.
   if (error_ == 0 && reader_is_gone()) error_ = EPIPE;
   return error_ == 0;
 }

@@ -75,13 +75,13 @@ struct Printer {
   Output& output;
   bool json;
   bool with_times;
-  // Entries before the first one of this time or later are left out.
+  // Printing begins with the first entry whose time is this or later.
   std::optional<std::uint64_t> since_ms;
-  // Entries are chosen by their time, and none without one has come yet.
+  // With --since, the first entry that has no time causes one warning.
   bool warns_of_untimed = since_ms.has_value();
 
   void print(const real::ReadEntry& entry) {
-    // An entry without a sure time was appended now at the latest.
+    // An entry without a reliable time counts as appended now, which is the latest possible time.
     if (since_ms &&
         (entry.time_ms != 0 && !entry.is_time_unsure ? entry.time_ms : wall_ms()) < *since_ms)
       return;
@@ -94,7 +94,7 @@ struct Printer {
       std::puts(json_for(output, entry_json(entry)).c_str());
       return;
     }
-    // printf() would take longer than all else that a short entry needs.
+    // For a short entry, printf() would take longer than all the other work.
     const fmt::format_int position(entry.position.value);
     ::fwrite_unlocked(position.data(), 1, position.size(), stdout);
     ::fputc_unlocked('\t', stdout);
@@ -109,7 +109,7 @@ struct Printer {
   }
 };
 
-// False: --since is not a time, which was said.
+// Prints an error and returns false if --since is not a valid time.
 bool read_since(const TimeArguments& time,
                 const CLI::App& command,
                 std::optional<std::uint64_t>& since_ms) {
@@ -126,8 +126,8 @@ bool read_since(const TimeArguments& time,
   return true;
 }
 
-// Where the entries since then begin.  Only an older entry that is still in the log proves that
-// none of them was truncated.
+// Returns the first position with a time of `since_ms` or later.  Warns if such entries may have
+// been truncated: only an older entry that is still in the log proves that none was.
 real::ClientResult<Position> find_start(Client& client,
                                         const Address& at,
                                         std::uint64_t since_ms,
@@ -145,7 +145,7 @@ real::ClientResult<Position> find_start(Client& client,
   return found;
 }
 
-// After --from.
+// Requires: `command` already has the option --from.
 void add_times(CLI::App& command, TimeArguments& time) {
   command
       .add_option("--since",
@@ -158,7 +158,7 @@ void add_times(CLI::App& command, TimeArguments& time) {
 
 // --- read
 
-// Also says where the log begins, if the entries asked for were truncated.
+// Prints the error and, if the requested entries were truncated, where the log now begins.
 int complain_of(Client& client, const Address& at, const Call& call, const Failed& failed) {
   const int code = complain(failed);
   if (failed.kind != ErrorKind::kTruncated) return code;
@@ -171,8 +171,9 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   return code;
 }
 
-// A read sets no pin then: reads that follow each other would let the log grow until the disks are
-// full.  A small log under load is mostly due before each check, which is no backlog.
+// While retention is far behind, a read sets no pin, because successive reads would let the log
+// grow until the disks are full.  In a small log under load, most entries are due before each
+// check, which does not count as a backlog.
 bool is_retention_far_behind(Client& client) {
   constexpr std::uint64_t kHarmlessBytes = 16 << 20;
   const auto report = client.show_retention(Duration::seconds(1));
@@ -185,7 +186,7 @@ struct PagedRead {
   const Address& at;
   const Call& call;
   Printer printer;
-  // The end of the log when the read began.  Unset with --local, which sets no pin either.
+  // This is the end of the log when the read began.  It is unset with --local, which sets no pin.
   std::optional<Position> end;
 
   int run(const real::ReadRequest& range) {
@@ -200,14 +201,15 @@ struct PagedRead {
     return code;
   }
 
-  // `keep` returns false if its position is truncated already.
+  // `keep` moves the pin to a position, and returns false if that position is already truncated.
   int print(const real::ReadRequest& range, const std::function<bool(Position)>& keep) {
     const Instant deadline = real::monotonic_now() + call.patience;
     auto page = first_page(range);
     const auto is_overtaken = [&] {
       return page ? page->next && !keep(*page->next) : page.error().kind == ErrorKind::kTruncated;
     };
-    // Nothing is printed yet, so a read from the beginning can start at the new one.
+    // If a truncation overtakes the first page, nothing is printed yet, so a read of the whole log
+    // can start again at the new beginning.
     while (is_overtaken() && !range.from && !range.to && real::monotonic_now() < deadline) {
       if (end) end = client.catchup(at, call.patience).value_or(end);
       page = first_page(range);
@@ -268,10 +270,11 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
 
 // --- tail
 
-// For one request, however long --deadline is.  It grows while requests time out.
+// This is the first timeout of one request, however long --deadline is.  The timeout grows while
+// requests time out.
 constexpr Duration kTailTimeout = Duration::seconds(5);
 
-// Prints what comes, from a position on.
+// Prints new entries as they arrive, from a given position on.
 class Tail {
  public:
   struct Options {
@@ -284,14 +287,15 @@ class Tail {
   Tail(const Call& call, Options options, const Printer& printer)
       : call_(call),
         options_(std::move(options)),
-        // A machine that hangs must leave time to find another.
+        // A request gets only half of the time, so that a machine that hangs leaves time to find
+        // another.
         timeout_max_(options_.at ? call.patience : call.patience / 2),
         timeout_(std::min(kTailTimeout, timeout_max_)),
         client_(call.client),
         source_(client_, options_.at, timeout_),
         printer_(printer) {}
 
-  // With neither: behind all that was acknowledged to anybody.
+  // Without `from` and `since_ms`, printing begins after the last acknowledged entry.
   int run(std::optional<Position> from, std::optional<std::uint64_t> since_ms) {
     since_ms_ = since_ms;
     Instant answered = real::monotonic_now();
@@ -299,7 +303,7 @@ class Tail {
       const Instant asked = real::monotonic_now();
       const auto worked = follow(from);
       const Instant now = real::monotonic_now();
-      // Standard output may be closed while nothing is new.
+      // The flush also notices a closed standard output while there are no new entries.
       if (!printer_.output.flush()) return 0;
       if (!source_.warning().empty()) warn_of_delay(source_.warning());
       if (worked) {
@@ -308,7 +312,7 @@ class Tail {
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
         if (!printer_.since_ms) return complain_of_truncation(worked.error());
-        // Nothing is printed yet, and the search warns of the truncation.
+        // Nothing is printed yet, so the search is repeated.  It warns of the truncation itself.
         if (const auto first = find_first()) from = *first;
       } else {
         if (awaits_quorum_ && !options_.has_deadline) answered = now;
@@ -365,7 +369,8 @@ class Tail {
     if (!upto) {
       const ErrorKind kind = upto.error().kind;
       awaits_quorum_ = kind == ErrorKind::kNoQuorum || kind == ErrorKind::kNotCaughtUp;
-      // Writers may notice the quorum's return first, and their entries must not be skipped.
+      // The start is noted now, because writers may notice the quorum's return first, and their
+      // entries must not be skipped.
       if (kind == ErrorKind::kNoQuorum && !first_unseen_)
         first_unseen_ = before->learned ? before->learned->next() : before->begin;
       return tl::unexpected(upto.error());
@@ -374,7 +379,7 @@ class Tail {
     return first_unseen_.value_or(*upto ? (*upto)->next() : Position{});
   }
 
-  // Whether there may be more at once.
+  // Reads and prints one page.  Returns true if more entries may be available at once.
   tl::expected<bool, Failed> follow(std::optional<Position>& from) {
     if (!from) {
       const auto first = find_first();
@@ -405,9 +410,9 @@ class Tail {
   real::TailSource source_;
   std::optional<std::uint64_t> since_ms_;
   Printer printer_;
-  // The first position that the source lacked when no quorum answered at the start.
+  // If no quorum answered at the start, this is the first position that the source lacked then.
   std::optional<Position> first_unseen_;
-  // The last attempt reached a machine, which could not tell where the log ends.
+  // This is true if the last attempt reached a machine that could not tell where the log ends.
   bool awaits_quorum_ = false;
   bool has_warned_ = false;
   bool has_met_other_cluster_ = false;

@@ -71,7 +71,7 @@ int complain_of_output(const std::string& text) {
 
 std::string identity_beside(const std::string& log) {
   std::filesystem::path path = std::filesystem::absolute(log).lexically_normal();
-  // "log/" ends with an empty name.
+  // A path with a trailing slash, such as "log/", has an empty file name.
   if (!path.has_filename()) path = path.parent_path();
   return (path.parent_path() / "identity").string();
 }
@@ -83,13 +83,13 @@ std::string name_of(const Metadata& metadata) {
   return name + fmt::format(" ({}, listener)", status_name(metadata.status));
 }
 
-// Positions from begin on.
+// The numbers of learned and of only voted positions, from the log's begin on.
 struct Known {
   std::uint64_t learned = 0;
   std::uint64_t voted = 0;
 };
 
-// All that the directory knows; the exit code.
+// Copies all records of the directory to `out`, and returns the exit code.
 int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& known) {
   const storage::Survivor& survivor = directory.survivor();
   ProgressLine line;
@@ -192,7 +192,7 @@ void report(const Rescue& rescue,
   std::puts(text.c_str());
 }
 
-// The entries of clients; what else is in the log means nothing to a new cluster.
+// Copies only the clients' entries, because other records mean nothing to a new cluster.
 int copy(Rescue& rescue, BackupWriter& out) {
   ProgressLine line;
   while (true) {
@@ -215,7 +215,8 @@ int merge(const MergeArguments& arguments) {
   std::vector<std::unique_ptr<SurvivorFile>> files;
   std::vector<storage::Survivor> survivors;
   std::vector<Rescue::Source> sources;
-  // Of the latest, so that the same files always make the same copy.
+  // The backup gets the time of the latest file, so that the same files always give the same
+  // backup.
   std::uint64_t taken = 0;
   for (const std::string& name : arguments.files) {
     auto file = SurvivorFile::open(name);

@@ -51,7 +51,7 @@ std::string limits_text(const Retention& kept) {
                           : "entries for " + age + ", and " + size + " of them";
 }
 
-// The report does not say whether a service truncates the log.
+// Asks a member, because the retention report does not say whether a service truncates the log.
 bool has_service(real::Client& client) {
   constexpr Duration kPatience = Duration::seconds(1);
   const auto member = real::choose_voter(client, kPatience);
@@ -132,7 +132,8 @@ int ask(const RetentionArguments& arguments, const Call& call, const Send& send)
   return static_cast<int>(ExitCode::kDone);
 }
 
-// The report before a change.  None: this client may make the change, but not read.
+// Returns the report that `request` would lead to, without making the change.  Returns nullopt if
+// this client lacks the role to read it.
 real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
                                                            RetentionLimits limits) {
   const auto report = real::Client(call.client).preview_limits(limits, call.patience);
@@ -141,8 +142,8 @@ real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
   return tl::unexpected(report.error());
 }
 
-// Of its bytes; or of its positions, if it begins with entries without a time, which count for no
-// bytes.
+// Returns true if more than half of the log's bytes would go.  If the log begins with entries
+// without a time, whose bytes are not counted, half of its positions is enough.
 bool removes_most(const Call& call, const RetentionReport& report) {
   if (report.keep_from <= report.begin) return false;
   if (report.bytes_to_go > report.bytes / 2) return true;
@@ -157,7 +158,7 @@ bool removes_most(const Call& call, const RetentionReport& report) {
   return report.keep_from.value + going > status->learned->next().value;
 }
 
-// Asks a person, and warns a script.
+// Asks for confirmation at a terminal.  A script gets only a warning.
 bool may_remove_most(const RetentionArguments& arguments, const RetentionReport& report) {
   const std::string loss = fmt::format("keeping {} removes most of the log, the positions {} to {}",
                                        limits_text(report.retention),
@@ -170,7 +171,8 @@ bool may_remove_most(const RetentionArguments& arguments, const RetentionReport&
   return is_confirmed(loss + ", which cannot be undone");
 }
 
-// In the request 0 is no limit, but "0s" reads like "keep nothing".
+// Parses a limit.  In the request, 0 means no limit, but "0s" reads like "keep nothing", so the
+// user must write "none".
 template <typename Parse>
 bool read_limit(const char* flag,
                 const std::optional<std::string>& text,
@@ -226,7 +228,7 @@ int hold(const RetentionArguments& arguments, const Call& call) {
   });
 }
 
-// A missing hold is no error: a release is repeated when its outcome is unknown.
+// A missing hold is only a warning, because users repeat a release whose outcome is unknown.
 int release(const RetentionArguments& arguments, const Call& call) {
   const auto before = preview(call, {});
   if (!before) return complain(before.error());
@@ -269,7 +271,8 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
       });
   CLI::App* const setting =
       add("set", "Set the limits; entries that exceed them are deleted within seconds", set);
-  // Bound to an optional, CLI11 would take an empty value for a missing one.
+  // A callback is used because CLI11, bound to an optional, would take an empty value for a missing
+  // one.
   setting->add_option_function<std::string>(
       "--age",
       [=](const std::string& age) { arguments->age = age; },

@@ -65,7 +65,7 @@ int store_roles(const RolesArguments& arguments, const Call& call, RoleTable rol
   return 0;
 }
 
-// Complains of an unknown role, and warns of names that are likely to be mistakes.
+// Prints an error for an unknown role, and warns of names that are probably mistakes.
 bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
   if (std::ranges::count(real::kRoleNames, arguments.role) == 0) {
     complain(fmt::format("roles {}: there is no role \"{}\"; the roles are {}",
@@ -102,7 +102,7 @@ int set_role(const RolesArguments& arguments, const Call& call) {
     return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
   const auto before = real::Client(call.client).show_retention(call.patience);
   if (!before) return complain(before.error());
-  // The first change must not take all other roles away, and with them the caller's.
+  // A first change of another role would leave all other roles empty, and so lock the caller out.
   if (before->access.roles.empty() && arguments.role != "administer") {
     return complain(
         "the log has no roles yet, so this would shut all other clients out; begin with `holdfast "

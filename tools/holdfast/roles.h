@@ -16,7 +16,8 @@ namespace holdfast::tools {
 // `done` gets the exit code of the command that has run.
 void add_roles_commands(CLI::App& app, const std::function<void(int)>& done);
 
-// Returns who has last changed `setting` (Access::authors), or null if that is not known.
+// Returns the author and the time of the last change of `setting` (Access::authors), or null if
+// they are not known.
 nlohmann::ordered_json author_json(const Access& access, const std::string& setting);
 
 }  // namespace holdfast::tools

@@ -34,7 +34,7 @@ using real::Survey;
 using Level = real::HealthSummary::Level;
 using Row = Survey::Row;
 
-// When each member last answered.
+// Maps each member to the time of its last answer.
 using LastSeen = std::map<NodeId, std::time_t>;
 
 constexpr std::size_t kColumns = 80;
@@ -61,7 +61,7 @@ std::string notes_of(const Row& row, const LastSeen& seen) {
 }
 
 struct Column {
-  // The heading, and a cell for each member.
+  // The cells are the heading, and then one for each member.
   std::vector<std::string> cells;
   bool is_number = false;
 };
@@ -90,7 +90,7 @@ Column column_of(const Survey& found, const char* heading, std::string (*cell)(c
   return column;
 }
 
-// "-" for the members that do not answer.
+// Like column_of(), but shows "-" for the members that do not answer.
 Column answers_of(const Survey& found, const char* heading, std::string (*cell)(const Row&)) {
   Column column{{heading}};
   for (const Row& row : found.rows)
@@ -142,7 +142,7 @@ std::string snapshot_text(const Survey& found) {
                      latest->snapshot.value);
 }
 
-// One table, or two if that is too wide.
+// Returns one table, or two if one would be wider than kColumns.
 std::string tables_of(const Survey& found) {
   const Column ids = column_of(
       found, "member", [](const Row& row) { return std::to_string(int{row.member.id.value}); });
@@ -236,7 +236,7 @@ int watch_status(const Call& call, bool json, Output& output) {
     const Survey found = survey_with_holds(client, call.patience);
     for (const Row& row : found.rows)
       if (row.status) seen[row.member.id] = std::time(nullptr);
-    // With the time, so that a screen that stands still does not pass for a healthy cluster.
+    // The screen shows the time, so that a frozen screen is not mistaken for a healthy cluster.
     const std::string text =
         json ? json_for(output, real::json_text(real::survey_json(found, cluster)))
              : fmt::format("{}{}As of {:%T} UTC.\n\n",
@@ -251,7 +251,7 @@ int watch_status(const Call& call, bool json, Output& output) {
 
 std::string json_for(const Output& output, std::string json) {
   if (!output.is_terminal()) return json;
-  // JSON escapes the other control characters itself.
+  // Only DEL and the C1 characters need escaping here, because JSON escapes the other controls.
   std::string safe;
   for (std::size_t i = 0; i < json.size(); ++i) {
     const auto next = static_cast<unsigned char>(json[i + 1]);
@@ -272,7 +272,7 @@ std::string entry_json(const real::ReadEntry& entry) {
     out["text"] = *entry.bytes;
     return out.dump();
   } catch (const nlohmann::json::type_error&) {
-    // Not UTF-8.
+    // The entry is not valid UTF-8, so it is printed in hexadecimal.
     out.erase("text");
     std::string digits;
     for (const char byte : *entry.bytes)

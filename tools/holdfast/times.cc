@@ -22,7 +22,7 @@ class Cursor {
 
   bool has_failed() const { return has_failed_; }
 
-  // Takes one of these characters, if it comes next.
+  // Consumes the next character and returns true if it is one of `any`.
   bool takes(std::string_view any) {
     if (rest_.empty() || any.find(rest_.front()) == std::string_view::npos) return false;
     rest_.remove_prefix(1);
@@ -37,7 +37,7 @@ class Cursor {
 
   void expect(std::string_view any) { has_failed_ |= !takes(any); }
 
-  // Of `least` to `most` digits, and at most `max`.
+  // Reads a number that has `least` to `most` digits, and is at most `max`.
   template <typename Number>
   Number number(std::size_t least, std::size_t most, Number max) {
     Number value = 0;
@@ -48,7 +48,7 @@ class Cursor {
     return value;
   }
 
-  // What follows a decimal point.
+  // Reads the digits after a decimal point, and returns them as thousandths.
   int thousandths() {
     has_failed_ |= !is_digit();
     int value = 0;
@@ -74,9 +74,9 @@ struct Written {
   std::tm fields{};
   int milliseconds = 0;
   bool has_date = false;
-  // Of "today" and "yesterday".
+  // This is 0 for "today", and 1 for "yesterday".
   std::optional<int> days_ago{};
-  // Seconds east of UTC; none: local time.
+  // The offset is in seconds east of UTC.  Without one, the time is local.
   std::optional<int> offset{};
 };
 
@@ -90,7 +90,7 @@ void read_clock(Cursor& in, Written& out) {
   }
 }
 
-// Seconds east of UTC; none: no zone comes next.
+// Reads a time zone, and returns its seconds east of UTC, or nullopt if no zone follows.
 std::optional<int> read_zone(Cursor& in) {
   const bool has_space = in.takes(" ");
   if (in.takes("Zz") || in.takes_word("UTC") || in.takes_word("GMT")) return 0;
@@ -127,7 +127,7 @@ std::optional<Written> read(std::string_view text) {
   return in.has_failed() || !in.is_at_end() ? std::nullopt : std::optional(out);
 }
 
-// When summer time ends, the clock shows an hour twice; this is the first of the two.
+// When summer time ends, one hour occurs twice.  This function returns the first occurrence.
 std::time_t local_seconds(const std::tm& fields) {
   const auto with_summer_time = [&fields](int is_summer) {
     std::tm copy = fields;
@@ -146,7 +146,7 @@ std::int64_t ms_of(Written time) {
   return 1000 * seconds + time.milliseconds;
 }
 
-// Without a day: with today's date or, if that is still to come, yesterday's.
+// Adds the date.  A time without a day gets today's date or, if that is in the future, yesterday's.
 Written with_date(Written time, std::int64_t now_ms) {
   const std::time_t now = now_ms / 1000 + time.offset.value_or(0);
   std::tm today{};
@@ -158,7 +158,8 @@ Written with_date(Written time, std::int64_t now_ms) {
   return time;
 }
 
-// "@1798311514.250".  Milliseconds that are given as seconds lie after the year 9999.
+// Parses a time like "@1798311514.250".  The limit of the year 9999 rejects milliseconds that are
+// mistaken for seconds.
 std::optional<std::int64_t> read_unix_time(std::string_view text) {
   constexpr std::int64_t kSecondsMax = 253'402'300'799;
   Cursor in(text);

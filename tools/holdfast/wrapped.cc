@@ -13,7 +13,7 @@ std::string wrapped(std::string_view first, std::string_view words, std::size_t 
   std::string out(first);
   std::size_t column = first.size();
   for (bool is_first = true; !text.empty(); is_first = false) {
-    // A command stays on one line, so that it can be pasted.
+    // A command in backticks stays on one line, so that it can be pasted.
     const std::size_t quote = text.starts_with('`') ? text.find('`', 1) : std::string_view::npos;
     const std::string_view word =
         text.substr(0, text.find(' ', quote == std::string_view::npos ? 0 : quote));

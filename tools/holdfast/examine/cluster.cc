@@ -102,7 +102,7 @@ bool has_topic(const std::vector<real::Notice>& notices, std::string_view topic)
   return std::ranges::count(notices, topic, &real::Notice::topic) != 0;
 }
 
-// Requires: those that answer run the same one.
+// Requires: all members that answer run the version `theirs`.
 Finding examine_version(const std::string& theirs) {
   const std::string text = "the members that answer run " + theirs;
   if (theirs == version()) return {kFine, "versions", text + ", like this program"};
@@ -112,7 +112,7 @@ Finding examine_version(const std::string& theirs) {
           "Upgrade the older side; until then some commands may be refused."};
 }
 
-// This machine's clock against that of a member.
+// Compares this machine's clock with that of a member.
 Finding examine_own_clock(const Survey::Row& middle) {
   using std::chrono::milliseconds;
   const auto shown = std::chrono::system_clock::now().time_since_epoch() / milliseconds(1);
@@ -126,13 +126,14 @@ Finding examine_own_clock(const Survey::Row& middle) {
           "Run a time service on both, such as systemd-timesyncd or chrony."};
 }
 
-// Versions, clocks and certificates of all members, and whatever else `status` remarks on.
+// Compares the members' versions, clocks and certificates, and adds the notices of
+// `holdfast status`.
 void compare_members(const Survey& found, Findings& findings) {
   const std::vector<real::Notice> notices = real::notices_of(found);
   for (const real::Notice& notice : notices)
     findings.push_back({kWarning, notice.topic, notice.text, notice.next_step});
   const real::MemberStatus* any = nullptr;
-  // The one whose certificate expires first.
+  // `first` is the member whose certificate expires first.
   const real::MemberStatus* first = nullptr;
   for (const Survey::Row& row : found.rows) {
     if (!row.status) continue;
@@ -233,7 +234,7 @@ Findings examine_cluster(const real::Config& config,
   }
   examine_names(config, findings);
   const auto options = config.client_options();
-  // The certificate's finding says why.
+  // examine_machine() has already reported why the certificates cannot be loaded.
   if (!options) return findings;
   real::Client client(*options);
   const Survey found = survey_with_holds(client, patience);

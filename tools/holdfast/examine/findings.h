@@ -21,7 +21,7 @@ struct Finding {
   // One word for the subject of the check, such as "disk".
   std::string topic;
   std::string text;
-  // What the operator should do.  Empty if the level is kFine.
+  // The operator's next step.  Empty if the level is kFine.
   std::string next_step = {};
 };
 

@@ -32,7 +32,7 @@ using enum Finding::Level;
 
 constexpr std::size_t kSyncsMax = 40;
 constexpr Duration kSyncTimeMax = Duration::seconds(2);
-// Each append waits for a sync.
+// A slower sync gets a warning, because each append waits for a sync.
 constexpr Duration kSlowSync = Duration::milliseconds(20);
 
 std::string duration_text(Duration time) {
@@ -116,7 +116,7 @@ Finding examine_start(const real::Config& config) {
   return {kWarning, "start", *said, "Give the machine that address, or correct the file."};
 }
 
-// Sorted; or an errno.
+// Returns the sorted durations of several syncs in `folder`, or an errno value.
 tl::expected<std::vector<Duration>, int> time_syncs(const std::string& folder) {
   const int file = ::open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
   if (file < 0) return tl::unexpected(errno);
@@ -127,7 +127,7 @@ tl::expected<std::vector<Duration>, int> time_syncs(const std::string& folder) {
   while (problem == 0 && times.size() < kSyncsMax &&
          (times.empty() || real::monotonic_now() < end)) {
     const Instant began = real::monotonic_now();
-    // In place, as the store writes its log.
+    // The block is overwritten in place, as the store does with its write-ahead log.
     if (::pwrite(file, block.data(), block.size(), 0) < 0 || ::fdatasync(file) != 0)
       problem = errno;
     times.push_back(real::monotonic_now() - began);
@@ -171,7 +171,7 @@ std::uint64_t bytes_below(const std::string& folder) {
   std::uint64_t bytes = 0;
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    // The member removes files at any time.
+    // Errors are ignored, because a running member removes files at any time.
     std::error_code gone;
     const std::uintmax_t size = at->file_size(gone);
     bytes += gone ? 0 : size;
@@ -224,7 +224,7 @@ Findings examine_machine(const real::Config& config) {
 
   struct statfs disk {};
 
-  // A folder that is not there is a finding of the start.
+  // A missing folder is skipped here, because examine_start() reports it.
   if (::statfs(folder.c_str(), &disk) == 0) {
     findings.push_back(examine_speed(config, folder, disk));
     findings.push_back(examine_room(config, disk));

@@ -18,7 +18,7 @@
 namespace holdfast::tools {
 namespace {
 
-// By its byte order mark, or by the zero that goes with each ASCII character.
+// Recognises UTF-16 by its byte order mark, or by the zero byte beside each ASCII character.
 bool looks_like_utf16(std::string_view line) {
   if (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff")) return true;
   if (line.size() < 4) return false;

@@ -7,7 +7,7 @@
 namespace holdfast::tools {
 namespace {
 
-// How many letters have to be added, removed or replaced.
+// Returns the edit distance: the number of letters that must be added, removed or replaced.
 std::size_t distance(const std::string& from, const std::string& to) {
   std::vector<std::size_t> row(to.size() + 1);
   std::iota(row.begin(), row.end(), 0);
@@ -34,7 +34,7 @@ std::vector<std::string> words_of(const CLI::App& app) {
   return words;
 }
 
-// Empty: none is near.
+// Returns the word that is closest to `typed`, or "" if no word is close.
 std::string nearest(const std::string& typed, const std::vector<std::string>& words) {
   std::string best;
   std::size_t least = std::min<std::size_t>(3, (typed.size() + 1) / 2);
@@ -61,7 +61,7 @@ std::string mistyped_text(const CLI::App& app) {
   if (unknown.empty()) return "";
   const std::string typed = unknown.front().substr(0, unknown.front().find('='));
   const bool has_commands = !command->get_subcommands([](const CLI::App*) { return true; }).empty();
-  // One argument too many, or a flag in the wrong place.
+  // There is no suggestion for a surplus argument, or for a valid flag in the wrong place.
   const std::vector<std::string> words = words_of(*command);
   if (typed == "--" || (!has_commands && !typed.starts_with("--")) ||
       std::ranges::count(words, typed) > 0)

@@ -78,9 +78,9 @@ int holdfast_main(int argc, char** argv) {
   app.set_version_flag("--version", version_line("holdfast"));
   app.require_subcommand(1);
   app.footer(kFooter);
-  // A connection that ends while it is written to is an error of that call only.
+  // Writing to a closed connection must fail only that call, and not kill the process.
   ::signal(SIGPIPE, SIG_IGN);
-  // A file that may not grow (ulimit -f) is as good as a full disk.
+  // A file that may not grow (ulimit -f) is reported like a full disk.
   ::signal(SIGXFSZ, SIG_IGN);
   Output output;
   int code = 0;

@@ -1,5 +1,5 @@
-// The program `holdfast`: reads and writes a log through its members, makes the directory of a new
-// one, and looks at one replica's directory while nobody has it open.
+// The program `holdfast` reads and writes a log through its members, creates the data directory of
+// a new member, and inspects that of a stopped one.
 
 #include "tools/holdfast/program/command_line.h"
 

@@ -37,7 +37,8 @@ std::vector<unsigned> ports_used_on(const std::string& host, const ClusterFolder
   return used;
 }
 
-// The model's ports, all moved up by the same number until they are free on that host.
+// Returns the ports of folder.model(), all raised by the same number until they are free on the new
+// machine's host.
 SetupResult<Addresses> addresses_for(const NewMachineArguments& given,
                                      const ClusterFolder& folder) {
   const Addresses& model = folder.model().config.self->reached;
@@ -78,15 +79,15 @@ unsigned next_number(const ClusterFolder& folder, const std::string& kind) {
 }
 
 struct Subject {
-  // Of its files.
+  // The names of the subject's files begin with this stem.
   std::string stem;
   std::string common_name;
-  // Empty for a client.
+  // The host is empty for a client.
   std::string host;
 };
 
-// Completes `text`, and returns all files of the new folder.  The subject trusts what the model
-// trusts, which is more than one authority while these are changed.
+// Completes `text`, and returns all files of the new folder.  The subject trusts the same
+// authorities as folder.model(), of which there are several while an authority is being replaced.
 SetupResult<std::vector<File>> files_of(const Subject& subject,
                                         ConfigText& text,
                                         const ClusterFolder& folder) {
@@ -142,7 +143,7 @@ std::string problem_of_new_client(const std::string& client, const ClusterFolder
          "see docs/operate/access.md";
 }
 
-// The commands that give the client its roles in the log, or "".
+// Returns the commands that give the client its roles in the log, or "" if the log has no roles.
 std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
   if (folder.log_roles.empty()) return "";
   std::string steps = "\nAdd it to the present roles in the log:\n\n";
@@ -204,7 +205,8 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
   if (kind != "member")
     return said + "It then learns the log, and serves clients at " +
            addresses->client_address.text() + ".\n";
-  // Its own file has the present members, which the administrator's may lack.
+  // The command uses the new machine's file, which has the present members.  The administrator's
+  // file may lack them.
   const std::string address = addresses->address.text();
   return said + fmt::format(
                     "Then add it. To replace a member, write `replace ID` for `add`:\n\n"

@@ -13,7 +13,7 @@ struct NewMachineArguments {
   // "member" or "listener".
   std::string kind;
   std::string host;
-  // 0: not given.
+  // A port of 0 means that its flag was not given.
   unsigned port = 0;
   unsigned client_port = 0;
   unsigned http_port = 0;

@@ -32,7 +32,7 @@ using Owned = std::unique_ptr<T, Release>;
 
 using Extensions = std::vector<std::pair<int, std::string>>;
 
-// A machine whose clock is behind must accept a new certificate.
+// Certificates are backdated, so that a machine whose clock is behind accepts them.
 constexpr long kBackdatedSeconds = 24L * 3600;
 
 tl::unexpected<std::string> failure() {
@@ -97,7 +97,7 @@ Owned<BIO> reader_of(std::string_view text) {
 
 // A certificate, and its place in a PEM text.
 struct PemBlock {
-  // Null: there is none, or it is damaged.
+  // The certificate is null if it is missing or damaged.
   Owned<X509> certificate;
   std::size_t at = 0;
   std::size_t size = 0;
@@ -114,7 +114,7 @@ PemBlock next_certificate(std::string_view text, std::size_t from) {
           block.size()};
 }
 
-// gRPC clients compare it with the host that they call.
+// Returns the subjectAltName for `host`, which gRPC clients compare with the host that they call.
 std::string alternative_name(const std::string& host) {
   std::array<char, sizeof(in6_addr)> address{};
   const bool is_numeric = ::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||

@@ -48,7 +48,8 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
 struct MachineAnswers {
   // A machine that was removed may answer with an old list, so the newest one counts.
   std::optional<real::ListOfMembers> newest;
-  // The client addresses at which this cluster answers, and one at which another cluster does.
+  // `own` has the client addresses at which this cluster answers, and `other` one at which another
+  // cluster does.
   std::vector<real::Address> own;
   std::optional<real::Address> other;
 };
@@ -101,7 +102,7 @@ void ask_about_log(ClusterFolder& folder, Duration patience) {
   }
 }
 
-// By its address or, if it has moved, by the id in its file.
+// Finds the machine's id by its address or, if it has moved, by the id in its file.
 NodeId id_in(const std::vector<real::Config::Member>& members,
              const Holder& machine,
              const std::vector<Holder>& all) {
@@ -140,7 +141,8 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;
   }
-  // A machine that a restore has left out may still answer for the old cluster.
+  // Only a majority shows that this cluster still runs, because a machine that a restore has left
+  // out may still answer for it.
   const auto answering = std::ranges::count_if(folder.members(), [&](const auto& member) {
     return std::ranges::count(heard.own, member.client_address) != 0;
   });
@@ -152,7 +154,8 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     if (holder.listed_as != NodeId{}) ++found;
   }
   const bool all_have_folders = found == folder.members().size();
-  // Otherwise a silent machine may be a member that has moved.
+  // A silent machine counts as gone only if every member has a folder.  Otherwise it may be a
+  // member that has moved.
   for (Holder& holder : folder.holders)
     holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
   if (folder.present) ask_about_log(folder, patience);

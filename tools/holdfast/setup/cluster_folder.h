@@ -19,9 +19,9 @@ struct Holder {
   // Such as member1, listener1, client or client-shop.
   std::string name;
   real::Config config;
-  // Its id in the present list; 0 if it is not listed, or if the cluster does not answer.
+  // The machine's id in the present list; 0 if it is not listed, or if the cluster does not answer.
   NodeId listed_as = {};
-  // It was meant to be a member, but the cluster does not list it, and it does not answer.
+  // True if the machine was meant to be a member, but is not listed and does not answer.
   bool is_gone = false;
 
   bool is_machine() const { return config.self.has_value(); }
@@ -38,10 +38,11 @@ struct ClusterFolder {
   std::vector<Holder> holders;
   // Unset if no machine answered.
   std::optional<std::vector<real::Config::Member>> present;
-  // What the cluster has answered: the roles in its log, and whether a member runs a service.
+  // The roles in the cluster's log, and whether a member runs a service, as the cluster reported
+  // them.
   RoleTable log_roles = {};
   bool runs_service = false;
-  // Where another cluster answers, unless a quorum of this one does too.
+  // An address at which another cluster answers, unless a quorum of this one answers too.
   std::optional<real::Address> other_cluster_at = {};
 
   // Reads the configurations, and asks each machine for the members, for `patience` at most.

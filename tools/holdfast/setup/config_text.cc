@@ -20,7 +20,7 @@ std::vector<std::string> split_lines(const std::string& text) {
   return lines;
 }
 
-// Without its comment, quotes, white space and byte order mark.
+// Returns `line` without its comment, quotes, white space and byte order mark.
 std::string bare_line(const std::string& line) {
   std::string bare = line.substr(0, line.find('#'));
   std::erase_if(bare, [](unsigned char c) { return c <= ' ' || c > '~' || c == '"' || c == '\''; });
@@ -117,7 +117,7 @@ void ConfigText::replace_tables(std::string_view table, const std::string& text)
   const auto place = header_of(table) - lines_.begin();
   for (Line first = header_of(table); first != lines_.end(); first = header_of(table)) {
     Line end = std::find_if(first + 1, lines_.end(), is_table_header);
-    // A comment above a header is about that table.
+    // A comment directly above the next header belongs to the next table, so it stays.
     while ((end - 1)->starts_with('#'))
       --end;
     lines_.erase(first, end);

@@ -25,7 +25,7 @@ tl::unexpected<SetupError> cannot_write(const fs::path& path, int problem, const
       problem == ENOSPC || problem == EDQUOT ? ExitCode::kDiskFull : ExitCode::kStorage});
 }
 
-// This function and the next two return an errno, or 0.
+// write_and_close(), write_new() and write_draft() return an errno value, or 0.
 int write_and_close(int out, const std::string& text) {
   const ssize_t written = ::write(out, text.data(), text.size());
   int problem = written < 0 ? errno : std::cmp_less(written, text.size()) ? ENOSPC : 0;
@@ -50,7 +50,7 @@ struct Replacement {
 
 int write_draft(const File& file, std::vector<Replacement>& drafts) {
   std::error_code error;
-  // A link stays a link.
+  // If the file is a symbolic link, its target is replaced, so that the link stays.
   const fs::path target = fs::canonical(file.path, error);
   if (error) return error.value();
   struct stat old = {};

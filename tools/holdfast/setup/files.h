@@ -13,7 +13,7 @@
 namespace holdfast::tools {
 
 struct SetupError {
-  // What is wrong, and what to do.
+  // The text says what is wrong, and what to do.
   std::string text;
   real::ExitCode code = real::ExitCode::kUsage;
 };
@@ -27,7 +27,7 @@ tl::unexpected<SetupError> bad_usage(std::string text);
 struct File {
   std::filesystem::path path;
   std::string text;
-  // Only its owner may read it.
+  // If true, only the file's owner may read it.
   bool is_secret = false;
 };
 

@@ -43,7 +43,7 @@ unsigned times_named(std::span<const std::string> hosts, const std::string& host
       hosts, [&](const std::string& other) { return is_same_host(other, host); }));
 }
 
-// Each kind of port takes as many consecutive ports as the fullest host has members.
+// Each kind of port needs one consecutive port for each member on the host with the most members.
 std::string problem_of_ports(const NewClusterArguments& arguments) {
   unsigned count = 1;
   for (const std::string& host : arguments.hosts)
@@ -69,7 +69,7 @@ std::string problem_of_ports(const NewClusterArguments& arguments) {
   return "";
 }
 
-// All of them go into files and commands as they are.
+// The checks are strict, because the arguments go unquoted into files and printed commands.
 std::string problem_of(const NewClusterArguments& arguments) {
   if (!consists_of(arguments.name, "_-") || arguments.name.size() > 40)
     return "--name: use at most 40 letters, digits, _ and -";
@@ -95,7 +95,7 @@ struct MemberAddresses {
   std::string address;
   std::string client;
   std::string http;
-  // Empty: gRPC is off.
+  // This is empty if gRPC is off.
   std::string grpc;
 };
 
@@ -104,14 +104,15 @@ class Layout {
   explicit Layout(const NewClusterArguments& arguments)
       : arguments_(arguments),
         name_(arguments.name),
-        // 0 is no id, and 1 is the example's.
+        // The id is at least 2, because 0 is invalid, and the example configuration uses 1.
         id_((real::OsRandom().draw(RandomStream::kWorkload) >> 2) + 2) {}
 
   std::size_t members() const { return arguments_.hosts.size(); }
 
   bool is_local() const { return std::ranges::all_of(arguments_.hosts, is_this_machine); }
 
-  // Of the member's files, and of its unit; members on one host need different ones.
+  // Returns the name of the member's files and of its systemd unit, which must differ for members
+  // on one host.
   std::string stem_of(std::size_t i) const {
     const bool shares = times_named(arguments_.hosts, arguments_.hosts[i]) > 1;
     return shares ? fmt::format("{}-{}", name_, i + 1) : name_;
@@ -129,12 +130,13 @@ class Layout {
     return {
         .address = at(host, arguments_.port),
         .client = at(host, arguments_.first_client_port()),
-        // Hosts that are all on loopback would otherwise share one page.
+        // A loopback host keeps its own address, because such members would otherwise all serve
+        // their pages at the same port of 127.0.0.1.
         .http = at(is_loopback_address(host) ? host : "127.0.0.1", arguments_.first_http_port()),
         .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
   }
 
-  // The administrator's first.
+  // The administrator's client comes first.
   std::vector<std::pair<fs::path, std::string>> folders_and_names_of_clients() const {
     std::vector<std::pair<fs::path, std::string>> all{{"client", name_ + " client"}};
     for (const std::string& client : arguments_.clients)

@@ -15,7 +15,7 @@ struct NewClusterArguments {
   std::string output;
   std::string data = "/var/lib/holdfast";
   unsigned port = 7001;
-  // 0: not given.
+  // A port of 0 means that its flag was not given.
   unsigned client_port = 0;
   unsigned http_port = 0;
   unsigned grpc_port = 0;

@@ -10,7 +10,7 @@
 namespace holdfast::tools {
 namespace {
 
-// The name localhost may stand for either address.  Other loopback addresses, such as 127.0.0.2,
+// The name localhost may stand for 127.0.0.1 or ::1.  Other loopback addresses, such as 127.0.0.2,
 // have ports of their own.
 bool is_localhost(const std::string& host) {
   return host == "localhost" || host == "127.0.0.1" || host == "::1";

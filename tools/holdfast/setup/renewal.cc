@@ -11,7 +11,8 @@
 namespace holdfast::tools {
 namespace {
 
-// A file may hold both authorities, so a text that is already in `files` goes before the disk's.
+// Updates `authority` in the file `path`.  The file may hold both authorities, so a text that is
+// already in `files` takes precedence over the one on disk.
 SetupResult<void> update_copy(const std::filesystem::path& path,
                               const Authority& authority,
                               std::vector<File>& files) {

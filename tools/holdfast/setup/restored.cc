@@ -20,10 +20,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The members of the new cluster, by the names of their folders.
+// Maps the name of each folder to the member of the new cluster that it becomes.
 using Seats = std::map<std::string, real::Config::Member>;
 
-// A backup does not name the members, so without an answer only an unchanged folder tells them.
+// Returns the folders of the present members.  A backup does not name the members, so if no member
+// answers, they are known only if no machine was added to the folder since.
 SetupResult<std::vector<std::string>> present_folders(const ClusterFolder& folder) {
   std::vector<std::string> names;
   std::string all;
@@ -165,7 +166,8 @@ SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
   const auto backup = real::survey_backup(arguments.input);
   if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
   const std::uint64_t old_id = folder.model().config.cluster;
-  // Under a known id, machines and clients of an earlier restore would mix two logs.
+  // Each restore gets a new id.  With the id of an earlier restore, its machines and clients would
+  // mix two logs.
   const std::uint64_t new_id = backup->other_cluster(std::random_device()());
   std::vector<File> files;
   auto copied = copy_credentials(folder, "authorities", files);

@@ -49,7 +49,7 @@ std::string MachineSteps::by_ssh(const std::string& command) const {
   return fmt::format("ssh root@{} {}", host_, for_shell(command));
 }
 
-// Unlike scp, tar can keep what it replaces.
+// The files are copied with tar, which, unlike scp, can keep the files that it replaces.
 std::string MachineSteps::copy(const std::string& files, const std::string& then) const {
   return fmt::format(
       "(cd {} && tar -ch {}) |\n    {}", for_shell(file_.parent_path()), files, by_ssh(then));
@@ -85,7 +85,7 @@ std::string MachineSteps::copy_certificates() const {
   return copy_within_cluster("*.pem", "");
 }
 
-// A second process finds the directory locked, and ends.
+// The command is safe to repeat, because a second process finds the directory locked, and exits.
 std::string MachineSteps::start_command() const {
   if (!is_local_) return by_ssh("systemctl enable --now " + unit_);
   return fmt::format("holdfastd --config {} 2>> {} &",
@@ -122,14 +122,14 @@ std::string MachineSteps::start_prepared(const fs::path& cluster) const {
                      is_local_ ? "{ " + start_command() + " }" : start_command());
 }
 
-// A restore writes `identity` before it is complete.
+// `filling` is checked too, because a restore writes `identity` before it is complete.
 std::string MachineSteps::is_of_this_cluster() const {
   return fmt::format(
       "{{ grep -qsx \"cluster {1}\" {0}/identity && [ ! -e {0}/filling ]; }}", data_, cluster_);
 }
 
-// Exit code 6: the others have begun without this member, which recovers from them at its start.
-// The step is one line, for scripts that run line after line.
+// Exit code 6 is accepted: it means that the others have begun without this member, which then
+// recovers from them at its start.  The step is one line, for scripts that run line by line.
 std::string MachineSteps::initialise() const {
   const std::string init = fmt::format(
       "holdfast init --config {} || [ $? = 6 ] || {}", file_on_machine_, is_of_this_cluster());
@@ -166,7 +166,7 @@ std::string MachineSteps::set_aside_listener() const {
   return prepare(set_aside());
 }
 
-// Exit code 6: as in initialise().
+// Exit code 6 is accepted, because a member that the others have begun without recovers from them.
 std::string MachineSteps::restore(const std::string& backup) const {
   const auto command = [this](const char* user, const std::string& input) {
     return fmt::format(
@@ -179,7 +179,7 @@ std::string MachineSteps::restore(const std::string& backup) const {
         data_);
   };
   if (is_local_) return prepare(command("", for_shell(backup)));
-  // A restore reads its input several times, so a pipe will not do.
+  // The backup is saved in a temporary file, because a restore reads its input several times.
   const std::string there = fmt::format(
       "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT &&\n"
       "    cat > $f && mkdir -p -m 750 {0} && chown holdfast: {0}/ $f || exit\n"
