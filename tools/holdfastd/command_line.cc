@@ -43,12 +43,12 @@ int exit_with(ExitCode code) {
   return static_cast<int>(code);
 }
 
-// Names and paths in `text` may hold any bytes.
+// The text is escaped, because the names and paths in it may hold any bytes.
 void complain(const std::string& name, const std::string& text) {
   std::fprintf(stderr, "%s\n", real::terminal_text(name + ": " + text).c_str());
 }
 
-// None: it has printed what is wrong.
+// Prints an error and returns nullopt unless `place` holds a member's valid configuration.
 std::optional<real::Config> load_member(const std::string& name, const std::string& place) {
   const auto file = real::member_configuration_at(place);
   if (!file) {
@@ -91,9 +91,9 @@ int check(const std::string& name, const real::Config& config, const real::Membe
 }
 
 int run(const real::Config& config, real::DaemonOptions options) {
-  // A connection that ends while it is written to is an error of that connection only.
+  // Writing to a closed connection must fail only that connection, and not kill the process.
   ::signal(SIGPIPE, SIG_IGN);
-  // A file that may not grow (ulimit -f) is an error of the disk like others.
+  // A file that may not grow (ulimit -f) is reported like any other disk error.
   ::signal(SIGXFSZ, SIG_IGN);
   real::TextJournal journal(stderr, config.logging);
   options.open_door = real::open_grpc_endpoint;

@@ -2,9 +2,9 @@
 
 #include "tools/holdfastd/command_line.h"
 
-// What jemalloc reads at the start, by the name that it knows; the environment's MALLOC_CONF goes
-// before it.  One arena: what one thread allocates another gives back.  Huge pages: LevelDB fills
-// 8 MiB, and then the next 8 MiB.
+// jemalloc reads these settings from the symbol malloc_conf.  MALLOC_CONF in the environment
+// overrides them.  One arena is best, because one thread frees what another allocates.  Huge pages
+// help, because LevelDB fills one memtable of 8 MiB after another.
 extern "C" const char* const kAllocatorSettings asm("malloc_conf");
 const char* const kAllocatorSettings = "narenas:1,thp:always";
 
