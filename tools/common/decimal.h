@@ -15,7 +15,7 @@
 namespace holdfast::tools {
 namespace decimal_detail {
 
-// Rewrites `value` without leading zeros.  Returns what is wrong, or nothing.
+// Rewrites `value` without leading zeros.  Returns an error message, or "" on success.
 template <typename Integer>
 std::string rewrite_as_decimal(std::string& value) {
   std::string digits = value.substr(std::min(value.find_first_not_of(" \t\n"), value.size()));

@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What to do about it; empty: the error says it all.
+// Returns advice to append to the error's text, or "" if there is none.
 const char* advice_for(int error) {
   switch (error) {
     case ENOSPC:
@@ -37,7 +37,7 @@ std::string problem_with(const std::string& path, const char* doing, int error) 
   return fmt::format("cannot {} '{}': {}{}", doing, path, std::strerror(error), advice_for(error));
 }
 
-// What is wrong, or nothing.
+// Creates the folder that contains `path`.  Returns an error message, or "" on success.
 std::string make_folder_of(const std::string& path) {
   std::error_code problem;
   const fs::path folder = fs::path(path).parent_path();
@@ -46,7 +46,7 @@ std::string make_folder_of(const std::string& path) {
   return problem_with(folder.string(), "make the folder", problem.value());
 }
 
-// 0, or the error.
+// Returns 0 or an errno value.
 int write_all(int file, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(file, bytes.data(), bytes.size());
@@ -57,13 +57,13 @@ int write_all(int file, std::string_view bytes) {
   return 0;
 }
 
-// A network file system may report only on close that the disk is full.
+// The result of close() counts, because a network file system may report a full disk only then.
 int close_after(int file, int error) {
   if (::close(file) != 0 && error == 0) error = errno;
   return error;
 }
 
-// A terminal, a pipe, /dev/null: a file that took its name would be there instead of it.
+// Writes directly to a terminal, a pipe or /dev/null, which renaming a file would replace.
 std::string write_to_device(const std::string& path, std::string_view content) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
   if (file < 0) return problem_with(path, "write", errno);
@@ -71,7 +71,8 @@ std::string write_to_device(const std::string& path, std::string_view content) {
   return error == 0 ? "" : problem_with(path, "write", error);
 }
 
-// After a rename, so that the name lasts.  Some file systems cannot, and need not.
+// Makes a rename durable.  Errors are ignored, because some file systems cannot sync a folder, and
+// do not need to.
 void sync_folder_of(const std::string& path) {
   const fs::path folder = fs::path(path).parent_path();
   const int file =
@@ -81,7 +82,7 @@ void sync_folder_of(const std::string& path) {
   ::close(file);
 }
 
-// Other processes, of other machines too, may be writing the same file.
+// The name is random, because other processes, even on other machines, may write the same file.
 std::string draft_name(const std::string& path) {
   std::random_device device;
   return fmt::format("{}.part{:08x}{:08x}", path, device(), device());

@@ -20,7 +20,7 @@ using real::TestFolder;
 
 using testing::HasSubstr;
 
-// No file of this process grows beyond so many bytes: a disk that is full after them.
+// Limits the size of this process's files, which imitates a disk that is full after `bytes` bytes.
 class SmallDisk {
  public:
   explicit SmallDisk(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {

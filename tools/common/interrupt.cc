@@ -7,7 +7,7 @@ namespace {
 
 volatile std::sig_atomic_t came = 0;
 
-// The signal after the one that `handler` gets has its default action.
+// Installs `handler` for one signal only.  The next signal has its default action.
 void handle_once(int signal, void (*handler)(int)) {
   struct sigaction action = {};
   action.sa_handler = handler;

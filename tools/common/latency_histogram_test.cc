@@ -22,7 +22,7 @@ TEST(LatencyHistogram, KnowsSmallTimesExactly) {
   EXPECT_EQ(times.max(), Duration::nanoseconds(60));
 }
 
-// A percentile is never below what it stands for, and at most a 64th above.
+// A percentile is never below the true value, and at most 1/64 above it.
 TEST(LatencyHistogram, IsRightToAFewParts) {
   for (std::int64_t ns = 1; ns < 4'000'000'000'000; ns = ns * 3 + 1) {
     LatencyHistogram times;

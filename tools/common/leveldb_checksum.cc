@@ -1,8 +1,8 @@
-// LevelDB's checksum of records and blocks, CRC-32C, by instructions of the processor.
+// Computes LevelDB's checksum of records and blocks, CRC-32C, with processor instructions.
 //
-// Debian builds LevelDB without the library that would do so.  With entries of 1 KiB that took 8 %
-// of the time of three members and their load.  Programs link LevelDB's archive, and what is
-// defined here before it is reached takes the place of the archive's util/crc32c.cc.
+// Debian builds LevelDB without the crc32c library, and its fallback takes 8 % of the time of three
+// members and their load with entries of 1 KiB.  Programs link this file before LevelDB's archive,
+// so that it replaces the archive's util/crc32c.cc.
 
 #include <algorithm>
 #include <cstddef>
@@ -16,10 +16,10 @@ namespace leveldb::crc32c {
 // NOLINTNEXTLINE(readability-identifier-naming): LevelDB's name
 std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size);
 
-// Of what `crc` is of, followed by `data`.
+// Returns the checksum of some earlier bytes, whose checksum is `crc`, followed by `data`.
 // NOLINTNEXTLINE(readability-identifier-naming): LevelDB's name
 std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size) {
-  // It only reads them, and counts in int.
+  // crc32_iscsi() only reads the bytes, despite its signature, and takes their number as an int.
   auto* bytes = reinterpret_cast<unsigned char*>(const_cast<char*>(data));
   std::uint32_t state = ~crc;
   while (size > 0) {

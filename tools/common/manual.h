@@ -31,7 +31,7 @@ struct Manual {
 
 namespace manual_detail {
 
-// As text of a line: nothing in it is an order.
+// Escapes `text`, so that troff takes no part of it for a command.
 inline std::string escaped(const std::string& text) {
   std::string out;
   for (const char c : text) {
@@ -56,7 +56,7 @@ inline std::string upper(std::string text) {
   return text;
 }
 
-// Options that are told of; hidden ones are in no group.
+// Returns the options that the help shows.  Hidden options have no group.
 inline std::vector<const CLI::Option*> options_of(const CLI::App& app, bool positional) {
   std::vector<const CLI::Option*> options;
   for (const CLI::Option* option : app.get_options())
@@ -96,7 +96,7 @@ inline void add_options(std::ostringstream& out, const CLI::App& app) {
     add_option(out, *option);
 }
 
-// Footers are lines for a terminal; here they are a paragraph.
+// Joins the lines of a footer, which are wrapped for a terminal, into one paragraph.
 inline std::string paragraph(const std::string& footer) {
   std::string text = footer;
   std::replace(text.begin(), text.end(), '\n', ' ');
@@ -108,12 +108,12 @@ inline std::vector<const CLI::App*> commands_of(const CLI::App& app) {
 }
 
 struct Command {
-  // "member add"
+  // The name includes the groups, as in "member add".
   std::string name;
   const CLI::App* app;
 };
 
-// Those that can be run: a group of commands has no life of its own.
+// Returns the commands that can be run, which excludes groups of commands.
 inline std::vector<Command> runnable(const CLI::App& app) {
   std::vector<Command> all;
   for (const CLI::App* command : commands_of(app)) {
@@ -132,7 +132,7 @@ inline std::string words(const std::vector<std::string>& all) {
   return text;
 }
 
-// The long and short names of those of its options that `is_wanted` accepts.
+// Returns the long and short names of the options that `is_wanted` accepts.
 template <typename IsWanted>
 std::string flags_of(const CLI::App& app, const IsWanted& is_wanted) {
   std::vector<std::string> flags;
@@ -159,7 +159,7 @@ struct Place {
   const CLI::App* app;
 };
 
-// The innermost first.
+// Returns `app` and all its subcommands, the innermost first.
 inline std::vector<Place> places_of(const CLI::App& app,
                                     const std::vector<std::string>& path = {}) {
   std::vector<Place> all;
@@ -173,8 +173,8 @@ inline std::vector<Place> places_of(const CLI::App& app,
   return all;
 }
 
-// For bash and zsh: matches the words before the cursor, each followed by a space.  Flags may stand
-// between a command and its subcommand.
+// Returns a pattern for bash and zsh that matches the words before the cursor, each followed by a
+// space.  Flags may stand between a command and its subcommand.
 inline std::string pattern_of(const std::vector<std::string>& path) {
   if (path.empty()) return "*";
   std::string direct = "'" + words(path) + " '*";
@@ -183,7 +183,8 @@ inline std::string pattern_of(const std::vector<std::string>& path) {
   return direct + "|'" + words(outer) + " -'*' " + path.back() + " '*";
 }
 
-// In single quotes, for zsh and fish; neither character is needed in a hint.
+// Puts `text` in single quotes for zsh and fish.  It drops quotes and backslashes, which no hint
+// needs.
 inline std::string hint(std::string text) {
   std::erase_if(text, [](char c) { return c == '\'' || c == '\\'; });
   std::replace(text.begin(), text.end(), '\n', ' ');
@@ -233,7 +234,7 @@ inline std::string bash_completion(const CLI::App& app) {
         << "'\n      flags='" << flags_of(*place, [](const CLI::Option&) { return true; })
         << "'\n      with_value='" << flags_of(*place, takes_value) << "' ;;\n";
   }
-  // Bash makes three words of --config=FILE.
+  // Bash splits --config=FILE into three words.
   out << R"(  esac
   if [[ $current == = ]]; then current= previous==; fi
   if [[ $current == -* ]]; then
