@@ -84,14 +84,14 @@ Sources list_sources(const fs::path& root, const Folders& left_out) {
   return sources;
 }
 
-// 16 hexadecimal digits.
+// Returns the hash as 16 hexadecimal digits.
 std::string hash_of(const Sources& sources) {
   std::vector<std::string> files;
   for (const fs::path& path : sources.files) {
     std::string tokens = holdfast::tools::tokens_of(read(path));
     if (!tokens.empty()) files.push_back(std::move(tokens));
   }
-  // Sorted by content, so that moving a file changes nothing.
+  // The files are sorted by content, so that moving a file does not change the hash.
   std::sort(files.begin(), files.end());
   std::string all;
   for (const std::string& tokens : files)

@@ -8,12 +8,12 @@
 namespace holdfast::tools {
 namespace {
 
-// Longer operators come first.
+// Longer operators come first, so that the longest match wins.
 constexpr std::string_view kOperators[] = {
     "<<=", ">>=", "<=>", "->*", "...", "::", "->", "++", "--", "<<", ">>", "<=", ">=", "==",
     "!=",  "&&",  "||",  "+=",  "-=",  "*=", "/=", "%=", "&=", "|=", "^=", "##", ".*"};
 
-// The token that ends a preprocessor directive.
+// This token ends a preprocessor directive.
 constexpr std::string_view kEndOfLine = "\\n";
 
 bool is_digit(char c) {
@@ -24,13 +24,13 @@ bool is_of_word(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-// The length of `text` up to and including the first `end` at or after `from`.
+// Returns the length of `text` up to and including the first `end` at or after `from`.
 std::size_t through(std::string_view text, std::string_view end, std::size_t from) {
   const std::size_t at = text.find(end, from);
   return at == std::string_view::npos ? text.size() : at + end.size();
 }
 
-// The length of the white space or comment at the start of `text`.  A line's end is not counted.
+// Returns the length of the white space or comment at the start of `text`, without a newline.
 std::size_t ignored_length(std::string_view text) {
   if (text.starts_with("//")) return std::min(text.find('\n'), text.size());
   if (text.starts_with("/*")) return through(text, "*/", 2);
@@ -45,7 +45,7 @@ std::size_t literal_length(std::string_view text) {
   return std::min(at + 1, text.size());
 }
 
-// A name, a number, or a raw string literal with its prefix.
+// Returns the length of a name, a number, or a raw string literal with its prefix.
 std::size_t word_length(std::string_view text) {
   const bool is_number = is_digit(text[0]);
   std::size_t at = 1;
@@ -64,7 +64,7 @@ std::size_t token_length(std::string_view text) {
   return 1;
 }
 
-// The tokens of the next line, which is removed from `text`.
+// Removes the next line from `text`, and returns its tokens.
 std::vector<std::string_view> take_line(std::string_view& text) {
   std::vector<std::string_view> line;
   while (!text.empty() && text[0] != '\n') {
@@ -87,7 +87,8 @@ bool names_only_files(const std::vector<std::string_view>& line) {
   return line[0] == "#" && (line[1] == "include" || (line[1] == "pragma" && line[2] == "once"));
 }
 
-// An escape by number would take in the digits of the next literal.
+// A literal with a numeric escape is not joined, because the escape would absorb digits of the next
+// literal.
 bool can_be_continued(std::string_view token) {
   if (!token.starts_with('"')) return false;
   for (std::size_t at = token.find('\\'); at < token.size() - 1; at = token.find('\\', at + 2))
