@@ -1,7 +1,8 @@
-// The key figures of the simulator, all from one run on one core.
+// Measures the key figures of the simulator, all in one process on one core.
 //
-// Each is a Google Benchmark of a fixed world; the table at the end sets them against their marks.
-// Rates are per second of CPU time, which a shared machine disturbs less than time on the wall.
+// Each figure is a Google Benchmark of a fixed world.  The table at the end compares the figures
+// with their targets.  Rates are per second of CPU time, which a shared machine disturbs less than
+// wall time.
 
 #include <algorithm>
 #include <cstdio>
@@ -36,7 +37,7 @@ void count(benchmark::State& state, const Work& work) {
   state.counters["events/s"] = rate(static_cast<double>(work.events));
   state.counters["simulated/real"] = rate(work.simulated_seconds);
   state.counters["delivered"] = static_cast<double>(work.delivered);
-  // Seconds, which Google Benchmark prints with a prefix: "2.5u".
+  // The unit is seconds, which Google Benchmark prints with a prefix, as in "2.5u".
   state.counters["CPU/delivered"] =
       Counter(static_cast<double>(work.delivered), Counter::kIsRate | Counter::kInvert);
 }
@@ -56,8 +57,8 @@ double cpu_seconds() {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) * 1e-9;
 }
 
-// Two equal worlds in turn, of which one keeps no account: what fingerprint, digests and the ring
-// of last events cost, as a share of the time without them.
+// Measures the cost of the fingerprint, the digests and the ring of recent events, as a share of
+// the time without them.  Two equal worlds run in turn, and only one keeps those records.
 void account(benchmark::State& state, scenarios::StoreKind store) {
   StackPool stacks;
   SteadyAppends with(store, stacks, Account::kKept);
@@ -75,7 +76,8 @@ void account(benchmark::State& state, scenarios::StoreKind store) {
     shares.push_back(with_first ? first / second - 1 : second / first - 1);
     with_first = !with_first;
   }
-  // Of many pairs the middle one: what else runs here strikes one of a pair, now and then.
+  // The median of many pairs is used, because other processes sometimes slow down one run of a
+  // pair.
   std::nth_element(shares.begin(), shares.begin() + shares.size() / 2, shares.end());
   state.counters["account %"] = 100 * shares[shares.size() / 2];
 }
@@ -96,13 +98,13 @@ void swarm(benchmark::State& state) {
 void restart(benchmark::State& state) {
   StackPool stacks;
   Restarts replica(state.range(0), stacks);
-  // The first one also turns LevelDB's log into a table.
+  // The first restart is not timed, because it also turns LevelDB's log into a table.
   replica.restart();
   for (auto _ : state)
     replica.restart();
 }
 
-// The field has another name from Google Benchmark 1.8 on.
+// Google Benchmark 1.8 has renamed the field that reports a failure.
 bool failed(const auto& run) {
   if constexpr (requires { run.skipped; }) {
     return run.skipped != 0;
@@ -111,8 +113,8 @@ bool failed(const auto& run) {
   }
 }
 
-// Prints what Google Benchmark prints, and keeps the best repetition of each for the table: what
-// else runs on the machine only ever adds time.
+// Prints the usual output of Google Benchmark, and keeps the fastest repetition of each benchmark
+// for the table, because other processes only ever add time.
 class Keeping final : public benchmark::ConsoleReporter {
  public:
   void ReportRuns(const std::vector<Run>& runs) override {
@@ -198,7 +200,7 @@ void stay_on_one_core() {
   cpu_set_t set;
   CPU_ZERO(&set);
   CPU_SET(static_cast<unsigned>(here), &set);
-  // Only steadier figures depend on it.
+  // A failure is ignored, because it only makes the figures less steady.
   (void)sched_setaffinity(0, sizeof set, &set);
 }
 

@@ -1,5 +1,5 @@
-// made-up-backup FILE ENTRIES: a backup of so many small entries, each with a key.  Restoring it
-// makes a long log much sooner than appends do (limits.py).
+// `made-up-backup FILE ENTRIES` writes a backup with that many small entries, each with a key.
+// Restoring it makes a long log much faster than appends do (limits.py).
 
 #include <cstdint>
 #include <cstdio>

@@ -26,7 +26,7 @@ sim::WorldOptions quiet_world(std::int64_t nodes) {
 scenarios::ClusterOptions cluster_of(scenarios::StoreKind store) {
   scenarios::ClusterOptions options;
   options.store = store;
-  // LevelDB's own default.
+  // This is LevelDB's own default.
   options.write_buffer_bytes = 4 << 20;
   return options;
 }
@@ -75,7 +75,7 @@ Work SteadyAppends::run(std::int64_t seconds) {
   const std::uint64_t sent_before = sent_;
   world.run_until(world.now() + Duration::seconds(seconds));
   require_content(cluster_);
-  // What is not in the log is still under way.
+  // Every append must be in the log, except for at most one window of appends in flight.
   const Node& writer = *cluster_.node(kWriter);
   HOLDFAST_CHECK(writer.coordinating() &&
                  writer.image().voting_end().value + writer.options().window >= sent_);

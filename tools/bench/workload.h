@@ -26,9 +26,9 @@ struct Work {
 // changes to each disk, and the ring buffer of recent events.
 enum class Account : std::uint8_t { kKept, kNone };
 
-// A cluster of 5 replicas with all judges (the checkers of correctness properties) enabled.  Node 1
-// is elected and appends 100 bytes 50 times per second of virtual time.  Links take 0.5 to 1.5 ms,
-// there are no faults, and the log is never truncated.
+// A cluster of 5 members with all judges enabled.  Member 1 is elected and appends 100 bytes 50
+// times per second of virtual time.  Links take 0.5 to 1.5 ms, there are no faults, and the log is
+// never truncated.
 class SteadyAppends {
  public:
   static constexpr std::size_t kEntryBytes = 100;
@@ -45,7 +45,7 @@ class SteadyAppends {
   std::uint64_t sent_ = 0;
 };
 
-// One replica with `records` committed entries of 100 bytes in LevelDB, on a simulated disk.
+// One member with `records` committed entries of 100 bytes in LevelDB, on a simulated disk.
 class Restarts {
  public:
   Restarts(std::int64_t records, StackPool& stacks);

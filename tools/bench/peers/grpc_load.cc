@@ -1,10 +1,12 @@
-// A load of unary calls, puts on etcd or appends on holdfast, as `holdfast bench` is one over
-// holdfast's own protocol: closed loop, over HTTP/2 (nghttp2) with the few fields of the request
-// encoded by hand, so that the client costs little.
+// A closed-loop load of unary gRPC calls: puts on etcd, or appends on holdfast.  It corresponds to
+// `holdfast bench` on holdfast's own protocol.  It uses HTTP/2 (nghttp2) directly, and encodes the
+// few fields of a request by hand, so that the client costs little.
 //
-// grpc-load etcd|holdfast HOST PORT OUTSTANDING CONNECTIONS BYTES SECONDS WARM-UP-SECONDS
-//     [AUTHORITY CERTIFICATE KEY]
-// with three files over TLS; prints one JSON object with the names that holdfast bench uses.
+//   grpc-load etcd|holdfast HOST PORT OUTSTANDING CONNECTIONS BYTES SECONDS WARM-UP-SECONDS
+//             [AUTHORITY CERTIFICATE KEY]
+//
+// With the three files it uses TLS.  It prints one JSON object with the field names of
+// `holdfast bench`.
 
 #include <algorithm>
 #include <array>
@@ -48,8 +50,8 @@ void put_varint(std::string& out, std::uint64_t value) {
   out.push_back(static_cast<char>(value));
 }
 
-// A gRPC message: not compressed, its length, and etcd's PutRequest{key = 1, value = 2}, or
-// holdfast's AppendRequest{entry = 1}.
+// Returns a gRPC message: the flag for no compression, the length, and then etcd's PutRequest{key =
+// 1, value = 2} or holdfast's AppendRequest{entry = 1}.
 std::string request_of(Api api, std::string_view key, std::size_t bytes) {
   std::string body("\x0a");
   if (api == Api::kEtcd) {
@@ -64,7 +66,7 @@ std::string request_of(Api api, std::string_view key, std::size_t bytes) {
   return message + body;
 }
 
-// A caller's, which says that HTTP/2 follows.
+// Returns a client's TLS session that announces HTTP/2 through ALPN.
 ssl_st* new_session(const Tls& tls) {
   SSL* const session = tls.new_session(Tls::Side::kCaller);
   constexpr std::array<unsigned char, 3> kProtocols{2, 'h', '2'};
@@ -72,10 +74,10 @@ ssl_st* new_session(const Tls& tls) {
   return session;
 }
 
-// One connection with some of the load.
+// One connection, which carries its share of the load.
 class Line {
  public:
-  // `tls`: null without.
+  // `tls` is null for plain text.
   Line(const Load& load, Api api, const TlsPtr& tls, std::size_t number, Counted& counted)
       : load_(load),
         api_(api),
@@ -107,7 +109,7 @@ class Line {
     nghttp2_session_client_new(&session_, callbacks, this);
     nghttp2_session_callbacks_del(callbacks);
     nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
-    // The answers are small, and many.
+    // The window is large, so that flow control never delays the many small answers.
     nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, 1 << 28);
   }
 
@@ -121,7 +123,7 @@ class Line {
       put();
   }
 
-  // Hands were shaken, if it has TLS.
+  // With TLS, the connection is ready only after the handshake.
   bool connected() const { return !tls_ || tls_->established(); }
 
   pollfd handle() const { return socket_.handle(nghttp2_session_want_write(session_) != 0); }
@@ -149,7 +151,7 @@ class Line {
     take(*opened);
   }
 
-  // What waits for the handshake goes on waiting.
+  // Requests stay in `unsealed_` until the handshake is complete.
   void seal() {
     if (tls_->established() && !unsealed_.empty()) {
       if (const auto done = tls_->seal(unsealed_); !done) fail("TLS: " + done.error());

@@ -26,7 +26,7 @@ constexpr int kSilenceMaxMs = 30'000;
 
 struct Message {
   std::string_view subject;
-  // Empty if the sender wants no reply.
+  // The reply subject is empty if the sender wants no reply.
   std::string_view reply_to;
   std::string_view body;
   // Only the server's own messages have headers here: flow control, heartbeats and errors.

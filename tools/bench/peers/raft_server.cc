@@ -28,7 +28,7 @@
 #include <sys/stat.h>
 #include <uv.h>
 
-// They are C's.
+// The headers of C-raft do not declare C linkage themselves.
 extern "C" {
 #include <raft.h>
 #include <raft/uv.h>
@@ -45,12 +45,12 @@ void need(int result, const char* what) {
   if (result != 0) fail(what, result < 0 ? uv_strerror(result) : raft_strerror(result));
 }
 
-// Entries between two snapshots; the default is 1,024.
+// A snapshot is taken after this many entries.  The library's default is 1,024.
 constexpr unsigned kSnapshotEvery = 65'536;
 
 class Server;
 
-// Its name is a function's as well.
+// The keyword `struct` is needed, because raft_apply is also the name of a function.
 using Apply = struct raft_apply;
 
 class Client {
@@ -117,7 +117,7 @@ class Server {
   void mark(Client* client) { to_flush_.insert(client); }
 
   void gather(Client* client, const char* entry, std::uint32_t size) {
-    // It wants whole words.
+    // C-raft needs the size of an entry to be a multiple of 8 bytes.
     const std::size_t bytes = (size + 7) / 8 * 8;
     gathered_.push_back({.base = raft_calloc(1, bytes), .len = bytes});
     std::memcpy(gathered_.back().base, entry, size);
@@ -132,7 +132,7 @@ class Server {
       waiting_.emplace_back(++index, client);
     auto* const request = new Apply{};
     request->data = this;
-    // It tells of the first entry only, so the state machine answers.
+    // The callback reports only the batch's first entry, so the state machine sends the answers.
     const auto on_done = [](Apply* done, int status, void*) {
       if (status != 0) static_cast<Server*>(done->data)->fail_all();
       delete done;
@@ -148,7 +148,7 @@ class Server {
     gathered_for_.clear();
   }
 
-  // Of the entry behind the last applied one.
+  // Called while the entry after raft_last_applied() is being applied.
   void on_applied() {
     if (waiting_.empty() || waiting_.front().first != raft_last_applied(&raft_) + 1) return;
     waiting_.front().second->answer(1);
@@ -172,7 +172,7 @@ class Server {
       self->clients_.back()->start(listener);
     };
     need(uv_listen(reinterpret_cast<uv_stream_t*>(&listener_), 128, on_client), "listen");
-    // What was answered in one turn of the loop leaves together.
+    // The answers of one turn of the loop are sent together.
     need(uv_prepare_init(&loop_, &flush_), "prepare");
     flush_.data = this;
     const auto on_turn = [](uv_prepare_t* handle) {
@@ -182,7 +182,7 @@ class Server {
       self->to_flush_.clear();
     };
     need(uv_prepare_start(&flush_, on_turn), "prepare");
-    // After all that could be read in this turn.
+    // The check handle submits the batch after all reads of this turn.
     need(uv_check_init(&loop_, &submit_), "check");
     submit_.data = this;
     need(uv_check_start(&submit_,
@@ -200,7 +200,7 @@ class Server {
   uv_check_t submit_{};
   std::vector<raft_buffer> gathered_;
   std::vector<Client*> gathered_for_;
-  // By the index of their entries.
+  // The waiting clients are ordered by the index of their entries.
   std::deque<std::pair<raft_index, Client*>> waiting_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::set<Client*> to_flush_;
@@ -266,8 +266,8 @@ void Client::flush() {
 
 }  // namespace
 
-// libraft leaves Nagle's algorithm on between its servers, and a small message then waits for an
-// acknowledgement of TCP's, which may take 40 ms.  A program's functions come before a library's.
+// libraft leaves Nagle's algorithm on between its servers, so a small message may wait 40 ms for a
+// TCP acknowledgement.  This function overrides libuv's, and turns the algorithm off.
 extern "C" int uv_tcp_connect(uv_connect_t* request,
                               uv_tcp_t* socket,
                               const sockaddr* to,
@@ -283,7 +283,7 @@ int main(int argc, char** argv) {
   if (argc != 7) fail("usage", "ID DIR CLIENT-PORT ADDRESS ADDRESS ADDRESS");
   const int id = std::atoi(argv[1]);
   if (id < 1 || id > 3) fail(argv[1], "an id is 1, 2 or 3");
-  // A client may be gone before its answers.
+  // A client may disconnect before it has received its answers.
   std::signal(SIGPIPE, SIG_IGN);
   if (::mkdir(argv[2], 0755) != 0 && errno != EEXIST) fail(argv[2], std::strerror(errno));
   Server server(static_cast<raft_id>(id), argv[2], std::atoi(argv[3]), argv + 4);

@@ -42,7 +42,7 @@ class Session {
 
   bool ready() const { return ready_; }
 
-  // What to wait for; a file of -1: nothing.
+  // Returns the descriptor and the events to poll for.  The descriptor is -1 if there is none.
   pollfd wanted() {
     int file = -1;
     int interest = 0;
