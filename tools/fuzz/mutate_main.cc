@@ -20,7 +20,7 @@ namespace {
 
 using holdfast::mix;
 
-// Draws keyed by (iteration, counter).
+// A deterministic random generator: each number is a hash of the iteration and a counter.
 class Draw {
  public:
   explicit Draw(std::uint64_t key) : key_(key) {}
@@ -98,7 +98,7 @@ int main(int argc, char** argv) {
       mutate(bytes, seeds, draw);
     run(bytes);
   }
-  // Noise, half as often as mutations.
+  // Purely random inputs follow, half as many as there were mutations.
   for (std::uint64_t i = 0; i < mutations / 2; ++i) {
     Draw draw(i);
     std::string bytes(draw.below(64), '\0');
