@@ -27,7 +27,7 @@ struct Source {
   std::exit(EXIT_FAILURE);
 }
 
-// The sources of the program that `test` is a part of; none if no test has this name.
+// Returns the sources of the program that `test` is a part of, or none if no test has this name.
 std::vector<Source> sources_beside(std::string_view test) {
   std::ifstream file(HOLDFAST_TEST_ENTRIES);
   if (!file) fail("cannot read " HOLDFAST_TEST_ENTRIES "; run CMake again, which writes it");
@@ -59,7 +59,7 @@ std::string test_of(const testing::TestInfo& info, const std::vector<Source>& so
   return tests.front();
 }
 
-// Returns `filter`, made to leave out the cases of all tests but `test`.
+// Returns `filter`, extended to exclude the cases of all tests except `test`.
 std::string narrowed(std::string filter, std::string_view test) {
   const std::vector<Source> sources = sources_beside(test);
   if (sources.empty()) return filter;
@@ -75,7 +75,7 @@ std::string narrowed(std::string filter, std::string_view test) {
   return filter;
 }
 
-// Acts when GoogleTest has chosen the cases, and has printed nothing yet.
+// This listener runs after GoogleTest has chosen the cases, and before it has printed anything.
 class ChoiceListener : public testing::EmptyTestEventListener {
  public:
   ChoiceListener(std::string test, std::string filter)
@@ -86,7 +86,8 @@ class ChoiceListener : public testing::EmptyTestEventListener {
     if (all.test_to_run_count() == 0) {
       fail(test_ + " has no case that matches " + filter_ + "; --gtest_list_tests lists its cases");
     }
-    // GoogleTest prints the filter, and the narrowed one fills a screen.
+    // The original filter is restored, because GoogleTest prints it, and the narrowed one fills a
+    // screen.
     testing::GTEST_FLAG(filter) = filter_;
   }
 
