@@ -44,20 +44,20 @@ using real::monotonic_now;
 
 struct Arguments : CommonArguments {
   std::string notes;
-  // The node number of the first client; each of them has its own.
+  // This is the node number of the first client in the notes.  Each client has its own.
   unsigned node = 100;
   std::string role = "write";
   unsigned clients = 8;
-  // Between an answer and the next question of the same client.
+  // A client waits this long between an answer and its next request.
   std::string pause = "20ms";
-  // Readers: every member is read once, whole, and that is all.
+  // With --once, a reader reads the whole log of every member once, and then exits.
   bool once = false;
-  // Followers: how many, and at which member.
+  // These give the number of followers, and the member at which they read.
   unsigned followers = 1;
   unsigned member = 1;
 };
 
-// Lines of TIME NODE WHAT WORD...
+// Writes the notes, as lines of the form TIME NODE WHAT WORD...
 class Notes {
  public:
   explicit Notes(std::FILE* out) : out_(out) {}
@@ -86,7 +86,8 @@ std::uint64_t word(Outcome outcome) {
   return static_cast<std::uint64_t>(outcome);
 }
 
-// Unique among all clients of a run: the node, and a number of its own.
+// Makes operation ids that are unique among all clients, from the client's node number and a
+// counter.
 class Operations {
  public:
   explicit Operations(unsigned node) : next_(std::uint64_t{node} << 32) {}
@@ -134,7 +135,7 @@ class Writers {
     bool busy = false;
   };
 
-  // Mostly small, now and then one that does not fit into one write of a socket.
+  // Most entries are small, but a few are too large for one write to a socket.
   std::string draw_entry(std::uint64_t sequence) {
     std::string entry = std::to_string(name_) + " " + std::to_string(sequence) + " ";
     const std::size_t length = random_() % 200 == 0 ? random_() % 300'000 : random_() % 300;
@@ -195,7 +196,7 @@ class Reader {
     }
   }
 
-  // Every member, whole; false: one could not be read.
+  // Reads the whole log of every member.  Returns false if a member could not be read.
   bool run_once() {
     bool all = true;
     for (const auto& member : call_.client.members) {
@@ -211,15 +212,15 @@ class Reader {
  private:
   static constexpr std::uint64_t kReadBack = 300;
   static constexpr std::uint64_t kTruncateEvery = 20;
-  // Positions that a truncation leaves.
+  // A truncation keeps this many positions.
   static constexpr std::uint64_t kKept = 3000;
 
-  // Linearizable; the last position that was read.
+  // Reads the last `back` positions, linearizably.  Returns the last position that was read.
   std::optional<Position> read(NodeId member, std::uint64_t back) {
     const std::uint64_t op = operations_.next();
     notes_.say(node_, EventKind::kBarrierCalled, {op});
     const auto end = client_.catchup(member, call_.patience);
-    // One that failed said nothing.
+    // A failed barrier tells the client nothing, so its return is not noted.
     if (!end || !*end) return std::nullopt;
     notes_.say(node_, EventKind::kBarrierReturned, {op, word(Outcome::kOk), (*end)->value});
     const auto status = client_.status(member, call_.patience);
@@ -234,7 +235,8 @@ class Reader {
     return *end;
   }
 
-  // Where to read on; none: it could not be read, as when it was truncated.
+  // Returns the position to read next, or nullopt if the read failed, as it does after a
+  // truncation.
   std::optional<Position> read_page(NodeId member, Position from, Position to) {
     const std::uint64_t op = operations_.next();
     notes_.say(node_, EventKind::kReadCalled, {op, from.value, to.value});
@@ -259,7 +261,8 @@ class Reader {
     const std::uint64_t op = operations_.next();
     notes_.say(node_, EventKind::kTruncateCalled, {op, to.value});
     const auto at = client_.truncate(to, call_.patience);
-    // One that was refused did nothing: the log is shorter than it was, or begins later.
+    // A refused truncation has changed nothing.  It is refused if `to` lies outside the current
+    // log.
     const Outcome outcome = at                                             ? Outcome::kOk
                             : at.error().kind == real::ErrorKind::kUnknown ? Outcome::kUnknown
                                                                            : Outcome::kFailed;
@@ -287,7 +290,8 @@ class Followers {
         count_(arguments.followers),
         pause_(pause) {}
 
-  // Prints "all follow" once each has read an entry.  False: two read different ones.
+  // Prints "all follow" once each follower has read an entry.  Returns false if two followers have
+  // read different entries at one position.
   bool run() {
     std::vector<std::thread> threads;
     threads.reserve(count_);

@@ -41,7 +41,7 @@ bool hits(const char* fault) {
   return true;
 }
 
-// Whether it had to wait.
+// Waits while `fault` is on.  Returns true if it had to wait.
 bool wait_out(const char* fault) {
   if (!hits(fault)) return false;
   while (is_on(fault))

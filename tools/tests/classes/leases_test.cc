@@ -46,7 +46,7 @@ class Lease {
  private:
   LeaseBug bug_;
   std::uint64_t end_ms_ = 0;
-  // Only tick() reads it.
+  // Only tick() reads this index, so only tick() shows whether restore() has rebuilt it.
   std::optional<std::uint64_t> index_;
 };
 

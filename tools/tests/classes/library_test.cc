@@ -1,4 +1,4 @@
-// The library's own code for services under all faults.  The mutants service_* of
+// Tests the library's own code for services under all faults.  The mutants service_* of
 // properties/mutants must fail here.
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// A service in a simulated cluster, in situations that no seed makes.
+// Tests a service in a simulated cluster, in situations that no seed produces.
 
 #include "protocol/service/replicated/replicator.h"
 
@@ -39,7 +39,7 @@ struct Journaled {
   void restore(Source& in) { in.read(all); }
 };
 
-// Takes the places of a member's server and of the service's thread.
+// Stands in for a member's server and for the service's thread.
 class Bench final : public StateMachine, private Disk, private protocol_link::Journal {
  public:
   explicit Bench(Host& host) : host_(host), changed_(host.scheduler()) {}
@@ -119,9 +119,9 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     });
   }
 
-  // The free space above the reserve.
+  // The function returns the free space above the reserve.
   std::function<std::int64_t()> room = [] { return 3000; };
-  // The log events, with their fields.
+  // The log events are collected here, with their fields.
   std::string said;
 
  private:
@@ -217,7 +217,7 @@ TEST(Replicator, AppendsNoPieceOfASnapshotThatDoesNotFit) {
     EXPECT_THAT(bench.service().trouble(), HasSubstr("free 1010 "));
     EXPECT_EQ(bench.count(Record::Kind::kPiece), 0);
 
-    // Attempts follow after one second, and after two more.
+    // The next attempts at a snapshot follow after one second, and after two more.
     bench.wait(kTenth * 24);
     EXPECT_EQ(bench.count(Record::Kind::kMark), 2);
     bench.room = [] { return 4010; };
@@ -273,7 +273,7 @@ TEST(Replicator, AppendsNoRepeatOfAWaitingCommand) {
     EXPECT_EQ(bench.submit("a", {7, 1}), "");
     EXPECT_EQ(bench.submit("a", {7, 1}), "");
     EXPECT_EQ(bench.count(Record::Kind::kCommand), 1);
-    // These are no repeats: one has other bytes, and two have no key.
+    // None of these commands is a repeat: the first has other bytes, and the other two have no key.
     for (const IdempotencyKey key : {IdempotencyKey{7, 1}, IdempotencyKey{}, IdempotencyKey{}})
       bench.submit("b", key);
     bench.submit("c", {8, 1});

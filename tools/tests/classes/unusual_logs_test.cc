@@ -1,4 +1,4 @@
-// A service on logs that no seed makes: after a rescue, or with entries of other programs.
+// Tests a service on logs that no seed produces: after a rescue, or with entries of other programs.
 
 #include <functional>
 
@@ -47,7 +47,7 @@ class Forger : public StateMachine {
 
   void truncate(Position to) { maybe(host_.log().current_writer().truncate(to).ok()); }
 
-  // Appends a snapshot of `text`, as if of other commands than the log has.  Returns its mark.
+  // Appends a snapshot of `text` that does not match the commands in the log.  Returns its mark.
   Position snapshot(const std::string& text, std::size_t lost_pieces = 0) {
     protocol_service::ServiceState state(service_type<Text>(), {});
     protocol_service::Spool spool;
@@ -81,7 +81,8 @@ struct ForgerWithoutSnapshots final : Forger {
   explicit ForgerWithoutSnapshots(Host& host) : Forger(host, {.is_automatic = false}) {}
 };
 
-// Lets the coordinator forge its log, restarts all members, and expects `text` of each.
+// Lets the coordinator forge its log, restarts all members, and expects each to have the state
+// `text`.
 template <typename Machine = Forger>
 Result play_forged(const std::function<void(Forger&)>& forge, const std::string& text) {
   Simulation<Machine> forged("forged");

@@ -128,7 +128,7 @@ TEST_P(UsersBug, IsFoundWithAShortTimeline) {
   const std::regex line(R"(\d\.\d{6}s [ *] )");
   const std::sregex_iterator first(result.text.begin(), result.text.end(), line);
   EXPECT_LE(std::distance(first, {}), 10) << result.text;
-  // A crash has a stack and its last call in place of a timeline.
+  // The report of a crash has a stack and the service's last call instead of a timeline.
   EXPECT_TRUE(first != std::sregex_iterator() ||
               result.text.find("last call of the service was apply()") != std::string::npos)
       << result.text;

@@ -13,10 +13,10 @@
 namespace holdfast::tools {
 namespace {
 
-// 2026-12-26T18:58:34Z
+// This is 2026-12-26T18:58:34Z.
 constexpr std::uint64_t kNowMs = 1'798'311'514'000;
 
-// In Central Europe.  The time in UTC, or the error.
+// Parses `text` in the time zone of Central Europe.  Returns the time in UTC, or the error.
 std::string understood(const std::string& text) {
   ::setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
   ::tzset();
@@ -82,7 +82,7 @@ RC_GTEST_PROP(Times, EveryPrintedTimeReadsBack, ()) {
   const auto ms = any_below<std::uint64_t>(253'402'300'800'000);
   const std::string text = time_text(ms);
   RC_ASSERT(parse_time(text, kNowMs).value() == ms);
-  // As check-backup and status print it.
+  // `holdfast check-backup` and `holdfast status` print times in these two shorter forms.
   RC_ASSERT(parse_time(text.substr(0, 19) + "Z", kNowMs).value() == ms - ms % 1000);
   RC_ASSERT(parse_time(text.substr(11, 8) + " UTC", ms).value() == ms - ms % 1000);
 }

@@ -1,4 +1,5 @@
-// Judges a history of appends and reads on standard input by the ready checks, as a user would.
+// Checks a history of appends and reads from standard input with the built-in checks, as a user
+// would.
 
 #include <iostream>
 #include <iterator>

@@ -231,7 +231,7 @@ void all_calls() {
     part();
 }
 
-// All of these must be the same in a replay.
+// Every value that this call returns must be the same in a replay.
 void draw(ProgramContext&, Call& call) {
   std::uint64_t device = 0;
   std::ifstream("/dev/urandom").read(reinterpret_cast<char*>(&device), sizeof device);

@@ -54,7 +54,7 @@ long send_to_port(int type) {
   return result == 0 ? ::send(socket, "x", 1, 0) : result;
 }
 
-// Each name begins with that of the system call.
+// Each name begins with the name of the system call that must be refused.
 // clang-format off
 const Deeds kRefused{
     {"link", []() -> long { return ::link(kKept, kMade); }},
@@ -190,7 +190,7 @@ const Deeds kOthers{
 
 // clang-format on
 
-// From the third call on, so that there is something to shrink and to tell.
+// The deed happens only from the third call on, so that there is something to shrink and to report.
 void act(Call& call) {
   const std::string deed = variable("DEED");
   if (call.number >= 3) (kRefused.contains(deed) ? kRefused : kOthers).at(deed)();
@@ -246,7 +246,8 @@ int main(int argc, char** argv) {
     };
     return program_main(argc, argv, {durability_test("store", open)});
   }
-  // exit() destroys the description first.  Other threads take calls while this function sleeps.
+  // exit() destroys `programs` before it runs this handler.  Other threads take calls while the
+  // handler sleeps.
   std::atexit([] {
     if (room[0] > 0) ::sleep(1);
   });

@@ -37,7 +37,7 @@ template <std::size_t Bytes>
   return bytes[0];
 }
 
-// The deepest frames are those of malloc.
+// The deepest frames are those of malloc, so the stack overflows inside malloc.
 [[gnu::noinline]] std::size_t recurse(std::size_t depth) {
   const std::string text(2000, 'x');
   return depth == 0 ? 0 : recurse(depth - 1) + text.find('y', depth % 2000);
@@ -51,7 +51,7 @@ void do_deed() {
     result = static_cast<std::size_t>(use_array<7 << 20>());
   }
   if (deed == "recursion" || deed == "job") result = recurse(100'000'000);
-  // Its lowest byte lies beyond the guard, where the stack of another fiber may be.
+  // The array's lowest byte lies beyond the guard pages, where another fiber's stack may be.
   if (deed == "array") result = static_cast<std::size_t>(use_array<12 << 20>());
   while (deed == "loop")
     result = result + 1;

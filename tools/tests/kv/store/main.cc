@@ -49,7 +49,7 @@ ExitCode fail(ExitCode code, const std::string& why) {
 
 enum class Side : std::uint8_t { kListens, kConnects };
 
-// A socket, or -1 with the cause in errno.
+// Returns a socket, or -1 with the cause in errno.
 int open_socket(const holdfast::Address& address, Side side) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -85,7 +85,7 @@ bool send_message(int fd, const std::string& message) {
   return true;
 }
 
-// None: the connection has ended, or does not carry one message at a time.
+// Returns nullopt if the connection has ended, or does not carry one message at a time.
 std::optional<std::string> receive_message(int fd) {
   std::string bytes;
   std::array<char, 16 << 10> part;
@@ -107,7 +107,7 @@ std::string answer_with(Outcome outcome, std::string_view text) {
   return field(static_cast<std::uint64_t>(outcome)).append(text);
 }
 
-// On a fiber of the member.
+// This function runs on a fiber of the member.
 std::string answer(kv::Store& store, const std::string& request) {
   kv::Fields fields{request};
   const std::string command = fields.text();
@@ -129,7 +129,7 @@ std::string answer(kv::Store& store, const std::string& request) {
   return answer_with(Outcome::kFailed, "unknown command");
 }
 
-// On a thread for each client.
+// Serves one client.  Each client has a thread of its own.
 void converse(const std::shared_ptr<Hosted>& hosted, int fd) {
   while (const auto request = receive_message(fd)) {
     const auto reply = hosted->call([&](kv::Store& store) { return answer(store, *request); });
@@ -157,7 +157,8 @@ ExitCode serve(const Config& config) {
       if (fd < 0) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
   }).detach();
-  // The threads end with the process.  They keep `hosted`, which turns their calls away meanwhile.
+  // The threads end with the process.  Until then they keep `hosted` alive, which refuses their
+  // calls.
   return hosted->run();
 }
 

@@ -1,4 +1,4 @@
-// The store's simulation.  KV_BUG=NAME plants one of the bugs of store.h.
+// Tests the store in the simulator.  KV_BUG=NAME plants one of the bugs of store.h.
 
 #include "store.h"
 
