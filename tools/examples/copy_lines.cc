@@ -26,7 +26,7 @@ constexpr Duration kPatience = Duration::seconds(10);
   std::exit(1);
 }
 
-// A name that no other client has, so that its keys are its own.
+// Returns a random client number, so that this client's keys differ from those of all others.
 std::uint64_t draw_name() {
   std::random_device device;
   return (std::uint64_t{device()} << 32 | device()) | 1;
@@ -41,7 +41,7 @@ void append_lines(const ClientOptions& options) {
     stream.append(line, {name, ++sequence}, [](const ClientResult<Position>& position) {
       if (!position) fail(position.error().text);
     });
-    // So many at a time; what is answered makes room.
+    // At most 64 appends are in flight.  Each answer makes room for another.
     while (stream.outstanding() >= 64)
       stream.wait(Instant::never());
   }
@@ -51,7 +51,8 @@ void append_lines(const ClientOptions& options) {
 
 void print_log(Client& client) {
   const NodeId member = client.options().members.front().id;
-  // Everything that anybody was told is written, before the call.
+  // After catchup(), the member has every entry that was acknowledged to any client before the
+  // call.
   const auto end = client.catchup(member, kPatience);
   if (!end) fail(end.error().text);
   Position next;

@@ -1,11 +1,10 @@
-// A program that is a member of the log itself: a number that every member adds to, and that all
-// of them agree on.
+// A program that is itself a member of the log.  All members agree on a sum of numbers.
 //
 //   replicated_sum CONFIG N
 //
 // CONFIG is the configuration of a member (docs/operate/deploy.md), initialised by `holdfast init`.
-// Whoever is elected adds 1 to N, once, whoever else is elected meanwhile.  Each member follows the
-// log, says the sum when it has seen all N, and goes on being a member until it is told to end.
+// The coordinator appends the numbers 1 to N, each only once, even if the coordinator changes.
+// Each member follows the log, prints the sum when it has seen all N, and runs until it is stopped.
 
 #include <cstdint>
 #include <cstdio>
@@ -19,7 +18,7 @@ namespace {
 
 using namespace holdfast;
 
-// What is replicated: a function of the whole log, so that it needs no file of its own.  For state
+// The replicated state is a function of the whole log, so it needs no file of its own.  For state
 // that outlives truncation, write a service like tickets/tickets.h.
 class Sum final : public StateMachine {
  public:
@@ -37,13 +36,13 @@ class Sum final : public StateMachine {
     }
   }
 
-  // In this member's term, adds what nobody has added.  The key says what is added, so that an
-  // entry whose outcome an earlier coordinator did not learn is not added a second time.
+  // While this member coordinates, it appends the missing numbers.  Each number is part of its
+  // entry's key, so an entry whose outcome an earlier coordinator never learned is not added twice.
   void lead() override {
     Log::Writer writer = host_.log().current_writer();
     for (std::uint64_t number = 1; number <= last_; ++number) {
       const auto bytes = std::make_shared<const std::string>(std::to_string(number));
-      // Not elected any more: the next one adds the rest.
+      // If this member is no longer the coordinator, the next one appends the rest.
       if (!writer.append(bytes, {1, number}).ok()) return;
     }
   }

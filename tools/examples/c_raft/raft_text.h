@@ -153,7 +153,7 @@ inline raft_message message_of(std::string_view text) {
   return message;
 }
 
-// What a node has on its disk.
+// The state that a node keeps on its disk.
 struct Stored {
   raft_term term = 1;
   raft_id vote = 0;

@@ -1,4 +1,4 @@
-// The store's simulation.
+// Tests the key-value store in the simulator.
 
 #include "kv.h"
 

@@ -27,7 +27,7 @@ using holdfast::testing::Observation;
 constexpr NodeId kPrimary{1};
 constexpr NodeId kBackup{2};
 
-// On the disk and in frames: "3 17" is version 3, with the value 17.
+// A record has the same form on the disk and in frames: "3 17" is version 3, with the value 17.
 struct Record {
   std::int64_t version = 0;
   std::int64_t value = 0;
@@ -88,7 +88,7 @@ class Replica final : public holdfast::testing::ProtocolProcess {
   }
 
  private:
-  // Again and again, until the backup has answered.
+  // Sends the record to the backup, and repeats that until the backup has answered.
   void copy() {
     if (context_.self() != kPrimary || record_.version <= acknowledged_) return;
     context_.send(kBackup, record_.bytes());
@@ -97,7 +97,8 @@ class Replica final : public holdfast::testing::ProtocolProcess {
   }
 
   NodeContext& context_;
-  // The last one that was saved, and the highest version that was given to the disk.
+  // `record_` is the last record that was saved, and `newest_` the highest version given to the
+  // disk.
   Record record_;
   std::int64_t newest_;
   std::int64_t acknowledged_ = 0;

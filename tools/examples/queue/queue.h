@@ -89,8 +89,8 @@ class Queue {
     return "ok";
   }
 
-  // The first two by job, which is the position of its `add`; the third has end and job of each
-  // lease.
+  // The two maps are keyed by job, which is the position of its `add`.  `ends_` has the end time
+  // and the job of each lease.
   std::map<std::uint64_t, std::string> waiting_;
   std::map<std::uint64_t, Lease> leases_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> ends_;

@@ -1,4 +1,4 @@
-// The queue's simulation.
+// Tests the job queue in the simulator.
 
 #include "queue.h"
 

@@ -1,4 +1,5 @@
-// LevelDB with its own Env and background thread, under losses of power (docs/test/libraries.md).
+// Tests LevelDB, with its own Env and background thread, under losses of power
+// (docs/test/libraries.md).
 
 #include <memory>
 #include <stdexcept>

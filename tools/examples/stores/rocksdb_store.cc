@@ -1,4 +1,4 @@
-// RocksDB with its own threads and files, under losses of power (docs/test/libraries.md).
+// Tests RocksDB, with its own threads and files, under losses of power (docs/test/libraries.md).
 
 #include <memory>
 #include <stdexcept>

@@ -1,4 +1,4 @@
-// Which settings of SQLite keep a commit when the power fails (docs/test/libraries.md)?
+// Finds out which settings of SQLite keep a commit when the power fails (docs/test/libraries.md).
 
 #include <memory>
 #include <stdexcept>
