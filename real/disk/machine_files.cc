@@ -127,7 +127,7 @@ class PatientFile final : public MachineFile {
     // data.
     const bool gap = how == WriteBack::kBegin && gaps_.wait(synced_before_ + to / 2);
     const int error = MachineFile::write_back(from, to, gap ? WriteBack::kFinish : how);
-    return error == 0 && gap ? empty_cache() : error;
+    return error == 0 && gap ? flush_disk_cache() : error;
   }
 
   int sync() override { return result(::fdatasync(descriptor_)); }
@@ -139,7 +139,7 @@ class PatientFile final : public MachineFile {
 
   // Flushes the disk's own write cache, so that the next sync of the write-ahead log need not wait
   // for it.  Syncing this file would also write its metadata, which can wait until it is complete.
-  int empty_cache() const { return unchanged_ < 0 ? 0 : result(::fdatasync(unchanged_)); }
+  int flush_disk_cache() const { return unchanged_ < 0 ? 0 : result(::fdatasync(unchanged_)); }
 
   // Other files had synced this many bytes when this file was opened.
   const std::uint64_t synced_before_;
@@ -230,7 +230,7 @@ class MachineFiles final : public Files {
     leveldb::Env* const machine = leveldb::Env::Default();
     // LevelDB has one background thread, so its priority is lowered once.  A failure only costs
     // speed.
-    if (!gives_way_.exchange(true)) {
+    if (!has_lowered_priority_.exchange(true)) {
       machine->Schedule([](void*) { (void)::setpriority(PRIO_PROCESS, 0, kBackgroundNice); },
                         nullptr);
     }
@@ -242,7 +242,7 @@ class MachineFiles final : public Files {
   }
 
  private:
-  std::atomic<bool> gives_way_ = false;
+  std::atomic<bool> has_lowered_priority_ = false;
   SyncGaps gaps_{Duration::milliseconds(10)};
 };
 

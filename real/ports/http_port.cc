@@ -34,7 +34,7 @@ constexpr std::chrono::milliseconds kAskAgain(10);
 constexpr std::size_t kDrainBytes = 16 << 10;
 
 // Returns true if the peer sent bytes that are not HTTP, as opposed to just closing the connection.
-bool is_nonsense(const error_code& error) {
+bool is_malformed_request(const error_code& error) {
   return error.category() == make_error_code(http::error::bad_method).category() &&
          error != http::error::end_of_stream && error != http::error::partial_message;
 }
@@ -188,7 +188,7 @@ void Exchange::read() {
 void Exchange::on_read(const error_code& error) {
   if (port_ == nullptr) return;
   if (error && error != http::error::header_limit) {
-    if (is_nonsense(error)) port_->refuse(stream_.socket(), "not an HTTP request");
+    if (is_malformed_request(error)) port_->refuse(stream_.socket(), "not an HTTP request");
     return end();
   }
   idle_ = false;

@@ -66,7 +66,7 @@ std::vector<asio::const_buffer> after(std::vector<asio::const_buffer> buffers, s
 
 // The completion condition for async_write().  The default one sends only 64 KiB at a time, so the
 // rest of a larger frame would wait for another turn of the loop.
-std::size_t all_there_is(const error_code& error, std::size_t) {
+std::size_t write_in_one_piece(const error_code& error, std::size_t) {
   return error ? 0 : kGatherBytes * 2;
 }
 
@@ -153,7 +153,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     socket_.close(ignored);
     linger_.reset();
     trying_.reset();
-    give_way_.reset();
+    attempt_timer_.reset();
   }
 
   void finish() override {
@@ -214,7 +214,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     socket_.close(ignored);
     endpoint_ = endpoints[next];
     trying_ = next;
-    if (next + 1 < endpoints.size()) give_way_in_time();
+    if (next + 1 < endpoints.size()) start_attempt_timer();
     socket_.async_connect(endpoint_,
                           [self = shared_from_this(), endpoints = std::move(endpoints), next](
                               const error_code& error) {
@@ -227,9 +227,9 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
 
   // Closes the socket after kAddressPatience, which fails the pending connect, so that the next
   // address is tried.
-  void give_way_in_time() {
-    give_way_.emplace(socket_.get_executor(), kAddressPatience);
-    give_way_->async_wait([self = shared_from_this(), tried = trying_](const error_code&) {
+  void start_attempt_timer() {
+    attempt_timer_.emplace(socket_.get_executor(), kAddressPatience);
+    attempt_timer_->async_wait([self = shared_from_this(), tried = trying_](const error_code&) {
       if (self->trying_ != tried) return;
       error_code ignored;
       self->socket_.close(ignored);
@@ -244,11 +244,11 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
       return;
     }
     read();
-    stand();
+    become_established();
   }
 
   // Marks the connection as ready to carry frames.
-  void stand() {
+  void become_established() {
     connected_ = true;
     schedule_flush();
     if (std::exchange(started_, true)) return;
@@ -284,7 +284,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     if (first == kTlsHandshake) {
       secured_.emplace(tls_->new_session(Tls::Side::kCalled));
     } else {
-      stand();
+      become_established();
     }
     has_more_ = true;
     read();
@@ -324,7 +324,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
       return false;
     }
     arrived_ = *said;
-    if (!connected_ && secured_->established()) stand();
+    if (!connected_ && secured_->established()) become_established();
     return !closed_;
   }
 
@@ -375,7 +375,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     auto on_written = [self = shared_from_this()](const error_code& error, std::size_t) {
       self->on_written(error);
     };
-    asio::async_write(socket_, after(buffers, sent), all_there_is, std::move(on_written));
+    asio::async_write(socket_, after(buffers, sent), write_in_one_piece, std::move(on_written));
   }
 
   // Replaces `buffers` with their encrypted form.  Returns false if the connection has ended.
@@ -475,7 +475,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   // `trying_` is the index of the address being dialled.  The timer limits each attempt but the
   // last.
   std::optional<std::size_t> trying_;
-  std::optional<asio::steady_timer> give_way_;
+  std::optional<asio::steady_timer> attempt_timer_;
 
   // This buffer owns the bytes that were not yet delivered when reading was paused.
   std::string buffer_;

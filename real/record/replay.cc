@@ -208,7 +208,7 @@ class RecordedWorld final : public Clock,
     now_ = Instant::at(now_.ns() + static_cast<std::int64_t>(step.after()));
   }
 
-  Duration after_birth() const { return now_ - born_; }
+  Duration time_since_start() const { return now_ - born_; }
 
   // Compares the outputs of the replayed step with the recorded ones.
   void compare(const recording::Came& step) {
@@ -298,7 +298,7 @@ class RecordedWorld final : public Clock,
               std::initializer_list<std::uint64_t> words,
               std::string_view bytes) override {
     events_.push_back(digest_of_event(kind, words, bytes));
-    if (options_.watch) options_.watch(after_birth(), kind, words, bytes);
+    if (options_.watch) options_.watch(time_since_start(), kind, words, bytes);
   }
 
   void reach(Point) override {}
@@ -333,13 +333,13 @@ class Replay {
   Replay(RecordingReader& reader,
          const recording::Head& head,
          NodeOptions options,
-         const ReplayOptions& wishes,
+         const ReplayOptions& replay_options,
          std::vector<ListedMember> founders,
          ReplayReport report)
       : reader_(reader),
-        wishes_(wishes),
+        replay_options_(replay_options),
         report_(std::move(report)),
-        world_(Instant::at(head.born()), comparison_, wishes),
+        world_(Instant::at(head.born()), comparison_, replay_options),
         options_(std::move(options)),
         founders_(std::move(founders)),
         store_(std::make_shared<RecordedAnswers>(comparison_)) {}
@@ -368,8 +368,10 @@ class Replay {
       came.Clear();
       report_.died = !reader_.next(came) && reader_.problem().empty();
       if (!reader_.problem().empty()) break;
-      do_again(given, came);
-      if (wishes_.go_on && report_.steps % kAskEvery == 0 && !wishes_.go_on(report_)) break;
+      replay_step(given, came);
+      if (replay_options_.go_on && report_.steps % kAskEvery == 0 &&
+          !replay_options_.go_on(report_))
+        break;
     }
     if (!reader_.problem().empty()) return tl::unexpected(reader_.problem());
     report_.events = world_.events_count();
@@ -397,11 +399,11 @@ class Replay {
                              .founders = founders_});
   }
 
-  void do_again(const recording::Given& given, const recording::Came& came) {
+  void replay_step(const recording::Given& given, const recording::Came& came) {
     world_.expect(came);
     if (node_ == nullptr) make_node();
     world_.pass_time(given);
-    report_.span = world_.after_birth();
+    report_.span = world_.time_since_start();
     give(given);
     if (report_.died) return;
     world_.compare(came);
@@ -472,7 +474,7 @@ class Replay {
   }
 
   RecordingReader& reader_;
-  const ReplayOptions& wishes_;
+  const ReplayOptions& replay_options_;
   ReplayReport report_;
   Comparison comparison_;
   RecordedWorld world_;

@@ -61,7 +61,7 @@ double seconds(Duration time) {
 constexpr std::array<Status, 4> kStatuses{
     Status::kVoting, Status::kRecovering, Status::kStarting, Status::kEmpty};
 
-void add_network_counters(prometheus::Registry& moment,
+void add_network_counters(prometheus::Registry& scrape,
                           const prometheus::Labels& labels,
                           const MetricsSnapshot& now) {
   auto& frames =
@@ -69,7 +69,7 @@ void add_network_counters(prometheus::Registry& moment,
           .Name("holdfast_frames_total")
           .Help("Frames between members by message: sent, lost before they were sent, and received")
           .Labels(labels)
-          .Register(moment);
+          .Register(scrape);
   for (const auto& [kind, counts] : now.network.by_kind) {
     const auto add = [&, message = std::string(frame_kind_name(kind))](const char* what,
                                                                        std::uint64_t number) {
@@ -83,7 +83,7 @@ void add_network_counters(prometheus::Registry& moment,
                       .Name("holdfast_refused_connections_total")
                       .Help("Refused connections by port")
                       .Labels(labels)
-                      .Register(moment);
+                      .Register(scrape);
   refused.Add({{"port", "members"}}).Increment(static_cast<double>(now.network.refused));
   refused.Add({{"port", "clients"}}).Increment(static_cast<double>(now.clients_refused));
   refused.Add({{"port", "http"}}).Increment(static_cast<double>(now.http_refused));
@@ -92,7 +92,7 @@ void add_network_counters(prometheus::Registry& moment,
                              .Name("holdfast_refused_frames_total")
                              .Help("Frames from members that were discarded, by reason")
                              .Labels(labels)
-                             .Register(moment);
+                             .Register(scrape);
   const auto count = [&](const char* reason, std::uint64_t number) {
     refused_frames.Add({{"reason", reason}}).Increment(static_cast<double>(number));
   };
@@ -173,7 +173,7 @@ void add_service(const AddGauge& gauge, const MemberStatus& status) {
         static_cast<double>(service.sessions));
 }
 
-void add_retention(prometheus::Registry& moment,
+void add_retention(prometheus::Registry& scrape,
                    const prometheus::Labels& labels,
                    const AddGauge& gauge,
                    const MetricsSnapshot& now) {
@@ -182,7 +182,7 @@ void add_retention(prometheus::Registry& moment,
         .Name(name)
         .Help(help)
         .Labels(labels)
-        .Register(moment)
+        .Register(scrape)
         .Add({})
         .Increment(static_cast<double>(value));
   };
@@ -206,7 +206,7 @@ void add_retention(prometheus::Registry& moment,
                     .Name("holdfast_hold_position")
                     .Help("The first position that this reader holds")
                     .Labels(labels)
-                    .Register(moment);
+                    .Register(scrape);
   for (const Retention::Hold& hold : now.retention.holds)
     holds.Add({{"reader", hold.name}}).Set(static_cast<double>(hold.from.value));
   if (!now.kept) return;
@@ -219,46 +219,46 @@ void add_retention(prometheus::Registry& moment,
         static_cast<double>(now.kept->oldest_ms) / 1e3);
 }
 
-void add_statuses(prometheus::Registry& moment, const prometheus::Labels& labels, Status status) {
+void add_statuses(prometheus::Registry& scrape, const prometheus::Labels& labels, Status status) {
   auto& statuses = prometheus::BuildGauge()
                        .Name("holdfast_status")
                        .Help("1 for the member's current status (docs/operate/monitor.md)")
                        .Labels(labels)
-                       .Register(moment);
+                       .Register(scrape);
   for (const Status each : kStatuses)
     statuses.Add({{"status", std::string(status_name(each))}}).Set(each == status ? 1 : 0);
 }
 
-void add_process(prometheus::Registry& moment, const prometheus::Labels& labels) {
+void add_process(prometheus::Registry& scrape, const prometheus::Labels& labels) {
   for (const auto& [name, help, value] : process_figures()) {
     if (std::string_view(name).ends_with("_total")) {
       prometheus::BuildCounter()
           .Name(name)
           .Help(help)
           .Labels(labels)
-          .Register(moment)
+          .Register(scrape)
           .Add({})
           .Increment(value);
     } else {
-      prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(moment).Add({}).Set(
+      prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(scrape).Add({}).Set(
           value);
     }
   }
 }
 
-void add_links(prometheus::Registry& moment,
+void add_links(prometheus::Registry& scrape,
                const prometheus::Labels& labels,
                const std::map<NodeId, LinkState>& links) {
   auto& up = prometheus::BuildGauge()
                  .Name("holdfast_link_up")
                  .Help("1 while this member is connected to the member in the label")
                  .Labels(labels)
-                 .Register(moment);
+                 .Register(scrape);
   auto& queued = prometheus::BuildGauge()
                      .Name("holdfast_link_queued_bytes")
                      .Help("Bytes in memory that wait to be sent to the member in the label")
                      .Labels(labels)
-                     .Register(moment);
+                     .Register(scrape);
   for (const auto& [member, link] : links) {
     const prometheus::Labels to{{"to", std::to_string(int{member.value})}};
     up.Add(to).Set(link.up ? 1 : 0);
@@ -273,12 +273,12 @@ std::uint64_t lag_of(const MemberStatus& status) {
   return *status.end < next ? 0 : status.end->value - next.value + 1 - status.learned_above;
 }
 
-void add_certificates(prometheus::Registry& moment,
+void add_certificates(prometheus::Registry& scrape,
                       const prometheus::Labels& labels,
                       const MetricsSnapshot& now) {
   if (!now.certificate_expires) return;
   const auto add = [&](const char* name, const char* help, const prometheus::Labels& more) {
-    prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(moment).Add(more).Set(
+    prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(scrape).Add(more).Set(
         static_cast<double>(*now.certificate_expires));
   };
   add("holdfast_certificate_expiry_seconds",
@@ -461,13 +461,13 @@ void Metrics::on_event(const TracedEvent& event) {
 
 std::string Metrics::text(const MetricsSnapshot& now) const {
   // Each scrape gets a new registry, so that series such as those of a removed member disappear.
-  prometheus::Registry moment;
+  prometheus::Registry scrape;
   const auto gauge = [&](const char* name, const char* help, double value) {
     prometheus::BuildGauge()
         .Name(name)
         .Help(help)
         .Labels(impl_->labels)
-        .Register(moment)
+        .Register(scrape)
         .Add({})
         .Set(value);
   };
@@ -508,20 +508,20 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   gauge("holdfast_reads_waiting_for_memory",
         "Reads that wait because stalled readers hold member.read_memory",
         static_cast<double>(now.reads_waiting_for_memory));
-  add_certificates(moment, impl_->labels, now);
+  add_certificates(scrape, impl_->labels, now);
   add_disk(gauge, now);
   if (status.service) {
     add_service(gauge, status);
     impl_->begin_series_of({.body = SubmitRequest{}});
   }
-  add_retention(moment, impl_->labels, gauge, now);
-  add_statuses(moment, impl_->labels, status.status);
-  add_network_counters(moment, impl_->labels, now);
-  add_links(moment, impl_->labels, now.links);
-  add_process(moment, impl_->labels);
+  add_retention(scrape, impl_->labels, gauge, now);
+  add_statuses(scrape, impl_->labels, status.status);
+  add_network_counters(scrape, impl_->labels, now);
+  add_links(scrape, impl_->labels, now.links);
+  add_process(scrape, impl_->labels);
   impl_->count_events(now.events_left_out);
   auto families = impl_->registry.Collect();
-  for (auto& family : moment.Collect())
+  for (auto& family : scrape.Collect())
     families.push_back(std::move(family));
   return prometheus::TextSerializer().Serialize(families);
 }

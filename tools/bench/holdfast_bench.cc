@@ -115,7 +115,7 @@ bool failed(const auto& run) {
 
 // Prints the usual output of Google Benchmark, and keeps the fastest repetition of each benchmark
 // for the table, because other processes only ever add time.
-class Keeping final : public benchmark::ConsoleReporter {
+class BestRunReporter final : public benchmark::ConsoleReporter {
  public:
   void ReportRuns(const std::vector<Run>& runs) override {
     ConsoleReporter::ReportRuns(runs);
@@ -146,7 +146,7 @@ void print_row(const char* figure, const char* mark, double value, const char* u
   std::printf("%-46s %-24s %12.4g %s\n", figure, mark, value, unit);
 }
 
-void print_world(const Keeping& kept, const std::string& run, const std::string& store) {
+void print_world(const BestRunReporter& kept, const std::string& run, const std::string& store) {
   if (!kept.has(run)) return;
   const bool memory = store == "memory";
   const auto say =
@@ -164,7 +164,7 @@ void print_world(const Keeping& kept, const std::string& run, const std::string&
   say("wall/CPU", "", "wall", 1 / kept.of(run, "cpu"), "");
 }
 
-void print_restart(const Keeping& kept) {
+void print_restart(const BestRunReporter& kept) {
   const std::string few = "restart" + std::to_string(kFewRecords);
   const std::string more = "restart" + std::to_string(kFewRecords + kMoreRecords);
   if (!kept.has(few)) return;
@@ -174,7 +174,7 @@ void print_restart(const Keeping& kept) {
       "each further 10,000 records", "", (kept.of(more, "cpu") - kept.of(few, "cpu")) * 1e6, "us");
 }
 
-void print_table(const Keeping& kept) {
+void print_table(const BestRunReporter& kept) {
   std::printf(
       "\n%-46s %-24s %12s\n", "figure (per second of CPU time, one core)", "mark", "measured");
   print_world(kept, "steady_leveldb", "LevelDB");
@@ -242,7 +242,7 @@ int main(int argc, char** argv) {
   holdfast::bench::register_all();
   holdfast::bench::stay_on_one_core();
   holdfast::keep_heap();
-  holdfast::bench::Keeping reporter;
+  holdfast::bench::BestRunReporter reporter;
   benchmark::RunSpecifiedBenchmarks(&reporter);
   holdfast::bench::print_table(reporter);
   return 0;

@@ -31,7 +31,7 @@ scenarios::ClusterOptions cluster_of(scenarios::StoreKind store) {
   return options;
 }
 
-void require_content(const scenarios::Cluster& cluster) {
+void require_no_violation(const scenarios::Cluster& cluster) {
   const properties::Verdict& verdict = cluster.judge_set().verdict();
   HOLDFAST_CHECK(verdict.clean(), verdict.violations().front().describe());
 }
@@ -74,7 +74,7 @@ Work SteadyAppends::run(std::int64_t seconds) {
   const sim::WorldCounters before = world.counters();
   const std::uint64_t sent_before = sent_;
   world.run_until(world.now() + Duration::seconds(seconds));
-  require_content(cluster_);
+  require_no_violation(cluster_);
   // Every append must be in the log, except for at most one window of appends in flight.
   const Node& writer = *cluster_.node(kWriter);
   HOLDFAST_CHECK(writer.coordinating() &&
@@ -120,7 +120,7 @@ void Restarts::restart() {
   world.crash(kWriter, {.commit = {}, .bulk = {}, .power = std::nullopt});
   world.boot(kWriter);
   run_until_ready();
-  require_content(cluster_);
+  require_no_violation(cluster_);
 }
 
 Work run_swarm_seed(std::uint64_t seed, StackPool& stacks) {

@@ -5,7 +5,7 @@
 namespace holdfast::tools {
 namespace {
 
-volatile std::sig_atomic_t came = 0;
+volatile std::sig_atomic_t received_signal = 0;
 
 // Installs `handler` for one signal only.  The next signal has its default action.
 void handle_once(int signal, void (*handler)(int)) {
@@ -16,7 +16,7 @@ void handle_once(int signal, void (*handler)(int)) {
 }
 
 void note(int signal) {
-  came = signal;
+  received_signal = signal;
 }
 
 // timeout(1) sends its signal to the process, and then again to the process group.
@@ -35,7 +35,7 @@ void note_interrupts() {
 }
 
 int interrupt_signal() {
-  return came;
+  return received_signal;
 }
 
 }  // namespace holdfast::tools

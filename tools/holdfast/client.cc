@@ -340,7 +340,7 @@ std::string trouble_of(Client& client, NodeId member, Instant end) {
 
 // Returns true if some member votes and has a healthy disk.  A member whose disk is in trouble
 // would at once hand over to that member.
-bool anybody_is_fit(Client& client, Instant end) {
+bool has_fit_member(Client& client, Instant end) {
   return std::ranges::any_of(client.options().members, [&](const auto& member) {
     const auto status = status_before(client, member.id, end);
     return status && status->status == Status::kVoting &&
@@ -378,7 +378,7 @@ int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
   if (!to) to = real::choose_successor(client, call->config.node.preference, std::nullopt, end);
   if (!to) return complain("no other voting member answers", ExitCode::kNoAnswer);
   if (const std::string trouble = trouble_of(client, *to, end);
-      !trouble.empty() && anybody_is_fit(client, end)) {
+      !trouble.empty() && has_fit_member(client, end)) {
     return complain("member " + std::to_string(int{to->value}) + " cannot take over: " + trouble +
                         "; name another member, or omit --to",
                     ExitCode::kRefused);

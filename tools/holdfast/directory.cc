@@ -91,7 +91,7 @@ void add_inspection(CLI::App& app,
 // Returns the evidence that the cluster has been in use, or "" if no answer shows that.  In such a
 // cluster an empty directory is a lost one, and a second initialisation would forget the member's
 // promises.  Refusing a member that was never started does no harm: it recovers from the voters.
-std::string proves_use(const real::Config& config, const real::ClientOptions& options) {
+std::string evidence_of_use(const real::Config& config, const real::ClientOptions& options) {
   std::string voters;
   std::size_t voting = 0;
   for (const auto& [id, status] : ask_others(config, options)) {
@@ -134,7 +134,7 @@ int init(const std::string& file) {
   if (!config) return static_cast<int>(ExitCode::kUsage);
   const auto client = config->client_options();
   if (!client) return complain("tls: " + client.error(), ExitCode::kUsage);
-  if (const std::string proof = proves_use(*config, *client); !proof.empty()) {
+  if (const std::string proof = evidence_of_use(*config, *client); !proof.empty()) {
     return complain(proof + kInUse, ExitCode::kRefused);
   }
   const auto made = real::initialise(*config);

@@ -123,7 +123,7 @@ std::string timeline_of(const LoadResult& result) {
 }
 
 // Converts `arguments` into `options`.  Returns an error message, or "" on success.
-std::string understand(const Arguments& arguments, LoadOptions& options) {
+std::string fill_load_options(const Arguments& arguments, LoadOptions& options) {
   auto size = real::parse_size(arguments.size);
   if (arguments.command) size = arguments.command->size();
   if (!size) return "--size: " + size.error();
@@ -170,7 +170,7 @@ int bench(Arguments arguments) {
   // An open loop ignores --outstanding, so that flag must not fail the check against --connections.
   if (arguments.rate > 0)
     arguments.outstanding = std::max(arguments.outstanding, arguments.connections);
-  if (const auto wrong = understand(arguments, options); !wrong.empty()) {
+  if (const auto wrong = fill_load_options(arguments, options); !wrong.empty()) {
     return complain(wrong, ExitCode::kUsage);
   }
   real::raise_descriptor_limit();

@@ -109,7 +109,7 @@ int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& know
   return done ? 0 : complain_of_output(done.error());
 }
 
-int read_remains(const RescueReadArguments& arguments) {
+int read_survivor(const RescueReadArguments& arguments) {
   const std::string log = log_in(arguments.directory);
   storage::FileEnv files(real::machine_files());
   const auto directory = storage::SurvivorDirectory::open(files, log, storage::posix_lock_probe);
@@ -272,7 +272,7 @@ void add_rescue_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->required();
   command->add_option("--output", from->output, "The file to create")->required();
   command->footer(kRescueReadFooter);
-  command->callback([=] { done(read_remains(*from)); });
+  command->callback([=] { done(read_survivor(*from)); });
 
   const auto merged = std::make_shared<MergeArguments>();
   command =

@@ -25,7 +25,7 @@ constexpr std::size_t kCallersNamed = 4;
 constexpr std::size_t kCallersKept = 1024;
 
 // The mutex guards `current`, and is held while `current` handles a message.
-std::mutex hearing;
+std::mutex current_log_mutex;
 GrpcLog* current = nullptr;
 
 using ErrorHandler = void (*)(std::string_view file, int line, std::string_view message);
@@ -64,17 +64,17 @@ GrpcLog::GrpcLog(EventLoop& loop, Journal& journal)
     : loop_(loop),
       refusals_(loop, journal, "grpc"),
       journal_(journal) {
-  const std::lock_guard lock(hearing);
+  const std::lock_guard lock(current_log_mutex);
   current = this;
   redirect_errors([](std::string_view file, int line, std::string_view message) {
-    const std::lock_guard heard(hearing);
+    const std::lock_guard heard(current_log_mutex);
     if (current == nullptr) return;
     current->hear(std::string(file) + ":" + std::to_string(line), std::string(message));
   });
 }
 
 GrpcLog::~GrpcLog() {
-  const std::lock_guard lock(hearing);
+  const std::lock_guard lock(current_log_mutex);
   current = nullptr;
 }
 
