@@ -1,7 +1,6 @@
 #pragma once
 
-// The catalog of all properties, and the factory for their judges.  A judge checks one property
-// against the events of a run.
+// The catalog of all properties, and the factory for their judges.
 
 #include <memory>
 #include <span>

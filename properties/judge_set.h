@@ -30,9 +30,9 @@
 
 namespace holdfast::properties {
 
-// Holds all judges of one simulated run.  A judge checks one property against the run's events.
-// The code that runs the simulation passes in every event in order, and reports boots, crashes and
-// other faults.  The set forwards each event to the judges that subscribed to its kind.
+// Holds all judges of one simulated run.  The code that runs the simulation passes in every event
+// in order, and reports boots, crashes and other faults.  The set forwards each event to the judges
+// that subscribed to its kind.
 class JudgeSet {
  public:
   explicit JudgeSet(Members members, Profile profile = Profile::kBudget);

@@ -14,9 +14,9 @@ namespace {
 
 constexpr std::uint64_t kTruncateEvery = 1000;
 
-// Five replicas in steady state: per append one call, one proposal, five votes, one count of the
-// quorum, five learned marks, one acknowledgement.  A TRUNCATE that keeps the last 500 entries
-// comes every 1,000 positions.
+// Produces the events of five members in steady state.  Each append has one call, one proposal,
+// five votes, one kChosen, five kLearned and one acknowledgement.  Every 1,000 positions, a
+// TRUNCATE removes all but the last 500 entries.
 class Steady {
  public:
   explicit Steady(std::uint64_t start)

@@ -38,10 +38,11 @@ void ExactlyOnce::on_event(const Event& e) {
 void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
   if (decision.value.type() == ValueType::kNop) return;
   Appended* appended = appended_.find(decision.value.digest);
-  // Of former times, or invented: validity knows.
+  // No client of this run appended the value.  The judge `validity` checks whether it is older than
+  // the run, or invented.
   if (appended == nullptr) return;
-  // Where an older copy has forked the log, the second value of a position is decided by each
-  // ballot.
+  // If an older copy of a disk has forked the log, a position's second value is reported as chosen
+  // again at each ballot.  It counts only once.
   if (appended->chosen > 0 && appended->latest.position == decision.position) return;
   if (++appended->chosen == 1) appended->first = {decision.position, e.seq};
   appended->latest = {decision.position, e.seq};

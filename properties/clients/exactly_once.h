@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that no
-// append enters the log more often than a client called it.
+// This judge checks that no append enters the log more often than a client called it.
 
 #include <optional>
 

@@ -9,7 +9,7 @@
 namespace holdfast::properties {
 namespace {
 
-// A read that skips more positions than this tells nothing worth its time.
+// The judge ignores a gap in a read that is longer than this, because the check would be slow.
 constexpr std::uint64_t kGapMax = std::uint64_t{1} << 20;
 
 std::string see_event(std::uint64_t seq) {
@@ -101,7 +101,7 @@ void History::append_returned(const Event& e) {
   if (result.outcome != Outcome::kOk) return;
   check_floor(e, result, *op);
   Slot& slot = place(e, result.position, op->digest);
-  // An append under a known key is told the position of the first.
+  // An append that repeats a known key gets the position of the first append with that key.
   if (slot.op != 0 && !op->keyed) {
     violated(e,
              fmt::format("operations {} and {} were both acknowledged at position {}, the first{}",
@@ -142,7 +142,7 @@ History::Slot& History::place(const Event& e, Position p, std::uint64_t digest) 
     return slot;
   }
   slot = {.known = Known::kAppend, .op = 0, .digest = digest, .seq = e.seq};
-  // Clients of former times, whose directory the run began with, appended what nobody here did.
+  // The entry was in a directory before the run began, so no client of this run appended it.
   const ChosenSlot* chosen = facts().chosen().find(p);
   if (chosen != nullptr && chosen->inherited) return slot;
   Appended& appended = appended_.at(digest);
@@ -224,7 +224,7 @@ void History::check_read(const Event& e, const Read& read, Position from, Positi
 
 void History::pass_over(const Event& e, Position first, Position last) {
   if (last.value - first.value > kGapMax) return;
-  // Whoever asked for a truncate may see either side of it.
+  // Below a requested truncation, a read may or may not still find the entries.
   for (Position p = std::max(first, truncate_called_); p <= last; p = p.next())
     no_append(e, p);
 }

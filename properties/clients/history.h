@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that
-// everything clients observed is consistent with a single log.
+// This judge checks that everything clients observed is consistent with a single log.
 
 #include <optional>
 #include <vector>

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that
-// appends with the same idempotency key produce only one entry.
+// This judge checks that appends with the same idempotency key produce only one entry.
 
 #include <cstdint>
 #include <optional>

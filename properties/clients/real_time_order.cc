@@ -26,12 +26,13 @@ void RealTimeOrder::called(const Event& e) {
   Call& call = calls_.at(e.word(0));
   call = {.floor = acknowledged_, .number = ++numbers_[e.node.value], .again = false};
   if (e.kind != EventKind::kAppendCalled) return;
-  // A value that is appended again may be that of the first call, whose floor is the lowest.
+  // If a value is appended again, the chosen entry may stem from the first call.  So the first
+  // call's floor, which is the lowest, is kept.
   const std::optional<Claim>* first = floors_.find(e.word(1));
   if (first == nullptr) {
     floors_.at(e.word(1)) = acknowledged_;
   } else if (e.word(2) != 0 || e.word(3) != 0) {
-    // Under a known key the position of the first is told.
+    // An append that repeats a known key gets the position of the first append with that key.
     call.floor = *first;
     call.again = true;
   }

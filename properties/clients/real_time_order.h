@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// order of entries in the log agrees with the order in which clients called and completed their
-// operations.
+// This judge checks that the order of entries in the log agrees with the order in which clients
+// called and completed their operations.
 
 #include <array>
 #include <optional>

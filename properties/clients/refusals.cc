@@ -87,7 +87,7 @@ void Refusals::returned(const Event& e) {
   const Call* call = calls_.find(e.word(0));
   if (call == nullptr) return;
   const bool failed = static_cast<Outcome>(e.word(1)) != Outcome::kOk;
-  // A catch-up also ends without an end, and without an error, when the log is empty.
+  // A catch-up of an empty log has no position to return, and ends without giving a reason.
   if (failed && !call->reason_given && call->called != EventKind::kCatchupCalled) {
     violated(e, fmt::format("operation {} failed without a reason", e.word(0)));
   }
@@ -123,7 +123,7 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
     case Kind::kBadRange:
       return call.range.last < call.range.first ? "" : "but the range is valid";
     case Kind::kTruncated:
-      // What is on its way to the disk as a tombstone may show in a read before begin moves.
+      // A read may meet a tombstone that is being written before the node's `begin` has moved.
       return at < view.begin || at < facts().chosen().truncated() ? "" : "but it is not truncated";
     case Kind::kPastEnd:
       return view.learned.contains(at) ? learned_text(e.node, at) : "";

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a node
-// gives a true reason when it refuses a read.
+// This judge checks that a node gives a true reason when it refuses a read.
 
 #include <optional>
 #include <string>

@@ -122,7 +122,7 @@ void SettingsJudge::check_success(std::uint64_t op) {
 void SettingsJudge::adopted(NodeId node, const MemberList& list) {
   if (list.version <= latest_.version) return;
   const Values values = settings_of(list.members, list);
-  // The first list only writes down the founders.
+  // The first list only records the founders, so no command has to explain it.
   if (!versions_.empty()) explain(node, versions_.rbegin()->second, values);
   if (!list.goal.empty() && list.goal != latest_.goal)
     explain(node, values, settings_of(list.goal, list));

@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// log's settings (its members, their addresses, the retention limits and the holds) are what the
-// operator's commands have made them.
+// This judge checks that the log's settings (its members, their addresses, the retention limits and
+// the holds) are what the operator's commands have made them.
 
 #include <cstdint>
 #include <map>

@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// timestamps of entries are right, and that retention (automatic truncation by age) removes no
-// entry too early.
+// This judge checks that the timestamps of entries are right, and that retention (automatic
+// truncation by age) removes no entry too early.
 
 #include <cstdint>
 #include <map>
@@ -101,7 +100,7 @@ class Times : public Judge {
   std::map<Position, std::int64_t> acknowledged_ns_;
   // The timestamps of the entries that were read.
   std::map<Position, std::int64_t> read_ns_;
-  // For those that are unsure: the time at which the append was called.
+  // For each entry whose time is unsure, the time at which its append was called.
   std::map<Position, std::int64_t> unsure_ns_;
   std::set<Position> doubtful_;
 };

@@ -1,8 +1,8 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that two
-// health reports say correctly whether appends work.  The reports are the cluster's status, as an
-// operator sees it, and the readiness probe of the coordinator (the leader).
+// This judge checks that two health reports say correctly whether appends work.  The reports are
+// the cluster's status, as an operator sees it, and the readiness probe of the coordinator (the
+// leader).
 
 #include <cstdint>
 #include <optional>

@@ -5,8 +5,8 @@
 namespace holdfast::properties {
 namespace {
 
-// Whether `needed` of the voters from `from` on, all of other members than `taken`, agree with each
-// other and with `taken`.  There are a handful.
+// Returns true if `needed` more voters, from the index `from` on, are different members and agree
+// with each other and with `taken`.  Backtracking is cheap, because there are few voters.
 bool agreeing(const std::vector<Voter>& voters,
               const ByteSet& members,
               std::size_t from,
@@ -30,14 +30,15 @@ bool agreeing(const std::vector<Voter>& voters,
 void add_life(std::vector<Voter>& lives, const ByteSet& first_lives, const Voter& voter) {
   if (lives.empty()) {
     if (voter.first_life()) return;
-    // Those before were all of first lives.
+    // `lives` is empty, so all earlier votes came from members that had never lost a disk.
     for_each(first_lives, [&](std::size_t index) {
       Voter before;
       before.index = index;
       lives.push_back(before);
     });
   }
-  // Said again: what was known when it was said first is less, and may have been counted.
+  // If a vote is repeated, the first one is kept: the voter knew of fewer lost disks then, and a
+  // proposer may have counted that vote.
   const bool again =
       std::ranges::any_of(lives, [&](const Voter& before) { return before.same_disk_as(voter); });
   if (!again) lives.push_back(voter);

@@ -102,8 +102,8 @@ struct Decision {
   ValueName value;
 };
 
-// The chosen values, computed only from the members' votes.  The judges, which check properties
-// during a run, compare the reports of nodes and clients with these values.
+// The chosen values, computed only from the members' votes.  The judges compare the reports of
+// nodes and clients with these values.
 class ChosenLog {
  public:
   // Requires: 0 < quorum.

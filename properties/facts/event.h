@@ -1,8 +1,7 @@
 #pragma once
 
-// The input of the judges (the checkers of the log's properties): the events of
-// protocol/model/events.h with a sequence number and a time.  An event's operands are 64-bit
-// "words"; the structs below decode those that several judges read.
+// The input of the judges: the events of protocol/model/events.h with a sequence number and a time.
+// An event's operands are 64-bit "words"; the structs below decode those that several judges read.
 
 #include <cstdint>
 #include <initializer_list>

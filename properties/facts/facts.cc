@@ -21,8 +21,7 @@ ReplicaView& note_last(const Event& e, ReplicaView& view) {
   return view;
 }
 
-// A call decides nothing.
-// What a truncation or a read asks for.
+// Records the target of a truncation, or the first position of a read.
 void note_call(const Event& e, auto& truncates, auto& reads) {
   if (e.kind == EventKind::kTruncateCalled)
     truncates.at(Value::truncate({e.word(1)}).digest()) = {e.word(1)};
@@ -171,7 +170,7 @@ void Facts::apply_life(const Event& e, ReplicaView& view) {
   }
   const auto index = member({static_cast<std::uint8_t>(e.word(0))});
   if (!index) return;
-  // A copy, because votes hold the one of their time.
+  // The vector is copied, because earlier votes share the old one and must not see the change.
   auto known = view.known ? std::make_shared<std::vector<Incarnation>>(*view.known)
                           : std::make_shared<std::vector<Incarnation>>(members_.ids.size());
   (*known)[*index] = std::max((*known)[*index], Incarnation{static_cast<std::uint16_t>(e.word(1))});
@@ -231,7 +230,8 @@ void Facts::apply_restored(const Event& e, ReplicaView& view) {
     ++view.restores;
     view.may_be_copy = view.may_be_copy && restored.status == Status::kVoting;
     view.status = view.may_be_copy ? Status::kRecovering : restored.status;
-    // Also of a life that was killed before it could say that its number was on the disk.
+    // The process may have been killed after it stored a new incarnation, but before it reported
+    // it.
     view.incarnation = restored.incarnation;
     if (inherits(view)) chosen_.inherit_begin(restored.begin);
     view.begin_moved(restored.begin);
@@ -247,7 +247,7 @@ void Facts::apply_restored(const Event& e, ReplicaView& view) {
   }
 }
 
-// A record found in a directory that existed before the run counts as a vote said then.
+// A record in a directory that existed before the run counts as a vote that was cast earlier.
 void Facts::apply_restored_action(const Event& e, const ReplicaView& view) {
   const Ballot performed{e.word(2)};
   if (!inherits(view) || performed.value == 0) return;
@@ -286,7 +286,8 @@ Position Facts::needed_from() const {
   Position needed = Position::max();
   for (const NodeId id : members_.ids) {
     const ReplicaView& view = views_[id.value];
-    // A lost disk begins at 0 again and would keep everything for ever.
+    // After the loss of a disk `begin` is 0 again, which would keep the judges from ever
+    // forgetting.
     if (view.disks_lost > 0 && (view.begin.value == 0 || view.begin < chosen_.forgotten()))
       continue;
     needed = std::min(needed, view.begin);

@@ -1,7 +1,7 @@
 #pragma once
 
 // What is known about a simulated run so far: the members, what each has reported, and which values
-// are chosen.  The judges, each of which checks one property of the run, share this information.
+// are chosen.  The judges share this information.
 
 #include <array>
 #include <cstdint>
@@ -64,8 +64,8 @@ class Facts {
   // and no node has learned that it is chosen.
   std::optional<Position> truncate_target(std::uint64_t digest) const;
 
-  // Returns true if the node has started only once in this run and has not lost its disk.  What its
-  // data directory contained at that start dates from before the run, and is accepted without
+  // Returns true if the node has started only once in this run and has not lost its disk.  The
+  // contents of its data directory at that start date from before the run, and are accepted without
   // checking.
   bool inherits(NodeId node) const { return inherits(views_[node.value]); }
 

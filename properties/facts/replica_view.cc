@@ -30,7 +30,8 @@ bool PositionSet::contains(Position p) const {
 bool PositionSet::contains_all(Position first, Position last) const {
   HOLDFAST_REQUIRE(first <= last, first, last);
   if (first <= frontier_ && last < frontier_) {
-    // Everything from the floor up to the frontier is there; below the floor nobody asks.
+    // The set has all positions from the floor up to the frontier, and no caller asks below the
+    // floor.
     return true;
   }
   for (Position p = first; p <= last; p = p.next())

@@ -80,9 +80,8 @@ struct ReplicaView {
   bool live = false;
   // The version of the member list that the node last reported as in force.
   std::uint64_t version = 0;
-  // What this node has reported knowing about each member's incarnation, by member index.  An
-  // incarnation is a number that rises when a member loses its disk.  Null if the node knows of no
-  // lost disk.
+  // Each member's incarnation as this node has reported it, by member index.  An incarnation is a
+  // number that rises when a member loses its disk.  Null if the node knows of no lost disk.
   std::shared_ptr<const std::vector<Incarnation>> known;
   PositionSet learned;
   std::optional<Ballot> electing;

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that
-// appends succeed while a quorum of members is healthy.
+// This judge checks that appends succeed while a quorum of members is healthy.
 
 #include <cstdint>
 

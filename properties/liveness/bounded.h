@@ -1,7 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// use of resources, such as memory, disk space and queues, stays within its limits.
+// This judge checks that the use of resources, such as memory, disk space and queues, stays within
+// its limits.
 
 #include "properties/facts/judge.h"
 

@@ -142,7 +142,7 @@ void NoHoles::check_replica(const Event& e, const Read& read) {
 }
 
 void NoHoles::check_entries(const Event& e, const Read& read) {
-  // The lowest position not yet accounted for.
+  // `next` is the lowest position of the range that has not been checked yet.
   Position next = read.range.first;
   for (const Entry& entry : read.entries) {
     if (entry.position < next || entry.position > read.range.last) {

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a
-// successful read returns exactly the appends chosen in its range.
+// This judge checks that a successful read returns exactly the appends chosen in its range.
 
 #include <array>
 #include <string>

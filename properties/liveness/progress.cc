@@ -77,7 +77,8 @@ bool Progress::in_core(NodeId node) const {
 
 void Progress::on_event(const Event& e) {
   if (!healed_) return;
-  // A member may die before it can say that it votes, and find it written when it comes back.
+  // A member may crash after it has stored the status VOTING but before it reports that status.
+  // Then only the event kRestored of its next boot shows the status.
   if (e.kind == EventKind::kStatus || e.kind == EventKind::kRestored) {
     if (static_cast<Status>(e.word(0)) == Status::kVoting) met(e, Goal::kVote, e.seq);
   } else if (const auto goal = goal_called(e.kind)) {
@@ -113,7 +114,7 @@ void Progress::met(const Event& e, Goal goal, std::uint64_t called) {
 }
 
 void Progress::finish() {
-  // A change that went on may have left it out.
+  // A member need not come to vote if a change of the members has removed it in the meantime.
   const auto is_gone = [&](const Requirement& requirement) {
     const auto member = requirement.by ? facts().member(*requirement.by) : std::nullopt;
     return requirement.goal == Goal::kVote && member &&

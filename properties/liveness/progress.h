@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// cluster makes progress once faults have stopped.
+// This judge checks that the cluster makes progress once faults have stopped.
 //
 // In the second phase of a run, a set of nodes called the healed quorum (`core` in the code) runs
 // without faults.

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// coordinator (the leader) changes rarely and is never absent for long.
+// This judge checks that the coordinator (the leader) changes rarely and is never absent for long.
 
 #include <array>
 #include <cstdint>

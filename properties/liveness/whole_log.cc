@@ -41,7 +41,7 @@ void WholeLog::on_event(const Event& e) {
 
 void WholeLog::returned(const Event& e) {
   if (static_cast<Outcome>(e.word(1)) != Outcome::kOk) return;
-  // Where the log begins follows from the chosen truncations, whatever the node says.
+  // The chosen truncations decide where the read must begin, whatever the node says about it.
   if (Position{e.word(2)} <= facts().chosen().truncated() && Position{e.word(3)} >= end_)
     unread_.erase(e.node);
 }

@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that no two
-// different values are chosen at the same position, or learned there (taken by a node to be
-// chosen).
+// This judge checks that no two different values are chosen at the same position, or learned there
+// (taken by a node to be chosen).
 
 #include "protocol/model/interval_set.h"
 

@@ -12,7 +12,7 @@ namespace holdfast::properties {
 void Conflict::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kStopped) {
-    // A listener that stops leaves the members as they are.
+    // A listener that stops does not count, because the members with the conflict keep running.
     if (facts().replica(e.node).status == Status::kEmpty) return;
     noticed_ |= static_cast<StoreError::Kind>(e.word(0)) == StoreError::Kind::kConflict;
     return;

@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a
-// member stops if two members have learned different values at the same position.  To learn a value
-// is to record it as chosen.
+// This judge checks that a member stops if two members have learned different values at the same
+// position.  To learn a value is to record it as chosen.
 
 #include <cstdint>
 #include <map>

@@ -81,9 +81,9 @@ void Durability::forget_below(Position p) {
   acks_.drop_below(p);
 }
 
-// Whoever learned it has it, and whoever voted for it and lost no disk since.  (A member that lost
-// one learned it again before it voted again, but a crash may have ended the life in which that
-// showed.)
+// An entry survives on a member that has learned it, or that voted for it and has lost no disk
+// since.  (A member that lost a disk learned the entry again before it voted again, but a crash may
+// have erased the judge's record of that.)
 bool Durability::survives(Position p, const Acknowledged& ack) const {
   const ChosenLog& log = facts().chosen();
   const ChosenSlot* slot = log.find(p);

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that an
-// entry acknowledged to a client is never lost or replaced.
+// This judge checks that an entry acknowledged to a client is never lost or replaced.
 
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"

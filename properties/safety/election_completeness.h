@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a
-// newly elected coordinator (leader) knows all acknowledged entries.
+// This judge checks that a newly elected coordinator (leader) knows all acknowledged entries.
 
 #include <array>
 #include <optional>

@@ -25,7 +25,7 @@ void Feeds::learned(const Event& e) {
   const ReplicaView& view = facts().replica(e.node);
   const auto listener = listeners_.find(e.node);
   if (view.status != Status::kEmpty || listener == listeners_.end()) return;
-  // An empty one that is to vote recovers, from many at once.
+  // An empty machine that is to become a voter has no upstream: it recovers from several members.
   if (!listener->second.is_fed) return;
   // Members send what they learn to all other members.  So a machine that joins, or was a member
   // before, may learn entries in any order.
@@ -78,7 +78,7 @@ void Feeds::look_at_circles() {
     violated(
         node,
         fmt::format("this listener has been in a cycle of upstreams for {} ms", lasts / 1'000'000));
-    // Said once.
+    // The cycle's start moves far into the future, so that it is reported only once.
     since = facts().time_ns() + longest_ns_ * 1000;
   }
 }
@@ -91,7 +91,7 @@ void Feeds::on_crash(NodeId node) {
 void Feeds::on_heal(std::span<const NodeId> core) {
   look_at_circles();
   healed_ns_ = facts().time_ns();
-  // Cycles through the other nodes may last, because their faults do.
+  // Cycles through nodes that are not healed may last, because their faults last too.
   std::erase_if(listeners_, [&](const auto& entry) {
     return std::ranges::find(core, entry.first) == core.end();
   });

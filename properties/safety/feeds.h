@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks listeners:
-// nodes that follow the log without voting.  Each listener receives the log from one upstream node,
-// which is a member or another listener, so listeners form trees.
+// This judge checks listeners: nodes that follow the log without voting.  Each listener receives
+// the log from one upstream node, which is a member or another listener, so listeners form trees.
 
 #include <cstdint>
 #include <map>

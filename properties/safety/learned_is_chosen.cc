@@ -9,8 +9,9 @@
 namespace holdfast::properties {
 namespace {
 
-// Every founder has lost its disk, and one votes as if it had not: they have begun a new log, whose
-// ballots are those of the old one.  A mark that one of them heard before may name another vote.
+// Returns true if every founder has lost its disk, and one of them votes as if it had not.  They
+// have then begun a new log, which uses the ballots of the old one again.  So a notice of a chosen
+// ballot that a founder heard earlier may refer to a different vote.
 bool is_founded_again(const Facts& facts) {
   const Members& members = facts.members();
   const auto founders =
@@ -56,7 +57,8 @@ void LearnedIsChosen::learned(const Event& e, const Learning& learning) {
   if (log.chosen(p, learning.value.digest)) [[likely]]
     return;
   if (p < log.forgotten()) return;
-  // An older copy that takes part uses ballots again, so a mark may name another vote.
+  // A member that runs on an older copy of its disk uses ballots again, so a notice of a chosen
+  // ballot may refer to a different vote.
   const auto is_copy = [this](NodeId id) {
     return facts().replica(id).may_be_copy && facts().replica(id).status.has_value();
   };
@@ -87,10 +89,10 @@ void LearnedIsChosen::said_chosen(const Event& e, const Vote& chosen) {
                        votes_at(chosen.position)));
 }
 
-// A learned mark on a disk is as good as its quorum, too.
+// A position that a disk records as learned also needs a quorum that has accepted a value there.
 void LearnedIsChosen::restored(const Event& e, Position first, Position last) {
   const ChosenLog& log = facts().chosen();
-  // What lies below a chosen TRUNCATE may be a tombstone, which nobody voted for.
+  // A position below a chosen TRUNCATE may hold a tombstone, for which no member has voted.
   Position p = std::max({first, log.truncated(), log.forgotten()});
   for (; p <= last; p = p.next()) {
     if (p < log.frontier()) p = std::min(last, log.frontier().previous());

@@ -1,7 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a node
-// learns a value (records it as chosen) only after a quorum has accepted it.
+// This judge checks that a node learns a value (records it as chosen) only after a quorum has
+// accepted it.
 
 #include "properties/facts/judge.h"
 

@@ -45,7 +45,7 @@ void Lists::confirmed(const Event& e) {
 void Lists::add(Ballot ballot, Position upto, NodeId node) {
   if (!facts().member(node)) return;
   const Voter voter = facts().voter(node);
-  // What a coordinator asks for later takes the place of what it asked for before.
+  // A later request of the same coordinator replaces its earlier requests for confirmation.
   std::erase_if(confirmations_, [&](const Confirmation& old) {
     return old.ballot == ballot && old.upto <= upto && old.version <= voter.version &&
            !(old.upto == upto && old.version == voter.version);
@@ -55,7 +55,8 @@ void Lists::add(Ballot ballot, Position upto, NodeId node) {
     to = &confirmations_.emplace_back(
         Confirmation{.ballot = ballot, .upto = upto, .version = voter.version});
   }
-  // Said again: what it knew when it said so first may have been counted.
+  // If a member confirms again, its first confirmation is kept, because the coordinator may have
+  // counted that one.
   const bool again = std::ranges::any_of(
       to->voters, [&](const Voter& before) { return before.same_disk_as(voter); });
   if (!again) to->voters.push_back(voter);
@@ -99,11 +100,11 @@ void Lists::changed(const Event& e) {
 
 void Lists::written(const Event& e) {
   const Vote vote = Vote::of(e);
-  // A fill writes again what somebody else has written.
+  // A fill only repeats a list that another coordinator wrote, so it needs no confirmation.
   if (facts().replica(e.node).elected != vote.ballot) return;
   const std::uint64_t version = facts().replica(e.node).version;
   const Electorate& list = facts().chosen().lists().at(version);
-  // Nothing can be confirmed before the first position.
+  // A list at position 0 has no confirmation, because no position lies before it.
   const Confirmation* const confirmation =
       vote.position == Position{} ? nullptr
                                   : find(vote.ballot, Position{vote.position.value - 1}, version);

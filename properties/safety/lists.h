@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// member list (the cluster's configuration) is changed safely.
+// This judge checks that the member list (the cluster's configuration) is changed safely.
 
 #include <cstdint>
 #include <map>

@@ -107,7 +107,7 @@ void Monotonic::live(const Event& e, NodeDisk& d) {
   } else if (e.kind == EventKind::kProposed) {
     proposed(e, d);
   } else if (e.kind == EventKind::kOlderCopy) {
-    // Under a higher number it may be of a former holder of the id.
+    // A report with a higher incarnation may be about a former machine with the same id.
     const ReplicaView& view = facts().replica(e.node);
     if (!view.may_be_copy && view.incarnation.value == e.word(1)) {
       violated(e, "the node treats its directory as an old copy, but its disk has lost nothing");
@@ -297,7 +297,7 @@ void Monotonic::promised(const Event& e, NodeDisk& d) {
 }
 
 void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballot ballot) {
-  // A learned position is final: its answer promises nothing and is stored nowhere.
+  // A learned position is final, so the answer about it promises nothing and is not stored.
   if (facts().replica(e.node).truncated_or_learned(p)) return;
   Record& record = d.records.at(p);
   if (ballot < record.promised) {
@@ -309,7 +309,8 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
                          at_event(record.promised_seq)));
     return;
   }
-  // Without a record the implicit promise holds.  Within one step the order of sayings is free.
+  // A position without a record is covered by the promise for all positions.  The times are
+  // compared because the events of one step may come in any order.
   if (record.empty() && ballot < d.promised && d.promised_ns < e.time_ns) {
     violated(e,
              fmt::format("position {}: promise {} is sent, below the implicit promise {} made{}",
@@ -326,7 +327,7 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
 void Monotonic::accepted(const Event& e, NodeDisk& d) {
   note_voted(e, d);
   const Vote vote = Vote::of(e);
-  // A resend for a final position is answered from memory.
+  // A member answers a repeated write for a learned or truncated position without storing a vote.
   if (facts().replica(e.node).truncated_or_learned(vote.position)) return;
   Record& record = d.records.at(vote.position);
   const Ballot promised = record.empty() ? d.promised : record.promised;

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a node
-// never forgets or contradicts its promises and votes.
+// This judge checks that a node never forgets or contradicts its promises and votes.
 
 #include <array>
 #include <map>

@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that a node
-// does not stop unless its storage has failed.
+// This judge checks that a node does not stop unless its storage has failed.
 
 #include <bitset>
 

@@ -79,9 +79,9 @@ void Truncation::check_kept(const Event& e, Position p, ValueName value) {
   const Said& said = said_[e.node.value];
   if (p >= said.begin) [[likely]]
     return;
-  // The record that carries a begin lies right below it.
+  // The tombstone that records where the log begins lies just below `begin`.
   if (value.tombstone() && p.next() == said.begin) return;
-  // Within the step that moves begin the order in which things are said means nothing.
+  // The events of the step that moves `begin` may come in any order.
   if (e.time_ns <= said.time_ns) return;
   violated(e,
            fmt::format("position {}: {} of {} after begin moved to {}{}",

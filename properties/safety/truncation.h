@@ -1,8 +1,7 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that the
-// log is truncated correctly.  A node's `begin` is the first position of its log that is not
-// truncated.
+// This judge checks that the log is truncated correctly.  A node's `begin` is the first position of
+// its log that is not truncated.
 
 #include <array>
 

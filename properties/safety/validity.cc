@@ -67,7 +67,7 @@ bool Validity::asked(ValueName value) {
 void Validity::check(const Event& e, Position p, ValueName value) {
   if (asked(value)) [[likely]]
     return;
-  // What a directory held before the run was asked for by clients of former times.
+  // A value that a directory held before the run was requested by a client of an earlier run.
   const ChosenSlot* slot = facts().chosen().find(p);
   if (slot != nullptr && slot->inherited) return;
   violated(e,

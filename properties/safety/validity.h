@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that every
-// value in the log was requested by a client or is a no-op.
+// This judge checks that every value in the log was requested by a client or is a no-op.
 
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"

@@ -16,7 +16,7 @@ void for_each_tally(const ChosenSlot& slot, Visit visit) {
 
 bool holds_vote_of(const Tally& tally, const Voter& life) {
   if (!tally.voters.contains(life.index)) return false;
-  // Where lives are not listed all are first ones.
+  // An empty `lives` means that no voter had lost a disk.
   if (tally.lives.empty()) return life.incarnation == Incarnation{} && life.disks_lost == 0;
   return std::ranges::any_of(tally.lives,
                              [&](const Voter& voter) { return voter.same_disk_as(life); });
@@ -117,7 +117,7 @@ void Voting::promise(std::size_t member, Position p, Ballot ballot) {
   mine = {.ballot = ballot, .disks_lost = disks_lost};
 }
 
-// Of a position of which it has said nothing it has promised what it promised of all.
+// If the member has made no promise for `p` itself, its promise for all positions applies.
 Ballot Voting::promised(std::size_t member, Position p) const {
   const Acceptor& acceptor = acceptors_[member];
   const Ballot of_all = std::max(acceptor.promised, acceptor.settled);
@@ -133,8 +133,8 @@ void Voting::vouched(std::size_t member, const Event& e) {
   if (of) store(member, *of, {static_cast<std::uint16_t>(e.word(1))});
 }
 
-// What it knows when its status is on the disk is there as well: it took it over from those it
-// asked.
+// A recovering member takes over the incarnations that the others know.  They are on its disk by
+// the time that it reports its new status.
 void Voting::adopted(std::size_t member) {
   const auto& known = replica(member).known;
   if (known == nullptr) return;
@@ -148,7 +148,7 @@ void Voting::store(std::size_t member, std::size_t of, Incarnation incarnation) 
   known[of] = std::max(known[of], incarnation);
 }
 
-// What is safe stays so: only the first vote for a value at a ballot has to be looked at.
+// A safe vote stays safe, so only the first vote for a value at a ballot is checked.
 void Voting::accepted(const Event& e, std::size_t member) {
   const Vote vote = Vote::of(e);
   const ChosenSlot* slot = facts().chosen().find(vote.position);
@@ -171,7 +171,7 @@ void Voting::started_to_vote(const Event& e) {
 }
 
 void Voting::check(const Event& e, Position p, const ChosenSlot& slot, const Tally& vote) {
-  // What is chosen may be voted for whenever it is asked for.
+  // A vote for the chosen value is always safe.
   if (slot.decided && (!slot.named || slot.value.digest == vote.value.digest)) return;
   const Ballot below{vote.ballot.value - 1};
   bool voted_below = false;
@@ -191,8 +191,8 @@ void Voting::check(const Event& e, Position p, const ChosenSlot& slot, const Tal
                     show(other.ballot),
                     first_vote_text(e, p, other)));
   });
-  // Ballots in which nobody voted are alike: if nothing can be chosen in the highest, it cannot in
-  // any.
+  // Lower ballots without votes differ only in their number.  If no value can be chosen at the
+  // highest of them, none can be chosen at any.
   if (voted_below || !can_be_chosen(p, slot, below, nullptr)) return;
   violated(
       e,
@@ -205,7 +205,6 @@ void Voting::check(const Event& e, Position p, const ChosenSlot& slot, const Tal
                   facts().members().quorum));
 }
 
-// A quorum of those who voted so, and of those who still can.
 bool Voting::can_be_chosen(Position p,
                            const ChosenSlot& slot,
                            Ballot ballot,
@@ -216,7 +215,7 @@ bool Voting::can_be_chosen(Position p,
   });
 }
 
-// Who has a newer list votes under that only.
+// A member that has a newer list than `version` no longer votes under that version.
 bool Voting::can_be_chosen_under(std::uint64_t version,
                                  Position p,
                                  const ChosenSlot& slot,
@@ -241,7 +240,7 @@ bool Voting::can_vote(std::size_t member, Position p, const ChosenSlot& slot, Ba
   return !voted;
 }
 
-// As it would vote if it began anew: what it knows is what its disk holds.
+// Returns the member as it would vote after a restart, when it knows only what its disk holds.
 Voter Voting::present_voter(std::size_t member) const {
   const ReplicaView& view = replica(member);
   const std::vector<Incarnation>& known = acceptors_[member].known;

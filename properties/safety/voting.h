@@ -1,7 +1,6 @@
 #pragma once
 
-// A judge checks one property against the events of a simulated run.  This judge checks that every
-// vote is safe, as defined by Lamport's TLA+ specification Voting.
+// This judge checks that every vote is safe, as defined by Lamport's TLA+ specification Voting.
 
 #include <cstdint>
 #include <string>

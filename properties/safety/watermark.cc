@@ -7,7 +7,7 @@ namespace holdfast::properties {
 void WatermarkJudge::compare(const Event& e, const Watermark& shown) {
   if (e.kind == EventKind::kAccepted) {
     const Position position = Vote::of(e).position;
-    // A vote for a value that is learned already needs no record.
+    // A member need not store a vote for a value that it has already learned.
     if (position <= shown.end || facts().replica(e.node).truncated_or_learned(position)) return;
     violated(e,
              fmt::format("voted at position {}, but its watermark ends at position {}",

@@ -12,7 +12,8 @@
 namespace holdfast::properties {
 namespace {
 
-// Whether the first violation of the property has the words, and no further digit after them.
+// Succeeds if the text of the property's first violation contains `words`, with no digit after
+// them.
 testing::AssertionResult says(EventScript& run,
                               std::string_view property,
                               const std::string& words) {

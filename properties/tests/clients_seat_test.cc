@@ -1,4 +1,4 @@
-// The judges that a runner feeds: available, truthful and conflict.
+// Tests the judges to which the simulation reports directly: available, truthful and conflict.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -47,7 +47,7 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
   judge.look(kBound, {.status_says_yes = true});
   judge.excuse();
   judge.look(2 * kBound, {.status_says_yes = true});
-  // Wrong the other way.
+  // Now the status is wrong in the other direction.
   judge.look(4 * kBound, {.acknowledged = true, .coordinator_is_ready = true});
   judge.look(6 * kBound, {.coordinator_is_ready = true});
   EXPECT_EQ(run.count("truthful"), 0u);

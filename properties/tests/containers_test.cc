@@ -35,7 +35,7 @@ RC_GTEST_PROP(FlatMap, IsAMap, ()) {
   }
 }
 
-// Near each other and far apart: at both ends of the range, too.
+// Generates positions that lie close together or far apart, also at both ends of the range.
 rc::Gen<std::uint64_t> positions() {
   return rc::gen::map(
       rc::gen::pair(rc::gen::element<std::uint64_t>(

@@ -48,7 +48,7 @@ TEST(ElectionCompleteness, NoEndAtAll) {
   EXPECT_EQ(run.count("election_completeness"), 1u);
 }
 
-// Comparing with what is acknowledged when the election ends is wrong.
+// The judge must compare with the entries acknowledged at the election's start, not at its end.
 TEST(ElectionCompleteness, WhatIsAcknowledgedDuringTheElectionDoesNotCount) {
   EventScript run;
   run.boot_all();

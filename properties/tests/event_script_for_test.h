@@ -1,8 +1,7 @@
 #pragma once
 
-// Lets a test write a sequence of events by hand and see what the judges (the checkers of the log's
-// properties) report.  The class EventScript holds a JudgeSet, and has one method with typed
-// arguments for each common event.
+// Lets a test write a sequence of events by hand and see what the judges report.  The class
+// EventScript holds a JudgeSet, and has one method with typed arguments for each common event.
 
 #include <algorithm>
 #include <cstdint>

@@ -14,7 +14,7 @@ using testing::HasSubstr;
 
 constexpr std::uint64_t kNop = 1 | static_cast<std::uint64_t>(ValueType::kNop) << 8;
 
-// Members 1 to 3; machines 4 to 6 learn the log.
+// Machines 1 to 3 are members, and machines 4 to 6 are listeners.
 class FeedsTest : public ::testing::Test {
  protected:
   static constexpr std::int64_t kLongest = 1'000'000'000;
@@ -28,7 +28,7 @@ class FeedsTest : public ::testing::Test {
     run_.judge_set().feeds()->allow_circles(kLongest);
   }
 
-  // Directories are ten times their nodes.
+  // The id of a node's directory is ten times the node's id.
   void listens(std::uint8_t node, std::uint64_t upstream, std::uint64_t depth) {
     run_.event(node, EventKind::kListening, {node * 10u, upstream * 10, depth});
   }
@@ -52,7 +52,8 @@ TEST_F(FeedsTest, positions_come_one_after_the_other) {
               HasSubstr("learned position 3, but never had the position before it"));
 }
 
-// Members tell it what they learn as soon as a list names it, which it may not have heard of.
+// Members send learned entries to a machine as soon as a list names it, even if the machine does
+// not know that list yet.
 TEST(Feeds, a_machine_that_joins_hears_of_it_in_any_order) {
   EventScript run({{1}, {2}, {3}, {4}}, 2, Profile::kBudget, 1 << 16, 3);
   for (std::uint8_t node = 1; node <= 3; ++node)

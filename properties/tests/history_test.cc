@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Only what a client sees: the other judges have nothing to go by and are not asked.
+// These scripts have only the clients' events, so the tests ignore all judges but `history`.
 class Clients : public EventScript {
  public:
   void ack(std::uint64_t op, std::uint64_t number, std::uint64_t p) {

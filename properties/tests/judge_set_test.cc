@@ -105,7 +105,7 @@ TEST(Verdict, AViolationSaysWhereItsCheckIs) {
   });
   ASSERT_NE(it, all.end());
   EXPECT_THAT(it->where.file, HasSubstr("agreement.cc"));
-  EXPECT_GT(it->where.line, 30u);  // In Agreement::agree.
+  EXPECT_GT(it->where.line, 30u);  // The check is in Agreement::agree().
   EXPECT_EQ(it->node, NodeId{2});
   EXPECT_THAT(it->describe(), HasSubstr("agreement (safety) at event"));
 }

@@ -56,7 +56,7 @@ TEST(LearnedIsChosen, ALifeKilledBeforeItSaidItsNumberVotesUnderIt) {
   run.append_called(1, 1, entry(1));
   run.event(1, EventKind::kKnown, {2, 1, 0});
   run.wipe(2);
-  // It became VOTING under number 1, which reached the disk and no judge.
+  // The member stored the status VOTING with incarnation 1, but no judge saw an event of that.
   run.boot(2, {.incarnation = {1}});
   run.accepted(1, 0, ballot(5), entry(1));
   run.accepted(2, 0, ballot(5), entry(1));
@@ -126,8 +126,8 @@ TEST(LearnedIsChosen, ALearnedMarkFoundOnDiskNeedsAQuorum) {
   EXPECT_THAT(run.describe(), HasSubstr("position 1"));
 }
 
-// How often the judge objects to a value without votes, after so many members have lost their disks
-// and vote again with this number.
+// Counts the violations for a value that is learned without votes, after `wiped` members have lost
+// their disks and vote again with the incarnation `number`.
 std::size_t objections_after_wipes(std::uint8_t wiped, Incarnation number) {
   EventScript run({{1}, {2}, {3}}, 2, Profile::kBeyond);
   run.boot_all();

@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Bit n is member n.
+// In a set of ids, bit n stands for member n.
 constexpr std::uint64_t kAll = 0b1110;
 
 void changed(EventScript& run, std::uint8_t node, std::uint64_t version, std::uint64_t ids) {

@@ -131,7 +131,7 @@ void Model::move_begin(std::uint8_t id, std::uint64_t begin, std::uint64_t at) {
   node.begin_at = at;
   node.records.erase(node.records.begin(), node.records.lower_bound(begin));
   node.learned.erase(node.learned.begin(), node.learned.lower_bound(begin));
-  // The TRUNCATE that moved begin is synced before begin is shown.
+  // A member syncs the TRUNCATE before it reports the new `begin`.
   if (const auto it = node.learned.find(at); it != node.learned.end()) {
     Record& record = node.records[at];
     record.value = it->second;
@@ -140,7 +140,7 @@ void Model::move_begin(std::uint8_t id, std::uint64_t begin, std::uint64_t at) {
   emit(id, EventKind::kBegin, {begin, at});
 }
 
-// Some member says TRUNCATED: one tombstone carries its begin.
+// The member takes over the highest `begin` of the others, and records it with one tombstone.
 void Model::adopt_begin(std::uint8_t id, const Ids& from) {
   const auto furthest = std::max_element(
       from.begin(), from.end(), [&](auto a, auto b) { return nodes_[a].begin < nodes_[b].begin; });
@@ -186,7 +186,7 @@ void Model::append(Draw& draw) {
   acknowledged_[p] = value;
 }
 
-// The coordinator has learned all that it acknowledged, and so has the key.
+// The coordinator has learned every entry that it acknowledged, so it knows the entry's key.
 void Model::append_again(Draw& draw) {
   const std::uint8_t id = coordinator_;
   acknowledged_.erase(acknowledged_.begin(), acknowledged_.lower_bound(nodes_[id].begin));
@@ -199,7 +199,8 @@ void Model::append_again(Draw& draw) {
   emit(id, EventKind::kAppendReturned, {op, 0, p});
 }
 
-// Everything below next_ is chosen, and learned by the coordinator.
+// The barrier may return next_ - 1, because the coordinator has learned all positions below
+// `next_`.
 void Model::barrier(Draw& draw) {
   const Ids ids = up();
   if (ids.size() < quorum_ || next_ == 0) return;
@@ -316,7 +317,7 @@ void Model::crash(Draw& draw) {
   const Ids ids = up();
   const std::uint8_t id = ids[draw.below(ids.size())];
   Node& node = nodes_[id];
-  // Of the marks in memory some had joined a synced batch.
+  // Some of the positions that were learned in memory have reached the disk with a synced batch.
   for (const auto& [p, value] : node.learned) {
     if (draw.below(2) == 0) continue;
     node.records[p].value = value;

@@ -1,9 +1,9 @@
 #pragma once
 
-// A small reference model of the log, for testing the judges (the checkers of the log's
-// properties).  Its members vote, learn chosen values, crash, lose disks and truncate correctly,
-// one operation at a time.  The model records its events in a list called a tape.  A test replays
-// the tape to the judges, either unchanged or with one event corrupted.
+// A small reference model of the log, for testing the judges.  Its members vote, learn chosen
+// values, crash, lose disks and truncate correctly, one operation at a time.  The model records its
+// events in a list called a tape.  A test replays the tape to the judges, either unchanged or with
+// one event corrupted.
 
 #include <cstdint>
 #include <map>

@@ -1,5 +1,5 @@
-// The judges against random histories of the reference model: silent on all of them, and never
-// silent when one event that matters is spoiled.
+// Tests the judges with random histories of the reference model.  No judge may object to a correct
+// history, and some judge must object once an event that matters is corrupted.
 
 #include <algorithm>
 #include <functional>
@@ -41,10 +41,10 @@ RC_GTEST_PROP(Model, NoJudgeObjectsToACorrectHistory, ()) {
   RC_ASSERT(judge_set.verdict().clean());
 }
 
-// Spoils the tape at one of the places it fits; false if there is none.
+// A Spoiler corrupts the tape at one suitable place.  It returns false if there is no such place.
 using Spoiler = std::function<bool(Tape&)>;
 
-// Applies `change` to one of the events of `kind` that `fits`.
+// Applies `change` to a random event of this kind for which `fits` returns true.
 bool spoil_one(Tape& tape,
                EventKind kind,
                const std::function<bool(const Tape&, std::size_t)>& fits,
@@ -66,7 +66,7 @@ bool succeeded(const Tape& tape, std::size_t i) {
   return tape[i].words[1] == 0;
 }
 
-// The node said an implicit promise before, on the same disk.
+// Returns true if the node of item `i` has made a promise for all positions before.
 bool promised_before(const Tape& tape, std::size_t i) {
   for (std::size_t j = 0; j < i; ++j) {
     const TapeItem& item = tape[j];
@@ -77,7 +77,7 @@ bool promised_before(const Tape& tape, std::size_t i) {
   return false;
 }
 
-// Something was acknowledged before the election of the node at `i` began.
+// Returns true if an append was acknowledged before the election at item `i` began.
 bool acknowledged_before(const Tape& tape, std::size_t i) {
   bool acknowledged = false;
   bool before = false;
@@ -93,7 +93,7 @@ bool has_begun_later(const Tape& tape, std::size_t i) {
   return tape[i].words[1] != kNoPosition;
 }
 
-// No record or learned mark of a position at which the node has voted comes back after a crash.
+// Returns true if the node has voted before at the position that item `i` restores.
 bool is_vote_restored(const Tape& tape, std::size_t i) {
   for (std::size_t j = 0; j < i; ++j) {
     const TapeItem& item = tape[j];
@@ -104,7 +104,7 @@ bool is_vote_restored(const Tape& tape, std::size_t i) {
   return false;
 }
 
-// Something was acknowledged before the barrier that returns at `i` was called.
+// Returns true if an append was acknowledged before the call of the barrier that returns at `i`.
 bool acknowledged_before_barrier(const Tape& tape, std::size_t i) {
   bool acknowledged = false;
   for (std::size_t j = 0; j < i; ++j) {
@@ -118,7 +118,7 @@ bool acknowledged_before_barrier(const Tape& tape, std::size_t i) {
   return false;
 }
 
-// The append returned a position that an earlier call with its key was told.
+// Returns true if the append at `i` got the position that an earlier call with its key got.
 bool is_answered_from_its_key(const Tape& tape, std::size_t i) {
   for (std::size_t j = 0; j < i; ++j) {
     const TapeItem& item = tape[j];
@@ -129,8 +129,8 @@ bool is_answered_from_its_key(const Tape& tape, std::size_t i) {
   return false;
 }
 
-// Calls of, and events about, the value of a later append are about that of an earlier one: the
-// entry was written again under its key.
+// Gives a later append the value of an earlier one, in its call and in all its events, as if the
+// entry had been written again under the same key.
 bool write_again(Tape& tape) {
   std::vector<std::size_t> calls;
   std::vector<std::uint64_t> decided;
@@ -169,7 +169,7 @@ void drop(Tape& tape, std::size_t i) {
   tape.erase(tape.begin() + static_cast<std::ptrdiff_t>(i));
 }
 
-// Only one member ever voted for the position.
+// Removes all but the first `keep` votes for the position of the item `chosen`.
 void drop_votes(Tape& tape, std::size_t chosen, std::size_t keep) {
   const std::uint64_t p = tape[chosen].words[0];
   std::size_t kept = 0;
@@ -184,7 +184,8 @@ std::vector<Spoiler> spoilers(std::size_t quorum) {
   return {
       [](Tape& t) {
         return spoil_one(t, K::kLearned, anywhere, [](Tape& s, std::size_t i) {
-          s[i].words[1] &= ~std::uint64_t{2};  // No tombstone: those stand for any value.
+          // Clear the tombstone flag: a tombstone matches any value.
+          s[i].words[1] &= ~std::uint64_t{2};
           flip_digest(s, i, 2);
         });
       },
@@ -194,7 +195,7 @@ std::vector<Spoiler> spoilers(std::size_t quorum) {
       },
       [](Tape& t) {
         return spoil_one(t, K::kProposed, anywhere, [](Tape& s, std::size_t i) {
-          s[i].words[2] = 2u << 8;  // An APPEND.
+          s[i].words[2] = 2u << 8;  // The value becomes an APPEND.
           flip_digest(s, i, 3);
         });
       },

@@ -55,7 +55,7 @@ TEST(Monotonic, TheVoteMayBeLearnedByThen) {
   EXPECT_CLEAN(run);
 }
 
-// Node 2 said that it knows member 3 as incarnation 2, of which 1 was about to vote.
+// Node 2 confirmed that member 3 has registered incarnation 2, and was about to vote with 1.
 EventScript vouched_and_crashed() {
   EventScript run;
   run.boot_all();
@@ -99,7 +99,7 @@ TEST(Monotonic, TheImplicitPromiseIsLost) {
 TEST(Monotonic, TheVoteIsLost) {
   EventScript run = voted_and_crashed();
   run.boot(2, {.promised = ballot(5)});
-  EXPECT_EQ(run.count("monotonic"), 0u);  // The directory may have more to say.
+  EXPECT_EQ(run.count("monotonic"), 0u);  // The node may still report more records.
   run.promised(2, ballot(6));
   EXPECT_EQ(run.count("monotonic"), 1u);
   EXPECT_THAT(run.describe(), HasSubstr("position 0"));
@@ -168,7 +168,7 @@ TEST(Monotonic, ALearnedMarkInMemoryOnlyMayBeLost) {
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
   run.learned(2, 0, entry(1));
-  // Answered from the learned action, which nobody stored.
+  // The member answers from the learned action in memory, and stores no promise.
   run.promised(2, 0, ballot(9, 3));
   run.learned(3, 0, entry(1));
   run.accepted(3, 0, ballot(5), entry(1));
@@ -328,7 +328,7 @@ TEST(Monotonic, TwoValuesAtOneBallot) {
   run.proposed(1, 0, ballot(5), entry(1));
   EXPECT_CLEAN(run);
   run.proposed(1, 0, ballot(5), Value::nop());
-  EXPECT_EQ(run.count("monotonic"), 2u);  // Against both proposals of entry 1.
+  EXPECT_EQ(run.count("monotonic"), 2u);  // The NOP conflicts with both proposals of entry 1.
 }
 
 TEST(Monotonic, TwoProposersAtOneBallot) {

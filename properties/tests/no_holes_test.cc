@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Entries 1, 2 at positions 0, 1; a NOP at 2; entry 3 at 3.
+// Positions 0 and 1 hold the entries 1 and 2, position 2 holds a NOP, and position 3 entry 3.
 EventScript filled() {
   EventScript run;
   run.boot_all();
@@ -47,7 +47,7 @@ TEST(NoHoles, AnEntryIsMissingAtTheTail) {
 TEST(NoHoles, AReadPastTheLog) {
   EventScript run = filled();
   run.read(1, 10, {{0}, {5}}, {{0, 1}, {1, 2}, {3, 3}});
-  EXPECT_EQ(run.count("no_holes"), 2u);  // Not learned, and not chosen.
+  EXPECT_EQ(run.count("no_holes"), 2u);  // The range is neither learned nor chosen.
 }
 
 TEST(NoHoles, AnotherValue) {
@@ -65,7 +65,7 @@ TEST(NoHoles, AnEntryWhereANopIs) {
 TEST(NoHoles, OutOfOrderTwiceAndOutOfRange) {
   EventScript run = filled();
   run.read(1, 10, {{0}, {1}}, {{1, 2}, {0, 1}});
-  EXPECT_EQ(run.count("no_holes"), 2u);  // Position 0 is missing before 1, then out of order.
+  EXPECT_EQ(run.count("no_holes"), 2u);  // Position 0 is first missing, and then out of order.
   run.read(1, 11, {{0}, {1}}, {{0, 1}, {0, 1}, {1, 2}});
   EXPECT_EQ(run.count("no_holes"), 3u);
   run.read(1, 12, {{0}, {1}}, {{0, 1}, {1, 2}, {3, 3}});

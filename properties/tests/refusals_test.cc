@@ -13,7 +13,8 @@ namespace {
 using testing::HasSubstr;
 using Kind = ReadError::Kind;
 
-// Entries at 0 to 3, truncated to 2 by position 4; position 5 is not learned by node 3.
+// Positions 0 to 3 hold entries, and position 4 truncates the log to 2.  Node 3 has not learned
+// position 5.
 EventScript after_a_truncation() {
   EventScript run;
   run.boot_all();

@@ -26,7 +26,7 @@ class SettingsTest : public testing::Test {
     judge.adopted(NodeId{1}, list);
   }
 
-  // The command sets the hold, or releases it, and succeeds.
+  // Runs a command that sets or releases the hold, and succeeds.
   void hold(std::uint64_t op, std::optional<Position> from) {
     judge.began(op, {SettingsJudge::hold("billing", from)});
     list.retention.holds.clear();

@@ -19,7 +19,7 @@ void stepped_down(EventScript& run, std::uint8_t node, std::uint64_t round) {
   run.event(node, EventKind::kSteppedDown, {ballot(round, node).value, 1});
 }
 
-// Nothing of these events concerns elections.
+// Time passes only with events, so this function emits some that the judge ignores.
 void pass_time(EventScript& run, int events) {
   for (int i = 0; i < events; ++i)
     run.event(3, EventKind::kCanvassing, {0});

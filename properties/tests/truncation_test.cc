@@ -8,7 +8,8 @@
 namespace holdfast::properties {
 namespace {
 
-// Entries 1 to 4 at positions 0 to 3; TRUNCATE to 2 at 4, applied by all.
+// Positions 0 to 3 hold the entries 1 to 4.  All members have applied the TRUNCATE to 2 at position
+// 4.
 EventScript truncated() {
   EventScript run;
   run.boot_all();

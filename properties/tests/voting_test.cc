@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Every promise is told by the test.
+// In this script the test must emit every promise itself.
 EventScript told(std::vector<NodeId> ids, std::size_t quorum) {
   EventScript run(std::move(ids), quorum);
   run.promises_are_told();
@@ -53,7 +53,7 @@ TEST(Voting, AVoteAtABallotThatAQuorumPromised) {
   EXPECT_EQ(run.count("voting"), 0u);
 }
 
-// Nobody has accepted the lower value but one, and it is not chosen: it could still be.
+// Only one member has accepted the lower value, so it is not chosen, but it still could be.
 TEST(Voting, ALowerVoteThatAnotherMemberCanStillJoin) {
   EventScript run = told();
   run.promised(1, ballot(5));
@@ -90,7 +90,7 @@ TEST(Voting, AnotherValueThanTheChosenOneAboveItsBallot) {
   EXPECT_GE(run.count("voting"), 1u);
 }
 
-// An implicit promise is not one of positions that have a record already.
+// A promise for all positions does not cover the positions that already have a record.
 TEST(Voting, APromiseOfEverythingLeavesWhatWasPromisedOfAPosition) {
   EventScript run = told();
   run.promised(2, 0, ballot(3));
@@ -112,7 +112,7 @@ TEST(Voting, WhatADirectoryHoldsIsPromisedWithoutBeingSaid) {
   EXPECT_EQ(run.count("voting"), 0u);
 }
 
-// Gap G2(a) of Mesos: whoever promised with a disk that is lost could vote at lower ballots again.
+// Gap G2(a) of Mesos: a member that promised with a lost disk could vote at lower ballots again.
 TEST(Voting, ANewDiskThatForgotAPromise) {
   for (const bool adopts : {false, true}) {
     EventScript run = told();
@@ -129,7 +129,7 @@ TEST(Voting, ANewDiskThatForgotAPromise) {
   }
 }
 
-// Gap G2(b): the lost vote goes on being counted by those who do not know of the new disk.
+// Gap G2(b) of Mesos: members that do not know of the new disk go on counting the lost vote.
 TEST(Voting, ALostVoteThatIsStillCounted) {
   for (const bool known : {false, true}) {
     EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
@@ -145,13 +145,13 @@ TEST(Voting, ALostVoteThatIsStillCounted) {
     for (const std::uint8_t n : {3, 4, 5})
       run.promised(n, ballot(8, 4));
     run.accepted(4, 0, ballot(8, 4), entry(2));
-    // Member 2 could join members 1 and 5.
+    // Unless it knows of the new disk, member 2 could still form a quorum with members 1 and 5.
     EXPECT_EQ(run.count("voting"), known ? 0u : 1u) << run.describe();
   }
 }
 
-// Who comes back takes over what those it asked know of others' lives: 5 recovered with the help of
-// 3, which then lost its disk as well.
+// A recovering member takes over the incarnations that the others know.  Here member 5 recovers
+// with the help of member 3, which then loses its disk as well.
 TEST(Voting, ANewDiskThatKnowsOfOthers) {
   for (const bool adopts : {false, true}) {
     EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
@@ -173,7 +173,7 @@ TEST(Voting, ANewDiskThatKnowsOfOthers) {
     for (const std::uint8_t n : {1, 4, 5})
       run.promised(n, ballot(8, 4));
     run.accepted(4, 0, ballot(8, 4), entry(2));
-    // Member 3 could join members 2 and 5.
+    // Unless it takes over that knowledge, member 3 could still form a quorum with members 2 and 5.
     EXPECT_EQ(run.count("voting"), adopts ? 0u : 1u) << run.describe();
   }
 }
