@@ -1,8 +1,9 @@
 // LevelDB waits on std::condition_variable for background work (in CompactRange, when the second
-// write buffer fills before the first was flushed, and in its destructor), and for its mutex.  With
-// one thread nobody would ever wake it.  The linker resolves both to the definitions below when
-// they are in the executable, also for a libleveldb.so, so a wait lets others go on instead.  All
-// other waits in the process go to the real ones.
+// write buffer fills before the first was flushed, and in its destructor), and it waits for its
+// mutex.  The simulator has only one thread, so these waits would never end.  This file therefore
+// replaces both functions with versions that run the other simulated threads instead.  The linker
+// prefers the executable's definitions, also for calls from libleveldb.so.  All other waits in the
+// process go to the real functions.
 
 #include <cerrno>
 #include <condition_variable>
@@ -17,8 +18,9 @@
 namespace holdfast::sim {
 namespace {
 
-// The one piece of state outside any world: a wait has no other way to know whose work could end
-// it.  Worlds run whole on one thread, and several may run in one process.
+// This is the only state outside a world: a wait has no other way to find the work that could end
+// it.  It is per thread, because each world runs on one thread and a process may run several
+// worlds.
 thread_local SimFiles* running_files = nullptr;  // lint: allow(thread_local) see above
 
 template <typename Function>

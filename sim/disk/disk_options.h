@@ -33,8 +33,8 @@ enum class DirectoryModel : std::uint8_t {
   kJournaled,
 };
 
-// What a power loss does to the bytes written since a file's last sync.  The random details are
-// chosen separately for each file.
+// Says what a power loss does to the bytes written since a file's last sync.  The random details
+// are chosen separately for each file.
 enum class UnsyncedData : std::uint8_t {
   kLost,     // All unsynced bytes are lost.
   kPrefix,   // A prefix survives, ending at any byte.
@@ -45,7 +45,7 @@ enum class UnsyncedData : std::uint8_t {
   kStretched,
 };
 
-// What a power loss does to directory changes made after the directory's last sync.
+// Says what a power loss does to directory changes made after the directory's last sync.
 enum class UnsyncedEntries : std::uint8_t {
   kLost,    // No change survives.
   kPrefix,  // The earliest changes survive, up to a random point.
@@ -58,7 +58,7 @@ struct PowerLoss {
   UnsyncedEntries entries = UnsyncedEntries::kLost;
 };
 
-// What happens to the job in progress on a lane when the machine crashes.
+// Says what happens to the job in progress on a lane when the machine crashes.
 struct JobFate {
   enum class Kind : std::uint8_t {
     kDropped,    // No part of the job reached the device.

@@ -11,7 +11,7 @@
 namespace holdfast::sim {
 namespace {
 
-// A thread that could go on finds out within a few turns.
+// A thread that can continue does so within a few turns, so this many idle turns mean a deadlock.
 constexpr std::uint32_t kIdleTurnsMax = 1000;
 
 }  // namespace
@@ -69,13 +69,13 @@ void DiskThreads::run(std::size_t who) {
   thread.coroutine.resume();
   running_.reset();
   if (thread.waits) return;
-  // Others may have waited for what it did.
+  // The thread has made progress, which may be what the other threads were waiting for.
   idle_turns_ = 0;
   for (Thread& other : threads_)
     other.waits = false;
 }
 
-// The first thread that can go on, beginning with number `first`.
+// Returns the first thread that can continue, starting the search at the index `first`.
 std::size_t DiskThreads::choose(std::size_t first) {
   for (std::size_t i = 0; i < taking_turns(); ++i) {
     const std::size_t who = (first + i) % taking_turns();

@@ -11,7 +11,7 @@
 namespace holdfast::sim {
 namespace {
 
-// Takes the first component off `path`; empty at the end.
+// Removes the first component from `path` and returns it.  The result is empty at the path's end.
 std::string_view next_component(std::string_view& path) {
   while (true) {
     while (!path.empty() && path.front() == '/')
@@ -249,7 +249,8 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
   if (bytes.empty()) return;
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t end = at + bytes.size();
-  // The kernel still has the page that it failed to write, and writes it together with this.
+  // The kernel still has the page that it failed to write, so it writes that page again with the
+  // new bytes.
   for (File::Change& change : file.unsynced) {
     if (change.at < end && at < change.at + change.written) change.forgotten = false;
   }
@@ -296,8 +297,8 @@ FileError FileSystem::sync_directory(std::string_view path) {
     commit_all();
     return FileError::kNone;
   }
-  // A rename also concerns another directory.  Earlier changes of the same file or name become
-  // durable with it: they would undo it if they came later.
+  // A rename also changes another directory.  Earlier changes of the same file or name become
+  // durable together with the rename, because they would undo it if they were committed later.
   const auto needs = [](const Change& later, const Change& earlier) {
     const auto has = [&](const std::shared_ptr<Directory>& parent, const std::string& name) {
       return parent && ((later.from == parent && later.from_name == name) ||
@@ -327,7 +328,7 @@ void FileSystem::record(Change change) {
 void FileSystem::commit(const Change& change) {
   if (change.from) {
     const auto found = change.from->durable.find(change.from_name);
-    // Another file may durably have the name by now.
+    // By now the name may durably belong to another file, whose entry must stay.
     if (found != change.from->durable.end() && found->second == change.entry) {
       change.from->durable.erase(found);
     }

@@ -19,7 +19,7 @@
 namespace holdfast::sim {
 namespace {
 
-// A file's bytes, and what a power loss may leave of them.
+// Models a file's bytes, and the contents that a power loss may leave.
 class ModelFile {
  public:
   explicit ModelFile(const std::string& durable = "") {
@@ -70,7 +70,7 @@ class ModelFile {
 
  private:
   using Values = std::bitset<256>;
-  // No sync makes a byte durable whose sync has failed, unless it is written again.
+  // Once a byte's sync has failed, no later sync makes it durable, unless it is written again.
   enum class State : std::uint8_t { kPlain, kWritten, kFailed };
 
   struct Byte {
@@ -83,7 +83,7 @@ class ModelFile {
   std::size_t size_min_ = 0;
 };
 
-// Does each operation to a FileSystem and to the model.
+// Applies each operation both to a FileSystem and to the model.
 class ModelledFileSystem {
  public:
   explicit ModelledFileSystem(DirectoryModel model) : model_(model), files_(model) {}
@@ -123,7 +123,7 @@ class ModelledFileSystem {
   }
 
  private:
-  // By path; null for a directory.  The root is the empty path.
+  // Maps each path to its file, or to null for a directory.  The root has the empty path.
   using Names = std::map<std::string, std::shared_ptr<File>>;
 
   static std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
@@ -134,7 +134,7 @@ class ModelledFileSystem {
 
   std::size_t below(std::size_t bound) { return (key_ = mix(key_, 1)) % bound; }
 
-  // A path of which `wanted` is true, or else the root.
+  // Returns a random path for which `wanted` is true, or the root if there is none.
   template <typename Wanted>
   std::string any_path(Wanted wanted) {
     std::vector<std::string> paths;
@@ -243,7 +243,7 @@ class ModelledFileSystem {
     }
   }
 
-  // From the image that timelines and copies of disks use.
+  // Reads the names from a snapshot, which timelines and copies of disks use too.
   Names names_in_listing() const {
     const FileSystemImage image = files_.snapshot();
     Names names{{"", nullptr}};

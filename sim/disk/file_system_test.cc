@@ -191,7 +191,8 @@ TEST(FileSystem, AFailedSyncIsNotHealedByALaterOne) {
   EXPECT_TRUE(healed && hole);
 }
 
-// 300 synced bytes, then letters: one per sector, so that each sector can be told.
+// Writes 300 synced bytes, and then unsynced letters with one letter per sector, so that the test
+// can tell the sectors apart.  Returns the file's contents after a power loss.
 std::string after_loss(UnsyncedData kind, std::uint64_t key) {
   FileSystem files(DirectoryModel::kStrictPosix);
   const std::shared_ptr<File> file = make_durable(files, "/f", std::string(300, '.'));

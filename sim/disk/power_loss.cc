@@ -1,4 +1,4 @@
-// What is left of a FileSystem after a power loss.
+// Computes the contents of a FileSystem after a power loss.
 
 #include <algorithm>
 #include <map>
@@ -16,7 +16,7 @@
 namespace holdfast::sim {
 namespace {
 
-// Streams of keyed draws; the values keep draws of one key apart.
+// Each kind of random decision has its own number, so that draws with one key are independent.
 enum class Draw : std::uint64_t {
   kCut = 1,
   kTruncation,
@@ -35,7 +35,7 @@ bool coin(std::uint64_t key, Draw stream) {
   return (draw(key, stream) & 1) != 0;
 }
 
-// In [0, max], the two ends more often than a uniform draw would.
+// Returns a number in [0, max].  The two ends are more likely than in a uniform draw.
 std::size_t draw_cut(std::size_t max, std::uint64_t key) {
   const std::uint64_t random = draw(key, Draw::kCut);
   switch (random % 4) {
@@ -48,10 +48,10 @@ std::size_t draw_cut(std::size_t max, std::uint64_t key) {
   }
 }
 
-// A change that was undone and can be redone.
+// A change of a file that take_back() has undone, and that redo() can apply again.
 struct Undone {
   std::uint64_t at = 0;
-  // Empty: a truncation.
+  // If `written` is empty, the change is a truncation.
   std::string written;
 };
 
@@ -59,7 +59,7 @@ bool is_cut(const Undone& change) {
   return change.written.empty();
 }
 
-// The kernel may have dropped a page whose sync failed, and read it from the disk again.
+// The kernel may have dropped a page whose sync failed, and read the old page from the disk again.
 void drop_forgotten(File& file, std::uint64_t key) {
   for (const File::Change& change : file.unsynced) {
     if (!change.forgotten || change.written == 0 || !coin(mix(key, change.at), Draw::kForgotten)) {
@@ -92,7 +92,7 @@ std::vector<Undone> take_back(File& file) {
   return undone;
 }
 
-// Its first `bytes`.
+// Applies the change again.  If it is a write, only its first `bytes` bytes are applied.
 void redo(File& file, const Undone& change, std::uint64_t bytes) {
   if (is_cut(change)) {
     file.bytes.resize(change.at);
@@ -107,7 +107,7 @@ void redo(File& file, const Undone& change) {
   redo(file, change, change.written.size());
 }
 
-// The first changes, the last of them perhaps in part.
+// Applies a random number of the oldest changes again, and perhaps a part of the next write.
 void redo_some(File& file, const std::vector<Undone>& undone, bool sectors, std::uint64_t key) {
   const std::size_t whole = draw_cut(undone.size(), key);
   for (std::size_t i = 0; i < whole; ++i)
@@ -128,7 +128,7 @@ void redo_some(File& file, const std::vector<Undone>& undone, bool sectors, std:
   redo(file, torn, std::min(end - torn.at, size));
 }
 
-// Each sector keeps its old contents or gets the new ones.
+// Applies the changes again sector by sector: each sector keeps its old contents or gets the new.
 void redo_sectors(File& file,
                   const std::vector<Undone>& undone,
                   UnsyncedData kind,
@@ -166,7 +166,8 @@ void redo_sectors(File& file,
   if (kind == UnsyncedData::kSectors && coin(key, Draw::kLength)) file.bytes.resize(written_end);
 }
 
-// Such a file has old or new contents as a whole, whichever sectors a power loss takes.
+// Returns true for a file that keeps its old or its new contents as a whole, whichever sectors a
+// power loss destroys.
 bool is_one_overwritten_sector(const File& file) {
   return file.bytes.size() <= kSectorBytes &&
          std::ranges::all_of(file.unsynced, [&](const File::Change& change) {
@@ -174,7 +175,8 @@ bool is_one_overwritten_sector(const File& file) {
          });
 }
 
-// Leaves the durable contents.  True if readable bytes were lost in the way that `kind` names.
+// Leaves only the contents that survive the power loss.  Returns true if readable bytes were lost
+// in the way that `kind` names.
 bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   if (file.unsynced.empty()) return false;
   const bool takes_sectors = kind == UnsyncedData::kSectors || kind == UnsyncedData::kStretched;
@@ -199,7 +201,7 @@ bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   return counts && file.bytes != before;
 }
 
-// See FileSystem::keep_first().
+// Does for one file what FileSystem::keep_first() describes.
 bool keep_first(File& file, std::size_t units, std::size_t unit_bytes) {
   for (const Undone& change : take_back(file)) {
     const bool at_once = change.written.find_first_not_of('\0') == std::string::npos;
@@ -237,8 +239,8 @@ std::vector<bool> FileSystem::surviving_changes(UnsyncedEntries kind, std::uint6
     std::fill_n(survives.begin(), kept, true);
     return survives;
   }
-  // Keyed by names and not by place in the list, so that another fault removed from the run leaves
-  // these draws alone.
+  // The draws are keyed by file names instead of by the index in the list, so that they stay the
+  // same when another fault is removed from the run.
   std::map<std::uint64_t, std::uint64_t> seen;
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     const Change& change = pending_[i];
@@ -285,7 +287,7 @@ LossReport FileSystem::lose_power(const PowerLoss& loss, std::uint64_t key) {
       ++report.changes_lost;
     }
   }
-  // Lost directories may own each other through the names that they had.
+  // Lost directories may hold pointers to each other, which would leak unless they are cleared.
   for (const Change& change : pending_)
     if (change.to) change.to->entries.clear();
   pending_.clear();

@@ -10,7 +10,7 @@
 namespace holdfast::sim {
 namespace {
 
-// Streams of keyed draws.
+// Each kind of random decision has its own number, so that the decisions are independent.
 enum Stream : std::uint64_t { kDisk = 201, kLatency, kTail, kPowerLoss, kTurns };
 
 std::uint64_t below(std::uint64_t random, std::int64_t bound) {
@@ -105,7 +105,7 @@ void SimDisk::complete(std::uint64_t ticket) {
 void SimDisk::finish_front(Lane lane) {
   Queue& waiting = queue(lane);
   run_front(lane);
-  // The job goes only after `done` returned: `done` may read what the job's closure owns.
+  // The job must live until `done` has returned, because `done` may read data that the job owns.
   const Pending finished = std::move(waiting.jobs.front());
   waiting.jobs.pop_front();
   if (!waiting.jobs.empty()) begin_front(lane);
@@ -129,7 +129,8 @@ void SimDisk::crash(const CrashChoice& choice) {
     run_at_crash(lane, lane == Lane::kCommit ? choice.commit : choice.bulk);
   }
   port_.die();
-  // LevelDB's destructor waits for its background work; with the device dead that ends at once.
+  // LevelDB's destructor waits for its background work.  That work ends at once, because all file
+  // operations now fail.
   const RunningFiles running(port_);
   threads_.finish_begun();
   for (Queue& waiting : queues_)
@@ -142,7 +143,7 @@ void SimDisk::run_at_crash(Lane lane, const JobFate& fate) {
   Queue& waiting = queue(lane);
   if (waiting.jobs.empty()) return;
   if (fate.kind == JobFate::Kind::kDropped || port_.dead()) {
-    // A job that has begun fails at its next file operation.
+    // A job that has already begun cannot be dropped.  It fails at its next file operation.
     const bool never_ran = !takes_turns() || threads_.drop(lane);
     faults_.add(never_ran ? DiskFault::kJobDropped : DiskFault::kJobCut);
     return;

@@ -20,7 +20,7 @@ using ::testing::IsEmpty;
 
 class SimDiskTest : public ::testing::Test {
  protected:
-  // A job that writes `name` into the trace, and whose end does so as well.
+  // Submits a job that adds `name` to the trace.  Its completion adds `name` followed by "!".
   void submit(Lane lane, const std::string& name) {
     disk_.submit(
         lane,
@@ -28,7 +28,8 @@ class SimDiskTest : public ::testing::Test {
         [this, name] { trace_.push_back(name + "!"); });
   }
 
-  // Writes letters to a synced file, one operation each.
+  // Returns a job that writes letters to a file, with one operation for each, and then syncs the
+  // file.
   Disk::Job write_letters(const std::string& path, int letters) {
     return [this, path, letters] {
       std::unique_ptr<OpenFile> file;
@@ -160,7 +161,7 @@ TEST_F(SimDiskTest, WakeupsOfADeadLifeCompleteNothing) {
 
 TEST_F(SimDiskTest, ACutJobStopsAtItsOperationInEitherLane) {
   for (const Lane lane : {Lane::kCommit, Lane::kBulk}) {
-    // Create, five appends, sync, directory sync.
+    // The job has eight operations: a creation, five appends, a sync and a directory sync.
     for (std::uint64_t operation = 0; operation <= 9; ++operation) {
       const std::string path = "/f" + std::to_string(operation);
       bool answered = false;

@@ -13,7 +13,7 @@
 namespace holdfast::sim {
 namespace {
 
-// What a change was, for the digest.
+// These kinds of changes are hashed into the digest.
 enum Change : std::uint64_t {
   kWritten = 1,
   kSynced,
@@ -26,7 +26,7 @@ enum Change : std::uint64_t {
   kTruncated,
 };
 
-// Streams of keyed draws.
+// Each kind of random decision has its own number, so that the decisions are independent.
 enum FileStream : std::uint64_t { kErrorStream = 101, kPartStream };
 
 }  // namespace

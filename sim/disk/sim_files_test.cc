@@ -15,7 +15,7 @@ using ::testing::ElementsAre;
 
 class SimFilesTest : public ::testing::Test {
  protected:
-  // Null and a failure of the test if it cannot be opened.
+  // If the file cannot be opened, the test fails and the result is null.
   std::unique_ptr<OpenFile> create(const std::string& path) {
     std::unique_ptr<OpenFile> file;
     EXPECT_EQ(port_.open(path, Opening::kEmpty, &file), 0);
