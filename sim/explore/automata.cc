@@ -6,7 +6,7 @@
 
 namespace holdfast::explore {
 
-// A state: the local state of each node, the judgement, and the messages in flight, sorted.
+// A state consists of each node's local state, the judgement, and the sorted messages in flight.
 
 void Automata::initial(Transitions& out) {
   next_.clear();

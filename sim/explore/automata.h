@@ -32,7 +32,7 @@ constexpr Observation kNothingSeen = 0;
 struct Reaction {
   LocalState next = 0;
   std::vector<Message> sent;
-  Observation seen = kNothingSeen;  // What the step reports to the Judge, which checks a property.
+  Observation seen = kNothingSeen;  // The Judge gets this observation.
 
   friend bool operator==(const Reaction&, const Reaction&) = default;
 };

@@ -15,13 +15,14 @@ constexpr std::uint8_t byte_of(std::uint32_t word, unsigned index) {
   return static_cast<std::uint8_t>(word >> (24 - 8 * index));
 }
 
-// Among the bytes of a budget.  The last kinds came later, and stand where there was room: budgets
-// without them are named as before, and so are the states of certificates.
+// Returns the index of an operation's count among the bytes of a budget.  The kinds from 8 on use
+// the last two bytes, so that budgets without them keep the fingerprints that certificates record.
 constexpr unsigned place_of_operation(unsigned kind) {
   return kind < 8 ? kind : kind + 6;
 }
 
-// Parts of a sum must not be worth anything in another place.
+// Hashes `name` with its place in the state, so that equal parts in different places add different
+// terms to the state's fingerprint.
 Fingerprint in_place(std::uint32_t place, const Fingerprint& name) {
   return chained({.high = 0x51afb4e2c0d11e55ULL, .low = place}, name);
 }

@@ -8,7 +8,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-// Certificates name states by these words.
+// The fingerprints in certificates depend on these words, so they must not change.
 TEST(Budgets, have_the_words_that_they_had_before_there_were_more_kinds) {
   const Budget budget{.operations = {1, 2, 3, 4, 5, 6, 7, 8},
                       .alarms = 9,

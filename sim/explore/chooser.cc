@@ -22,7 +22,7 @@ class Uniform final : public Chooser {
 
 class Priorities final : public Chooser {
  public:
-  // Walks have about `steps` steps.
+  // `steps` is the expected length of the walk.
   Priorities(std::uint64_t key, std::uint32_t bug_depth, std::uint64_t steps)
       : key_(key),
         steps_(steps) {
@@ -47,7 +47,8 @@ class Priorities final : public Chooser {
   static constexpr std::uint64_t kThreads = 3;
   static constexpr std::uint64_t kAlone = 4;
 
-  // Of those that may move now; where nothing but faults is left, of these.
+  // Returns the index of the move with the highest priority.  A fault waits for its random step,
+  // unless only faults are left.
   std::size_t first(std::uint64_t step, std::span<const Move> moves) {
     std::size_t best = moves.size();
     for (const bool faults_wait : {true, false}) {
@@ -61,8 +62,8 @@ class Priorities final : public Chooser {
     HOLDFAST_UNREACHABLE("nothing to choose from");
   }
 
-  // In every other walk each event is a thread of its own, so that what one thread does is
-  // reordered.
+  // In half of the walks each event counts as a thread of its own, so that the events of one thread
+  // are reordered too.
   std::uint32_t thread_of(const Move& move) const {
     return (mix(key_, kAlone) & 1) != 0 ? move.event : move.thread;
   }
@@ -80,14 +81,14 @@ class Priorities final : public Chooser {
 
   std::uint64_t key_;
   std::uint64_t steps_;
-  // How many, by the step.
+  // The number of priorities that are lowered at each step.
   std::map<std::uint64_t, unsigned> changes_;
-  // By thread; lowered ones are below 0.
+  // The priority of each thread.  A priority that has been lowered is negative.
   std::map<std::uint32_t, std::int64_t> priorities_;
   std::int64_t lowest_ = 0;
 };
 
-// The first walks by priorities are too long or too short for what they guess; later ones know.
+// The first walk has to guess its length.  Later walks use the length of the longest earlier walk.
 constexpr std::uint64_t kFirstGuess = 32;
 
 }  // namespace

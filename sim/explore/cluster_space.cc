@@ -18,7 +18,7 @@ constexpr unsigned kNodeShift = 16;
 constexpr std::size_t kVariantsMax = 1u << (kKindShift - kVariantShift);
 static_assert(kMessagesMax <= 1u << kKindShift);
 
-// Only crashes in a step have variants; the others leave these bits to the rest of their name.
+// Only a crash within a step has variants.  Other events use these bits for their argument.
 constexpr unsigned bits_below_variant(Kind kind) {
   const bool has_variants = kind == Kind::kCrashAtDelivery || kind == Kind::kCrashAtOperation;
   return has_variants ? kVariantShift : kKindShift;
@@ -26,7 +26,8 @@ constexpr unsigned bits_below_variant(Kind kind) {
 
 }  // namespace
 
-// From the high bits down: the kind, the variant, and the message, or the node and the argument.
+// From the high bits down, a name holds the kind, the variant, and then either the message or the
+// node and the argument.
 EventName Named::name() const {
   const std::uint32_t rest = is_delivery(kind) ? argument : node << kNodeShift | argument;
   HOLDFAST_CHECK(rest >> bits_below_variant(kind) == 0, rest);
@@ -79,7 +80,7 @@ void ClusterSpace::take(const Transitions& out, std::size_t i) {
   start_events_.push_back(out.event(i));
 }
 
-// False: it is not possible at the start.
+// Applies the event to the initial state.  Returns false if the event is not possible there.
 bool ClusterSpace::take(Named event) {
   Transitions out;
   successors(start_, out);
@@ -91,7 +92,7 @@ bool ClusterSpace::take(Named event) {
   return false;
 }
 
-// Messages are numbered in the order in which they were first sent.
+// The oldest frame is delivered first, because messages are numbered in the order of their sending.
 void ClusterSpace::settle(std::uint32_t among) {
   const auto takes_part = [&](Node node) { return (among >> node & 1) != 0; };
   while (true) {
@@ -165,7 +166,7 @@ void ClusterSpace::successors(Words state, Transitions& out) {
 void ClusterSpace::add_deliveries(Words state, const View& now, Transitions& out) {
   for (std::size_t i = 0; i < now.flying.size(); ++i) {
     const Message message = now.flying[i];
-    // Of those that are alike, and of a link that keeps their order, the first.
+    // Among identical frames, and on a link that keeps its order, only the first frame is tried.
     if (i > 0 && place_of(now.flying[i - 1]) == place_of(message)) continue;
     const Node node = members_.message(message).to;
     const LocalState local = now.locals[node];
@@ -185,7 +186,7 @@ void ClusterSpace::add_deliveries(Words state, const View& now, Transitions& out
   }
 }
 
-// Of each connection with something on its way.
+// Adds a cut of each connection that has a frame in flight.
 void ClusterSpace::add_cuts(Words state, const View& now, Transitions& out) {
   if (now.budget.cuts == 0) return;
   Budget left = now.budget;
@@ -315,14 +316,14 @@ void ClusterSpace::add(
   out.add(event.name(), next_);
 }
 
-// Nothing has happened but that frames are gone, which could as well come later.
+// Returns true if the transition has only removed frames, which could just as well happen later.
 bool ClusterSpace::only_lost(Words before) const {
   const auto flying = static_cast<std::ptrdiff_t>(first_flying_);
   return std::equal(before.begin(), before.begin() + flying, next_.begin()) &&
          std::includes(before.begin() + flying, before.end(), next_.begin() + flying, next_.end());
 }
 
-// Who is down has no connections.
+// Drops the frames to nodes that are down, because such nodes have no connections.
 void ClusterSpace::drop_lost() {
   const auto flying = next_.begin() + static_cast<std::ptrdiff_t>(first_flying_);
   const auto lost = [&](Message message) {
@@ -331,8 +332,9 @@ void ClusterSpace::drop_lost() {
   next_.erase(std::remove_if(flying, next_.end(), lost), next_.end());
 }
 
-// A frame dies when it is sent, when its receiver changes, or with what is left of the budget: of
-// the others it was known that they live.
+// Drops the frames that can no longer have an effect.  A frame can become dead only when it is
+// sent, when its receiver changes, or when the budget shrinks, so only the frames that
+// `may_have_died` selects are tested.
 template <typename MayHaveDied>
 void ClusterSpace::drop_dead(const Budget& budget, const MayHaveDied& may_have_died) {
   const auto flying = next_.begin() + static_cast<std::ptrdiff_t>(first_flying_);
@@ -379,7 +381,7 @@ Fingerprint ClusterSpace::fingerprint(Words state) {
   return sum += worths_of_rulings_[now.ruling];
 }
 
-// Most states in a row have the same.
+// The result is cached, because consecutive states mostly have the same budget.
 const Fingerprint& ClusterSpace::worth_of(const Budget& budget) {
   if (!worth_of_last_ || last_budget_ != budget) {
     last_budget_ = budget;
@@ -388,7 +390,7 @@ const Fingerprint& ClusterSpace::worth_of(const Budget& budget) {
   return *worth_of_last_;
 }
 
-// Frames are named by where they are in their link, if that is more than a bag.
+// On ordered links, a frame's term also depends on the frames that are ahead of it on its link.
 Fingerprint ClusterSpace::worth_of(Words flying) const {
   Fingerprint sum;
   Fingerprint link;
@@ -416,7 +418,7 @@ std::string ClusterSpace::violation(Words state) {
   return fair_run_->stuck(now.locals, now.flying);
 }
 
-// Links between two nodes are threads, and what one node does of itself.
+// Each link between two nodes is a thread, and so is each kind of event at one node.
 StateSpace::Mover ClusterSpace::mover_of(EventName event) const {
   const Named named = Named::of(event);
   const auto kind = static_cast<std::uint32_t>(named.kind) << kKindShift;

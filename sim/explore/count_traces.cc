@@ -24,11 +24,11 @@ class Counter {
   }
 
  private:
-  // One for each beginning of the run that is being made.
+  // The search keeps one frame for each prefix of the current run.
   struct Frame {
     std::vector<Ready> ready;
-    std::vector<Process> backtrack;  // what is to be tried here: a source set in the end
-    std::vector<Process> sleeping;   // what was tried before, in an order that comes to the same
+    std::vector<Process> backtrack;  // The processes to try here; in the end, a source set.
+    std::vector<Process> sleeping;   // The processes already tried in an equivalent order.
   };
 
   void visit(const std::vector<std::uint32_t>& memory, std::vector<Process> sleeping) {
@@ -36,7 +36,7 @@ class Counter {
         {.ready = program_.ready(memory), .backtrack = {}, .sleeping = std::move(sleeping)});
     const std::size_t depth = run_.size();
     start_with_one(frames_[depth]);
-    // Races further down add to it.
+    // The loop uses an index, because races that are found deeper in the search add to `backtrack`.
     for (std::size_t i = 0; i < frames_[depth].backtrack.size() && !count_.stopped; ++i) {
       const Process process = frames_[depth].backtrack[i];
       if (contains(frames_[depth].sleeping, process)) continue;
@@ -80,7 +80,8 @@ class Counter {
     HOLDFAST_UNREACHABLE("processes are ready until they end");
   }
 
-  // A step that comes right before this one in the order of dependence could also come after it.
+  // If `next` depends directly on a step of another process, the two race and could also run in the
+  // other order.
   void reverse_races(const Ready& next, const Steps& before) {
     Steps covered;
     for (std::size_t i = run_.size(); i-- > 0;) {
@@ -90,7 +91,8 @@ class Counter {
     }
   }
 
-  // Where step i was taken something must be tried that can begin what comes after it without it.
+  // Makes the search try another process in the place of step i.  That process must be able to
+  // begin the later steps that do not depend on step i.
   void reverse(std::size_t i, const Ready& next, const Steps& before) {
     Steps rest;
     std::vector<Process> beginners;

@@ -8,14 +8,14 @@
 namespace holdfast::explore {
 namespace {
 
-// More of either is no progress any more.
+// A fair run that exceeds one of these limits counts as stuck.
 constexpr std::uint32_t kRoundsMax = 300;
 constexpr std::uint32_t kStepsOfRoundMax = 20'000;
 
-// An operation is asked for again when so many rounds have not brought it to an end.
+// An operation is requested again if it has not ended after this number of rounds.
 constexpr std::uint32_t kPatience = 8;
 
-// Beyond what any budget counts.
+// The fair run's operations get a serial number that is higher than any that a budget hands out.
 constexpr std::uint8_t kSerial = 200;
 
 }  // namespace
@@ -48,7 +48,7 @@ Fingerprint FairRun::name_of(const Now& now) const {
   return fingerprint_of(words);
 }
 
-// False: nothing happened, and nobody saw it.
+// Applies the event.  Returns false if the node did not change, sent nothing and recorded nothing.
 bool FairRun::happen(Now& now, Node node, LocalEvent event) {
   ++steps_;
   const Reaction& reaction = members_.react(now.locals[node], event);
@@ -61,7 +61,8 @@ bool FairRun::happen(Now& now, Node node, LocalEvent event) {
   return true;
 }
 
-// Until nobody has anything to do before time passes; false if that does not come.
+// Boots nodes, finishes disk jobs and delivers frames until only alarms are left.  Returns false if
+// the nodes never come to rest.
 bool FairRun::settle(Now& now) {
   for (std::uint32_t steps = 0; steps < kStepsOfRoundMax; ++steps) {
     bool any = false;
@@ -113,7 +114,7 @@ void FairRun::work(Now& now) {
     happen(now, node, LocalEvent::of({.kind = kind, .serial = kSerial}));
     return;
   }
-  // Whoever could do it before cannot any more: what came before is to be done again.
+  // No node can perform the operation any more, so the run repeats the previous stage.
   now.work = std::max<std::size_t>(now.work - 1, 1);
   ring(now);
 }

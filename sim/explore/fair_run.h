@@ -19,7 +19,7 @@
 
 namespace holdfast::explore {
 
-// What a fair run must achieve.
+// The goal that a fair run must achieve.
 struct Goal {
   // First, every node must become ready to perform the kinds of client operations in this set.
   Kinds all_ask = 0;

@@ -14,7 +14,7 @@ std::size_t lane_index(Lane lane) {
 
 }  // namespace
 
-// All ports of a node in one object, so that they see one step.
+// One object implements all ports of a node, so that it can collect the effects of a step.
 class NodeProcess::Ports final : public Clock,
                                  public Network,
                                  public Disk,
@@ -54,7 +54,7 @@ class NodeProcess::Ports final : public Clock,
     return hash.name();
   }
 
-  // Nothing that the node does from here on happens.
+  // After this call, the node's frames, disk jobs and events are ignored.
   void cut_off() { dead_ = true; }
 
   Instant now() const override { return now_; }

@@ -9,7 +9,7 @@ std::uint32_t folded(std::uint64_t hash) {
   return static_cast<std::uint32_t>(hash >> 32);
 }
 
-// Frames of one link are one thread, and what a node does by itself.
+// The frames of one link form a thread, and so does each kind of event at one node.
 Move move_of(const System& system, const SystemEvent& event) {
   const auto kind = static_cast<std::uint64_t>(event.kind);
   std::uint64_t thread = mix(kind, event.node);
@@ -26,7 +26,7 @@ void live_walk_once(System system, std::uint64_t key, Chooser& chooser, LivePath
   std::vector<Move> moves;
   while (system.violation().empty()) {
     std::vector<SystemEvent> events = system.enabled();
-    // Some say only when they are looked at that they end in no way at all.
+    // An enabled event may turn out to have no possible outcome.  Then another event is chosen.
     while (!events.empty()) {
       moves.clear();
       for (const SystemEvent& event : events)

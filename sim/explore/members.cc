@@ -68,7 +68,7 @@ Message Members::number_of(Node from, std::uint32_t life, const Sent& sent) {
   const Fingerprint name = fingerprint_of_frame(sent.to, *sent.frame);
   const auto [place, fresh] =
       known_messages_.try_emplace(name, static_cast<Message>(messages_.size()));
-  // As many as the name of an event has room for.
+  // The message's number must fit into an EventName.
   HOLDFAST_CHECK(place->second < kMessagesMax, place->second);
   const std::uint32_t link = life << 16 | from << 8 | sent.to;
   if (!fresh && messages_[place->second].link != link) messages_[place->second].shared = true;
@@ -101,7 +101,7 @@ Fingerprint Members::name_of(LocalEvent event) const {
   HOLDFAST_UNREACHABLE("happening");
 }
 
-// With the same disk a node is not the same in its next life.
+// The boot count is part of the fingerprint, because two boots from the same disk may differ.
 Fingerprint Members::name_of(const NodeProcess& life, LocalState before, LocalEvent event) const {
   const Local& was = locals_[before];
   BootHistory past = was.past;
@@ -154,7 +154,8 @@ const Reaction& Members::react(LocalState local, LocalEvent event) {
   return reactions_[index];
 }
 
-// A few ways are enough: what is hidden is hidden from all of them.
+// A few paths into the state are enough, because data that the state's hash omits is omitted on
+// every path.
 void Members::audit_merge(LocalState local, OtherWay way) {
   constexpr std::size_t kWaysMax = 3;
   std::vector<OtherWay>& ways = other_ways_[local];
@@ -249,7 +250,7 @@ const std::vector<Reaction>& Members::interrupted(LocalState local, LocalEvent e
   return known_interruptions_.emplace(key, std::move(all)).first->second;
 }
 
-// A boot first.
+// Returns the events that led to `local`, beginning with the boot.
 std::vector<LocalEvent> Members::history(LocalState local) const {
   std::vector<LocalEvent> events;
   for (LocalState at = local; locals_[at].up; at = locals_[at].before)
@@ -262,14 +263,16 @@ std::uint32_t Members::index_of(LocalState local, LocalEvent event) const {
   return known_reactions_.at(key_of(local, event));
 }
 
-// One that was kept may have come by another way; where histories of one state are compared with
-// each other, none are kept.
+// A cached process may have reached `local` by another path.  Audits compare the paths into a
+// state, so no process is cached while audits are on.
 std::unique_ptr<NodeProcess> Members::life_at(LocalState local) {
   std::unique_ptr<NodeProcess> kept = spares_.take(local);
   return kept ? std::move(kept) : live_again(local);
 }
 
-// Effects are compared at each step; names, which cost nearly half of one, where it ends.
+// Replays the events that led to `local`.  The effects are compared after each step.  Without
+// audits the state's hash is compared only at the end, because it costs nearly half as much as a
+// step.
 std::unique_ptr<NodeProcess> Members::live_again(LocalState local) {
   const Local now = locals_[local];
   auto life = std::make_unique<NodeProcess>(

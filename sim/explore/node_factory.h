@@ -45,7 +45,7 @@ constexpr Kinds kinds_of(std::uint8_t kind) {
   return static_cast<Kinds>(1u << kind);
 }
 
-// What any node may still lose in the rest of a run: nothing, its memory, or also its disk.
+// Says what any node may still lose in the rest of a run: nothing, its memory, or also its disk.
 enum class Losses : std::uint8_t { kNone, kMemories, kDisks };
 
 // A node from one boot until it ends: its process, its store and its client application.

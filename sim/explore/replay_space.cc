@@ -7,7 +7,8 @@
 namespace holdfast::explore {
 namespace {
 
-// An event, and how many frames died with it; then a pair of words for each of these.
+// A path stores four words for an event and the number of frames that died with it, and then two
+// words for each of those frames.
 constexpr std::size_t kWordsOfEvent = 4;
 constexpr std::size_t kWordsOfOrigin = 2;
 
@@ -30,7 +31,7 @@ void append(const SystemEvent& event,
   }
 }
 
-// Of the path that begins there, which it shortens.
+// Removes the first step from `path` and returns it.
 PathStep take_step(Words& path) {
   const Words words = path.first(kWordsOfEvent);
   PathStep step{.event = {.kind = static_cast<Kind>(words[0] >> 16),
@@ -93,7 +94,8 @@ void ReplaySpace::successors(Words state, Transitions& out) {
     const bool frame = event.kind == Kind::kDeliver || event.kind == Kind::kDuplicate;
     const bool nothing = frame && after.silent() && after.differs_in_frames_only(before);
     const bool later = nothing || (reductions_.dead_frames && after.lost_frames_only(before));
-    // Where links keep their order, what could come later holds up what comes behind it.
+    // On ordered links a delivery without effect cannot be skipped, because its frame blocks the
+    // frames behind it.
     if (later && reductions_.idle_deliveries && bounds_.links == Links::kUnordered) continue;
     std::vector<std::uint32_t> path(state.begin(), state.end());
     append(event, after.died(), path);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kAskEvery = 4096;
 
-// States that are met but not expanded, one after the other.
+// A queue of states that have been found but not yet expanded, stored in one array.
 class Level {
  public:
   void push(Visited::Number number, Words state) {
@@ -20,7 +20,7 @@ class Level {
     words_.insert(words_.end(), state.begin(), state.end());
   }
 
-  // Takes the next; false when there is none.
+  // Takes the next state.  Returns false if none is left.
   bool take(Visited::Number& number, Words& state) {
     if (next_ == words_.size()) return false;
     number = words_[next_];
@@ -43,17 +43,17 @@ class Level {
   std::size_t next_ = 0;
 };
 
-// The ways out of a state that may lead to new ones.
+// The transitions from one state that may lead to new states.
 struct Open {
   struct Way {
-    std::size_t index;  // in out
+    std::size_t index;  // The transition's index in `out`.
     Fingerprint name;
   };
 
   Visited::Number number = 0;
   Transitions out;
   std::vector<Way> ways;
-  std::size_t next = 0;  // of the ways
+  std::size_t next = 0;  // The index of the next element of `ways` to try.
 
   bool done() const { return next == ways.size(); }
 };
@@ -107,7 +107,7 @@ class Search {
     if (limits_.resumption != nullptr) restore(*limits_.resumption);
     std::vector<Open> path;
     std::size_t open = 0;
-    // Frames are kept when they are left, and their memory with them.
+    // The elements of `path` are reused when the search returns, which saves allocations.
     const auto enter = [&](Visited::Number number, Words state) {
       if (open == path.size()) path.emplace_back();
       expand(number, state, path[open++]);
@@ -125,7 +125,7 @@ class Search {
           --open;
           continue;
         }
-        // The state is copied, since entering it may move the frames.
+        // The state is copied, because enter() may reallocate `path`, which owns the state.
         if (const auto [added, at] = meet_next(top); added.fresh) {
           state_.assign(at.begin(), at.end());
           enter(added.number, state_);
@@ -193,8 +193,8 @@ class Search {
       }
   }
 
-  // What is known already is not left to be met: asked for all at once, the places of their names
-  // come from memory at the same time instead of one after the other.
+  // Drops the transitions to known states at once.  All their slots in `visited_` are prefetched
+  // first, so that the memory accesses overlap.
   void expand(Visited::Number number, Words state, Open& open) {
     expanding_ = number;
     Transitions& out = open.out;
@@ -261,7 +261,7 @@ class Search {
     }
   }
 
-  // `path`: of a search depth first.
+  // `path` is the current path of a depth-first search, and is empty in a breadth-first search.
   void ask(std::uint64_t frontier_bytes, std::span<const Open> path) {
     if (!running_ || !limits_.go_on || progress().expanded < next_question_) return;
     next_question_ = progress().expanded + kAskEvery;
@@ -275,7 +275,7 @@ class Search {
     return std::move(result_);
   }
 
-  // Only the events on the way were kept; the states come back by taking them again.
+  // The search has kept only the events on the path, so the states are computed again from them.
   void walk_to_the_wrong_state() {
     Violation& violation = result_.violation;
     Visited::Path path = visited_.path_to(wrong_);

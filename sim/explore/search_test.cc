@@ -10,8 +10,8 @@
 namespace holdfast::explore {
 namespace {
 
-// Counters below a bound, each of which may be increased by one; all at the bound end it.  What is
-// wrong with a state is up to the test.
+// A state is a list of counters, and a transition increases one counter that is below the bound.
+// The test chooses which state is a violation.
 class Counters : public StateSpace {
  public:
   Counters(std::size_t count, std::uint32_t bound) : count_(count), bound_(bound) {}
@@ -39,7 +39,7 @@ class Counters : public StateSpace {
 };
 
 TEST(Search, MeetsEveryStateOnceInEitherOrder) {
-  // 4 counters from 0 to 6: a grid of 7^4 points, the longest way is 24 steps.
+  // Four counters from 0 to 6 form a grid of 7^4 states, whose longest path has 24 steps.
   for (const Order order : {Order::kBreadthFirst, Order::kDepthFirst}) {
     Counters space(4, 6);
     const Result result = search(space, order, {});
@@ -85,7 +85,7 @@ TEST(Search, DepthFirstFindsAWay) {
   EXPECT_EQ(walked, space.wrong);
 }
 
-// Asked in the middle, as whoever must say what was going on when the code did not return.
+// The test asks during the search, as the handler does that reports a hang of the code under test.
 TEST(Search, SaysHowItCameToTheStateItGoesOnFrom) {
   class Asked : public Counters {
    public:
@@ -130,7 +130,7 @@ TEST(Search, StopsWhenAsked) {
   }
 }
 
-// Stopped again and again, and gone on from with nothing but the closed states.
+// The search is stopped repeatedly, and each time resumed from the closed states alone.
 TEST(Search, GoesOnFromWhatWasClosed) {
   const auto space_of = [] { return Counters(5, 6); };
   auto space = space_of();
@@ -212,7 +212,7 @@ TEST(Visited, RemembersTheWay) {
   const auto first = visited.add({.high = 1, .low = 1}, Visited::kNone, 5).number;
   const auto second = visited.add({.high = 2, .low = 2}, first, 10).number;
   const auto third = visited.add({.high = 3, .low = 3}, second, 11).number;
-  // Met again by another way: the first one stays.
+  // If a state is reached again by another path, the first path is kept.
   EXPECT_FALSE(visited.add({.high = 3, .low = 3}, first, 12).fresh);
   const Visited::Path path = visited.path_to(third);
   EXPECT_EQ(path.beginning, 5u);
@@ -232,7 +232,7 @@ TEST(Fingerprint, SumsDoNotDependOnOrder) {
   const Fingerprint forward = sum();
   std::reverse(all.begin(), all.end());
   EXPECT_EQ(sum(), forward);
-  // A carry from low to high.
+  // The sum must carry from the low word to the high word.
   Fingerprint carried{.high = 0, .low = ~std::uint64_t{0}};
   carried += {.high = 0, .low = 1};
   EXPECT_EQ(carried, (Fingerprint{.high = 1, .low = 0}));

@@ -121,7 +121,7 @@ std::vector<SystemEvent> System::enabled() const {
   return all;
 }
 
-// Whichever of its variants.
+// Returns true if the event can happen now.  Its variant is not checked.
 bool System::is_enabled(const SystemEvent& event) const {
   if (is_delivery(event.kind)) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
@@ -173,7 +173,7 @@ Node System::receiver_of(const Origin& frame) const {
   return found->sent.to;
 }
 
-// They stand in the order in which they were sent.
+// `flying_` holds the frames in the order in which they were sent.
 bool System::is_next(const Flying& frame) const {
   if (bounds_.links == Links::kUnordered) return true;
   const auto first =
@@ -249,7 +249,7 @@ void System::happen(const SystemEvent& event) {
       std::erase_if(flying_, [&](const Flying& frame) { return is_cut(event, frame); });
       break;
   }
-  // Who is down has no connections.
+  // A node that is down has no connections, so the frames to it are lost.
   if (bounds_.links == Links::kConnections) {
     std::erase_if(flying_, [&](const Flying& frame) { return !machines_[frame.sent.to].life; });
   }
@@ -304,7 +304,7 @@ void System::happen_to(const SystemEvent& event) {
   take(event.node, input_of(given));
 }
 
-// The last of the past happens now.
+// Runs the step that the caller has just appended to the machine's `past`.
 void System::take(Node node, const Fingerprint& input) {
   Machine& machine = machines_[node];
   const Fingerprint before = machine.past.size() == 1
@@ -410,7 +410,7 @@ void System::fail_in(const SystemEvent& event) {
            .seen = std::move(cut.effects.seen)});
 }
 
-// Another life to which the same has happened.
+// Creates a second process in the node's current state, by replaying the steps since its boot.
 std::unique_ptr<NodeProcess> System::twin(Node node) const {
   const Machine& machine = machines_[node];
   auto life = std::make_unique<NodeProcess>(
@@ -437,7 +437,7 @@ Fingerprint System::name_of_node(Node node) const {
   return name_of_up(node, machine.lived, machine.life->state_name());
 }
 
-// A frame that does nothing now, and says that it never will.
+// A frame is dead if it has no effect now, and its receiver declares that it never will have one.
 bool System::is_dead(const Flying& frame) const {
   const bool succeeded = frame.life <= machines_[frame.origin.sender].lived.lost;
   const Losses losses = explore::losses(bounds_, budget_, succeeded);
@@ -460,7 +460,7 @@ Fingerprint System::name() const {
   for (auto frame = flying_.begin(); frame != flying_.end(); ++frame) {
     Fingerprint worth = worth_of(*frame);
     if (bounds_.links == Links::kConnections) {
-      // Of all that stand before it in its link, and it.
+      // The frame's term also covers all frames that are ahead of it on its link.
       std::optional<Fingerprint> link;
       for (auto each = flying_.begin(); each <= frame; ++each)
         if (each->has_link_of(*frame))
@@ -478,7 +478,6 @@ bool System::differs_in_frames_only(const System& before) const {
   return ruling_ == before.ruling_;
 }
 
-// Each frame of it was there before.
 bool System::lost_frames_only(const System& before) const {
   if (!differs_in_frames_only(before) || budget_ != before.budget_) return false;
   std::vector<Flying> left = before.flying_;

@@ -3,8 +3,8 @@
 namespace holdfast::explore {
 namespace {
 
-// The least of all runs of a trace: always the process with the lowest number among those whose
-// next step has everything behind it that it depends on.
+// Returns the lexicographically smallest run of the trace.  Each step goes to the process with the
+// lowest number whose next step has all its dependencies done.
 std::vector<std::uint32_t> least_run(const std::vector<Taken>& run) {
   std::vector<std::uint32_t> least;
   Steps done;

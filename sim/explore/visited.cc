@@ -13,7 +13,7 @@ constexpr std::size_t kSmallest = 1024;
 constexpr std::size_t kFullPercent = 85;
 constexpr std::size_t kGrowthPercent = 127;
 
-// So many slots before it is needed an entry is fetched.
+// grow() prefetches an entry this number of slots before it needs the entry.
 constexpr std::size_t kAhead = 16;
 
 }  // namespace
@@ -87,7 +87,7 @@ std::size_t Visited::after(std::size_t slot) const {
   return slot + 1 < index_.size() ? slot + 1 : 0;
 }
 
-// The old index and the new one are gone through in order; the entries between them are anywhere.
+// Both indexes are traversed in order, but the entries lie anywhere in memory and are prefetched.
 void Visited::grow() {
   decltype(index_) smaller(index_.size() * kGrowthPercent / 100, Slot{.number = kNone, .tag = 0});
   smaller.swap(index_);

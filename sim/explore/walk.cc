@@ -9,7 +9,7 @@
 namespace holdfast::explore {
 namespace {
 
-// One of them, to its end.
+// Takes one walk, until no event is possible or a property is violated.
 void walk_once(StateSpace& space, std::uint64_t key, Chooser& chooser, Violation& path) {
   Transitions out;
   space.initial(out);

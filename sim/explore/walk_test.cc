@@ -7,13 +7,13 @@
 namespace holdfast::explore {
 namespace {
 
-// Threads that take so many steps each, and one fault that may befall at any time.  What is wrong
-// is up to the test.
+// Each thread takes `steps` steps, and one fault may happen at any time.  The test chooses which
+// state is a violation.
 class Threads : public StateSpace {
  public:
   Threads(std::uint32_t threads, std::uint32_t steps) : threads_(threads), steps_(steps) {}
 
-  // The last word says whether the fault befell.
+  // The last word of a state says whether the fault has happened.
   void initial(Transitions& out) override { out.add(0, std::vector<std::uint32_t>(threads_ + 1)); }
 
   void successors(Words state, Transitions& out) override {
@@ -65,7 +65,8 @@ TEST(Walk, EndsWhenNothingCanHappen) {
   }
 }
 
-// One thread is through before the other begins: one of 2^30 ways, and half of all orders.
+// One thread must finish before the other begins.  That is one of 2^30 uniform walks, but half of
+// all orders of priorities.
 TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
   Threads space(2, 30);
   space.wrong = {30, 0, 1};
@@ -77,7 +78,7 @@ TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
   EXPECT_EQ(found.violation.states.size(), 32u);
 }
 
-// The other thread comes in between, exactly there: that takes a change of priorities.
+// The second thread must interrupt the first at one exact step, which takes a change of priorities.
 TEST(Walk, ByPrioritiesMeetsWhatNeedsAChange) {
   Threads space(2, 30);
   space.wrong = {17, 13, 0};

@@ -22,7 +22,7 @@ void enter_code(Activity& activity) {
   activity.is_in_code = true;
 }
 
-// The functions of an activity refer to local variables, so they are removed with these.
+// The functions of an Activity refer to local variables, so they are removed when the scope ends.
 struct ActivityScope {
   ~ActivityScope() {
     activity.is_in_code = false;
@@ -33,14 +33,15 @@ struct ActivityScope {
   Activity& activity;
 };
 
-// Passes every call on, and notes in the activity when the code under test may be running.
+// Forwards every call to another StateSpace, and notes in the Activity when the code under test may
+// be running.
 class TimedSpace final : public StateSpace {
  public:
   TimedSpace(StateSpace& space, Activity& activity) : space_(space), activity_(activity) {
     activity_.is_in_code = false;
   }
 
-  // The state whose successors were asked for last.
+  // Returns the state whose successors are being computed.
   Words expanding() const { return expanding_; }
 
   void initial(Transitions& out) override {
@@ -80,7 +81,8 @@ std::vector<FoundEvent> joined(std::vector<FoundEvent> all, const std::vector<Sy
   return all;
 }
 
-// Plays until `is_end` says so of the oracle's verdict.  False: an event is not possible.
+// Plays the events until the oracle reports a violation that `is_end` accepts.  Returns false if an
+// event is not possible.
 bool play_until(SchedulePlayer& player,
                 const std::vector<FoundEvent>& events,
                 const std::function<bool(const std::string&)>& is_end,
@@ -123,7 +125,7 @@ class Exploration {
   }
 
  private:
-  // The events of the script, and then these.
+  // Returns the events of the script, followed by `more`.
   std::vector<FoundEvent> after_script(const std::vector<EventName>& more) const {
     std::vector<EventName> names = space_.start_events();
     names.insert(names.end(), more.begin(), more.end());
@@ -171,7 +173,7 @@ class Exploration {
     return true;
   }
 
-  // `walk` is given the function that says whether to go on, and stores its violation.
+  // `walk` takes the walks, and stores any violation.  Its argument tells it whether to continue.
   template <typename Walk>
   void take_walks(const Walk& walk) {
     Result& result = explored_.result;
@@ -265,7 +267,7 @@ class Exploration {
     return after_script(result.violation.events);
   }
 
-  // Lets the reference do what the search says was done.
+  // Replays the events that the search has found on the reference engine.
   void confirm(const std::vector<FoundEvent>& events) {
     SchedulePlayer player(model_);
     const auto is_found = [&](const std::string& text) {
@@ -278,7 +280,7 @@ class Exploration {
     explored_.script_events = std::min(explored_.script_events, player.events().size());
   }
 
-  // What was not found breadth first.
+  // Only a breadth-first search finds a shortest counterexample, so all others are shortened.
   void shorten_if_long() {
     const bool shortest = options_.walks.walks == 0 && options_.order == Order::kBreadthFirst;
     if (shortest || explored_.not_deterministic || explored_.is_stuck || !explored_.agreed()) {

@@ -13,9 +13,10 @@ std::string property_of(const std::string& violation) {
   return violation.substr(0, violation.find(':'));
 }
 
-// The same event here, or nothing: the frame is not on its way.  A frame that differs in a number
-// (of a request, of a round), since its sender did less before, will do where the very one is
-// missing; that the whole still breaks the property is what counts.
+// Returns the event of `system` that matches `wanted`, or nullopt if its frame is not in flight.
+// After events were removed, a frame may differ in a request number or a round, so a frame of the
+// same size from the same sender is accepted too.  That is safe, because the shortened sequence
+// must still violate the property.
 std::optional<SystemEvent> event_here(const System& system, const PlayedEvent& wanted) {
   SystemEvent event = wanted.event;
   if (!is_delivery(event.kind)) return event;
@@ -60,7 +61,7 @@ class Shortening {
   }
 
  private:
-  // From the end, where less depends on each.
+  // The last faults are tried first, because fewer events depend on them.
   void leave_out_faults() {
     for (std::size_t i = best_.events.size(); i-- > kept_;)
       if (i < best_.events.size() && is_fault(best_.events[i].event.kind)) leave_out(i, 1);
@@ -80,7 +81,8 @@ class Shortening {
     play(events);
   }
 
-  // True: it breaks the property with fewer events than the best did, and is the best now.
+  // If the events violate the property in fewer steps than `best_`, they replace `best_`, and the
+  // result is true.
   bool play(const std::vector<PlayedEvent>& events) {
     ++best_.tried;
     System system = begin_();

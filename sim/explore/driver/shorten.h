@@ -20,7 +20,7 @@ struct PlayedEvent {
   // For a delivery: the frame (message) that was delivered.
   std::string frame;
   Node to = 0;
-  // What the event reported to the oracle, which checks the properties.
+  // The event's report to the oracle, which checks the properties.
   Observed observed;
 
   struct Post {
