@@ -17,11 +17,11 @@ struct FileHeader {
   std::uint64_t checksum;
 };
 
-// "hfevents", format 1.
+// In little-endian byte order this is the text "hfvents1"; the digit is the format.
 constexpr std::uint64_t kMagic = 0x3173746e65766668ULL;
 
 static_assert(std::is_trivially_copyable_v<EventRecord>);
-// No padding: equal records are equal bytes.
+// Records must have no padding, so that equal records have equal bytes.
 static_assert(std::has_unique_object_representations_v<EventRecord>);
 
 std::string describe(const std::optional<EventRecord>& record) {

@@ -11,7 +11,8 @@ namespace {
 
 using testing::HasSubstr;
 
-// Two nodes pass a ball; from pass `changed` on it is another ball.
+// Two nodes send a frame back and forth.  From pass number `changed` on, the frame has other
+// contents.
 void play_ball(EventSink& sink, int passes, int changed) {
   ToyNodeFactory cast;
   int number = 0;

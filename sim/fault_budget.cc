@@ -31,7 +31,7 @@ bool FaultBudget::allows(FaultKind kind, NodeId node) const {
       return (broken_disks_ | self).size() <= broken_disks_max_;
     case FaultKind::kBitFlip:
       return false;
-    // The cast is asked when the copy is to be put back.
+    // NodeFactory::may_put_back() decides about a copy later, when the copy is to be put back.
     case FaultKind::kStaleCopy:
     case FaultKind::kCut:
     case FaultKind::kIsolate:

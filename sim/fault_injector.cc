@@ -36,7 +36,7 @@ JobFate draw_job_fate(KeyedRandom key) {
           .tear = key.draw(3)};
 }
 
-// Nothing: the machine survives.
+// Returns nullopt if only the process ends, and the machine keeps its power.
 std::optional<UnsyncedData> unsynced_data_of(FaultKind kind) {
   if (kind == FaultKind::kRestart) return std::nullopt;
   if (kind == FaultKind::kCrashPrefix) return UnsyncedData::kPrefix;
@@ -54,7 +54,7 @@ CrashChoice draw_crash(FaultKind kind, KeyedRandom key) {
     choice.power = PowerLoss{*data, static_cast<UnsyncedEntries>(below(key.draw(4), 4))};
   }
   if (kind != FaultKind::kCrashInWrite) return choice;
-  // A commit is a write and a sync.
+  // A commit consists of a write and a sync, so it is cut before one of these two operations.
   choice.commit = {JobFate::Kind::kCut, below(key.draw(5), 2), choice.commit.tear};
   choice.first = Lane::kCommit;
   constexpr std::array kData{UnsyncedData::kLost, UnsyncedData::kPrefix, UnsyncedData::kTorn};
@@ -78,7 +78,7 @@ std::optional<FrameFault> trouble_of(FaultKind kind) {
   return std::nullopt;
 }
 
-// Kinds that name a target but act on its links.
+// Returns true for the kinds of faults that act on links, even if they name a node as their target.
 bool acts_on_links(FaultKind kind) {
   switch (info(kind).fault_class) {
     case FaultClass::kCuts:
@@ -188,7 +188,8 @@ bool FaultInjector::affordable(const Fault& fault, NodeId node) {
   return budget_.allows(fault.kind, node) && dispensable(fault, node);
 }
 
-// What else was lost since may have made the difference, so it is asked when the disk is lost.
+// Returns false if the fault would erase a disk that the cluster cannot spare.  A delayed wipe asks
+// again when it happens, because other disks may have been lost in the meantime.
 bool FaultInjector::dispensable(const Fault& fault, NodeId node) {
   const bool promised = options_.profile == Profile::kDefault;
   return fault.kind != FaultKind::kWipe || !promised || node_factory_.may_wipe(node);
@@ -295,7 +296,7 @@ void FaultInjector::begin_on_links(const ScheduledFault& scheduled) {
   } else if (fault.kind == FaultKind::kClog) {
     network_.clog(scheduled.links, now(), fault.arg);
   } else {
-    // Some connections notice, though nobody's process has ended.
+    // Some of the cut connections are reported as ended, although no process has ended.
     constexpr std::int64_t kNoticedPpm = 500'000;
     const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect.cut").at(identity(fault));
     for_each_link(scheduled.links, [&](NodeId from, NodeId to) {
@@ -319,7 +320,8 @@ void FaultInjector::end_on_links(const ScheduledFault& scheduled) {
   }
 }
 
-// Each member is frozen at a moment of its own in the first half and thaws at one in the second.
+// The links of each node freeze at a random time in the first half of the fault, and thaw at a
+// random time in the second half.
 void FaultInjector::begin_swizzle(const Fault& fault) {
   const KeyedRandom key = KeyedRandom(options_.seed).at("swizzle").at(identity(fault));
   const NodeSet everybody = NodeSet::first(static_cast<int>(machines_.size()));
@@ -369,7 +371,7 @@ void FaultInjector::end_on_node(ScheduledFault& scheduled) {
   if (fault.kind == K::kSlow) {
     host_.set_lag(scheduled.node, machine.lag() - Duration::nanoseconds(fault.arg));
   } else if (fault.kind == K::kPause) {
-    // A pause ends with the life it began in.
+    // A crash ends all pauses, so this fault must not end a pause of a later boot.
     if (machine.node().life() == scheduled.life && machine.paused())
       host_.end_pause(scheduled.node);
   } else {

@@ -33,7 +33,7 @@ RC_GTEST_PROP(Plan, EveryFaultReadsBackAsItWasWritten, ()) {
   RC_ASSERT(identity(*read) == identity(fault));
 }
 
-// No text whatever makes the parser abort, and what it refuses it explains.
+// No text makes the parser abort, and it explains every refusal.
 RC_GTEST_PROP(Plan, DamagedTextIsRefusedWithALineOrStillAPlan, (const Plan& plan)) {
   std::string text = save_plan(plan);
   const auto at =
@@ -182,7 +182,7 @@ TEST(Schedule, AClassSwitchedOffLeavesTheOthersAsTheyWere) {
   EXPECT_LT(fewer.size(), both.size());
 }
 
-// A list of faults taken apart in any way still runs.
+// Any list of valid faults runs to its end, so a shrinker may remove faults freely.
 RC_GTEST_PROP(Plan, AnyFaultsRunToTheEnd, ()) {
   ToyNodeFactory cast;
   cast.script.start = [](Toy& toy) {

@@ -1,4 +1,4 @@
-// A simulated world keeps the contract of the ports.
+// Runs the ports' conformance suite on a simulated world.
 
 #include "protocol/env/conformance/port_conformance.h"
 
@@ -14,7 +14,7 @@
 namespace holdfast::conformance {
 namespace {
 
-// Boots what the suite gives it.
+// Boots the process that the test suite supplies.
 class HarnessNodeFactory final : public sim::NodeFactory {
  public:
   PortsHarness::Boot boot_process;
@@ -32,7 +32,7 @@ class HarnessNodeFactory final : public sim::NodeFactory {
   bool may_wipe(NodeId) override { return false; }
 };
 
-// A world that loses nothing, but delays, reorders and lets clocks drift.
+// This world loses no frames, but it delays and reorders them, and its clocks drift.
 class WorldHarness final : public PortsHarness {
  public:
   void boot(std::uint8_t count, const Boot& boot) override {
@@ -53,7 +53,7 @@ class WorldHarness final : public PortsHarness {
 
   std::string directory(NodeId) override { return "/data"; }
 
-  // A job takes as long as was drawn for it, whatever it does.
+  // There is nothing to do, because a job's latency is drawn and does not depend on its work.
   void linger() override {}
 
   bool repeatable() const override { return true; }

@@ -7,13 +7,13 @@
 namespace holdfast::sim {
 namespace {
 
-// Rounds towards minus infinity, for a positive divisor.
+// Rounds towards minus infinity.  The divisor must be positive.
 constexpr std::int64_t floor_divide(std::int64_t a, std::int64_t by) {
   return a / by - (a % by < 0 ? 1 : 0);
 }
 
-// What a clock shows after `elapsed` nanoseconds at a constant rate.  Split in two because the
-// plain product overflows after three simulated hours.
+// Returns how far a clock with a constant drift advances in `elapsed` nanoseconds.  The product is
+// split in two, because it would overflow after three simulated hours.
 constexpr std::int64_t shown_after(std::int64_t elapsed, std::int64_t drift_ppm) {
   if (drift_ppm == 0) return elapsed;
   const std::int64_t whole = elapsed / kWhole;

@@ -1,4 +1,4 @@
-// How the fates of frames are spread.  What faults do to links is in world_link_test.cc.
+// Tests the distributions of delays and losses. world_link_test.cc tests the faults of links.
 
 #include "sim/network/sim_network.h"
 

@@ -27,7 +27,7 @@ Frame frame(std::string text) {
 
 class TwoProcesses : public testing::Test {
  protected:
-  // What the last frame that `from` sent brings to `to`.
+  // Delivers the last frame that `from` has sent to `to`, and returns the result.
   static std::optional<SimNonVoterNetwork::Heard> pass(const Outbox& from, SimNonVoterNetwork& to) {
     HOLDFAST_CHECK(SimNonVoterNetwork::carries(from.sent.back().second));
     return to.hear(from.sent.back().second);

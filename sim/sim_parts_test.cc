@@ -1,4 +1,5 @@
-// The parts a world is made of, each by itself: draws, queue, topology, clock, budget.
+// Tests each part of a world by itself: random draws, the queue, the topology, the clock and the
+// fault budget.
 
 #include <algorithm>
 #include <map>
@@ -70,7 +71,7 @@ RC_GTEST_PROP(EventQueue, PopsByTimeThenTieBreak, ()) {
       rc::gen::arbitrary<std::pair<std::uint8_t, std::uint32_t>>());
   EventQueue<std::unique_ptr<std::size_t>> queue;
   std::vector<std::pair<std::uint8_t, std::uint32_t>> sorted;
-  // Half are pushed, some popped, then the rest: slots are used again.
+  // Every third push is followed by a pop, so that the queue reuses its slots.
   std::size_t number = 0;
   for (const auto& item : items) {
     queue.push(item.first, item.second, std::make_unique<std::size_t>(number++));
@@ -99,7 +100,8 @@ TEST(Topology, SetsNameWhatIsInThem) {
 TEST(Topology, InARingEverybodyHearsAMajorityAndNoTwoTheSame) {
   for (int count = 2; count <= 7; ++count) {
     for (const RingKind kind : {RingKind::kSymmetric, RingKind::kOneWay}) {
-      if (kind == RingKind::kSymmetric && count <= 4) continue;  // cuts nothing, or too little
+      // A symmetric ring this small cuts too few links, or none.
+      if (kind == RingKind::kSymmetric && count <= 4) continue;
       for (std::uint64_t key = 0; key < 20; ++key) {
         const LinkSet cuts = ring_of_majorities_cuts(count, kind, key);
         std::vector<std::uint64_t> heard;

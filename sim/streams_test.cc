@@ -18,7 +18,7 @@ namespace {
 constexpr protocol_link::Connection::Limits kLimits{.frame_bytes_max = 100,
                                                     .queue_bytes_max = 1000};
 
-// Node 1 calls node 2.  Both have one clock, and frames travel for a millisecond or two.
+// Node 1 calls node 2.  Both share one clock, and frames travel for one or two milliseconds.
 class StreamsTest : public testing::Test, private Network {
  protected:
   struct Side {

@@ -13,8 +13,8 @@
 namespace holdfast::sim {
 namespace {
 
-// What a frame contributes to fingerprints.  A sealed frame begins with the checksum of the rest,
-// so its first eight bytes stand for all of it.
+// Returns the number that a frame adds to the fingerprint.  A sealed frame begins with the checksum
+// of its other bytes, so its first eight bytes stand for the whole frame.
 std::uint64_t digest_of(const std::string& frame) {
   if (frame.size() < 8) return hash_bytes(frame);
   std::uint64_t checksum = 0;
@@ -71,7 +71,7 @@ void World::run_step(WorldMachine& machine, Call&& call) {
   finish_step(machine);
 }
 
-// --- What will happen.
+// --- Scheduling future events.
 
 void World::at(Instant at, Action action) {
   this->at(at, NodeId{0}, std::move(action));
@@ -109,7 +109,7 @@ void World::disk_wakeup(NodeId node, std::uint64_t ticket, Duration after) {
   queue_.push_numbered(now() + after, ticket, std::move(event));
 }
 
-// --- The loop.
+// --- The event loop.
 
 RunEnd World::run_while(const std::function<bool()>& go_on) {
   stopped_ = false;
@@ -147,7 +147,8 @@ RunEnd World::run_events(std::uint64_t count) {
   return run_while([&] { return events() < last; });
 }
 
-// Chance begins anew; what is a property of a link or a clock stays.
+// Makes all further random decisions follow from a new seed.  The fixed properties of links and
+// clocks stay as they are.
 void World::rekey() {
   options_.seed = options_.rekey_seed;
   options_.rekey_at = Duration();
@@ -197,7 +198,7 @@ void World::keep_no_account(const Unaccounted& key) {
     machine.node().disk().keep_no_account(key);
 }
 
-// --- Events of the loop.
+// --- The handlers of events.
 
 bool World::deliver(QueuedEvent& event) {
   const NodeId from{event.from};
@@ -277,8 +278,8 @@ bool World::disconnect(QueuedEvent& event) {
   return true;
 }
 
-// Where frames travel by connections, the end of one shows; mostly, and about as soon as what was
-// sent before it.  A script says itself what travels.
+// A member usually notices the end of a TCP connection, about as soon as it gets the last frames
+// that were sent on it.  In a scripted run only the script decides what a member receives.
 void World::plan_disconnect(NodeId from, NodeId to, std::uint64_t key) {
   constexpr std::int64_t kUnnoticedPpm = 125'000;
   const KeyedRandom random(key);
@@ -385,7 +386,8 @@ void World::send(NodeId from, Requests::Send& send) {
 
 void World::transmit(NodeId from, NodeId to, Frame frame, Duration travel) {
   HOLDFAST_REQUIRE(exists(from) && exists(to), from, to);
-  // For the state of the link and its counters; the time drawn does not matter.
+  // send() applies the link's state and updates the counters.  The travel time that it draws is
+  // ignored.
   if (network_.send(from, to, now()).copies == 0) return;
   QueuedEvent event;
   event.kind = WorldEventKind::kDelivery;
@@ -437,7 +439,7 @@ void World::crash(NodeId id, const CrashChoice& choice) {
   ++counted_.crashes;
   note_life(choice.power ? LifeMoment::kPowerLost : LifeMoment::kKilled, id);
   if (choice.power) return node_factory_.power_failed(id);
-  // The system closes the connections of a process that ended.
+  // The operating system closes the connections of a process that has ended.
   const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect").at(id.value);
   const KeyedRandom life = ends.at(node_of(id).life());
   for (const WorldMachine& other : machines_) {
@@ -498,7 +500,7 @@ void World::heal(NodeSet core) {
   healed_ = core;
   const auto& words = core.indexes.words;
   recorder_.fold(words[0]);
-  // Small worlds keep their fingerprints.
+  // Empty words are skipped, so a small world's fingerprint does not depend on the size of NodeSet.
   for (std::size_t i = 1; i < words.size(); ++i)
     if (words[i] != 0) recorder_.fold(words[i]);
   observer_.on_heal(now(), core);

@@ -1,4 +1,4 @@
-// How fast the world itself is: five nodes that answer every frame, no judges.
+// These benchmarks measure the world alone, without judges: five nodes answer every frame.
 
 #include <memory>
 
@@ -14,7 +14,7 @@ class Ponger final : public Process {
  public:
   Ponger(NodeId node, const Ports& ports) : node_(node), ports_(ports) {}
 
-  // Keeps several frames in the air per node, as a coordinator with a window does.
+  // Keeps several frames per node in flight, as a coordinator with a window does.
   void start() override {
     for (std::uint8_t i = 1; i <= 4; ++i)
       pong(std::make_shared<const std::string>(100, 'x'), i);
@@ -87,8 +87,8 @@ void ping_pong(benchmark::State& state) {
 
 BENCHMARK(ping_pong);
 
-// Every class of background trouble draws; copies more than make up for what is lost, up to full
-// queues.
+// Every kind of random network fault is on.  Duplicates more than make up for the lost frames,
+// until the queues are full.
 void ping_pong_in_trouble(benchmark::State& state) {
   WorldOptions options = bench_options();
   options.network.tail_ppm = 1'000;

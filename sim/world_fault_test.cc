@@ -1,5 +1,5 @@
-// Every fault of processes, clocks and disks does what its line in the catalogue says, and every
-// kind is counted.
+// Every fault of processes, clocks and disks must do what kFaultCatalogue says, and must be
+// counted.
 
 #include <optional>
 #include <set>
@@ -30,7 +30,7 @@ class WorldFaultTest : public testing::Test {
   std::optional<World> world_;
 };
 
-// Appends one byte to "f" and syncs, or says why not.
+// Appends one byte to "/f" and syncs it.  Returns 0 or an errno value.
 int write_synced(Files& files) {
   std::unique_ptr<OpenFile> file;
   std::uint64_t size = 0;
@@ -59,7 +59,7 @@ TEST_F(WorldFaultTest, ARestartKeepsThePowerOn) {
 }
 
 TEST_F(WorldFaultTest, ACrashCanCutOffASuffixOfAStep) {
-  // On every step node 1 sends five frames and submits one job in their middle.
+  // In every step node 1 sends five frames, and submits one disk job between them.
   std::set<std::size_t> sent;
   std::set<bool> ran;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
@@ -248,7 +248,7 @@ TEST_F(WorldFaultTest, FaultsAimAtWhoeverPlaysTheRoleThen) {
 }
 
 TEST_F(WorldFaultTest, TheBudgetRefusesAndCounts) {
-  // The cast forbids the second.
+  // The node factory forbids the second wipe.
   const std::vector<Fault> faults{{FaultKind::kWipe, ms(10), ms(5), kOne, {}, 0},
                                   {FaultKind::kWipe, ms(30), ms(5), kTwo, {}, 0},
                                   {FaultKind::kBitFlip, ms(50), {}, kThree, {}, 0}};
@@ -281,7 +281,7 @@ TEST_F(WorldFaultTest, TheCastMayForbidAWipe) {
   EXPECT_TRUE(node_factory_.wiped_nodes.empty());
 }
 
-// A wipe waits for a step of its target; until then the others may have lost too much.
+// A wipe waits for a step of its target.  By then, the other nodes may have lost too many disks.
 TEST_F(WorldFaultTest, TheCastIsAskedAgainWhenAWipeComesTrue) {
   node_factory_.script.alarm = [](Toy& toy) { toy.ports.network.send(kTwo, frame_of("a step")); };
   node_factory_.script.start = [](Toy& toy) {
@@ -299,7 +299,7 @@ TEST_F(WorldFaultTest, TheCastIsAskedAgainWhenAWipeComesTrue) {
   EXPECT_EQ(world.counters().skipped_by_budget[catalogue_index(FaultKind::kWipe)], 1u);
 }
 
-// The catalogue is no wish list: each kind can happen, is counted, shown and ends.
+// Each kind of fault in the catalogue must begin, be counted, be reported to the observer, and end.
 TEST_F(WorldFaultTest, EveryKindOfTheCatalogueIsInjectedAndCounted) {
   for (const FaultInfo& kind : kFaultCatalogue) {
     Fault fault{.kind = kind.kind, .at = ms(20), .duration = {}, .target = {}};

@@ -1,4 +1,4 @@
-// Every fault of the network does what its line in the catalogue says.
+// Every fault of the network must do what kFaultCatalogue says.
 
 #include <optional>
 #include <set>
@@ -41,7 +41,7 @@ class WorldLinkTest : public testing::Test {
     }
   }
 
-  // The frames that arrived, in their order.
+  // Returns the frames that arrived, in the order of their arrival.
   std::vector<std::string> arrived(NodeId from, NodeId to) const {
     std::vector<std::string> texts;
     for (const ToyObserver::SeenFrame& each : observer_.frames) {
@@ -54,7 +54,7 @@ class WorldLinkTest : public testing::Test {
 
   std::size_t delivered(NodeId from, NodeId to) const { return arrived(from, to).size(); }
 
-  // Between 25 ms and 65 ms: the frames of 30, 40, 50, 60.
+  // The fault lasts from 25 ms to 65 ms, so it hits the frames sent at 30, 40, 50 and 60 ms.
   static Fault fault(FaultKind kind, Target target, Group group, std::int64_t arg) {
     return {kind, ms(25), ms(40), target, std::move(group), arg};
   }
@@ -186,7 +186,7 @@ TEST_F(WorldLinkTest, AClogMakesDelaysGrow) {
   }
   ASSERT_EQ(delays.size(), 10u);
   EXPECT_EQ(std::count(delays.begin(), delays.end(), ms(1)), 6);
-  // Sent 5, 15, 25, 35 ms into a clog of 200 %.
+  // Four frames were sent 5, 15, 25 and 35 ms after the start of a clog of 200 %.
   for (const std::int64_t extra : {10, 30, 50, 70}) {
     EXPECT_EQ(std::count(delays.begin(), delays.end(), ms(1 + extra)), 1) << extra;
   }
@@ -302,8 +302,8 @@ TEST_F(WorldLinkTest, HealingMakesTheCoreWholeAndLeavesTheRestAsItIs) {
 
 using Told = std::set<std::pair<int, int>>;
 
-// Who is told of whom, {of, to}, in a world of three nodes with this seed to which `happens` is
-// done.
+// Applies `happens` to a world of three nodes.  Returns a pair {from, to} for each node `to` that
+// is told that its connection from `from` has ended.
 Told told_in(std::uint64_t seed, const std::function<void(World&)>& happens) {
   Told told;
   ToyNodeFactory cast;
@@ -318,7 +318,7 @@ Told told_in(std::uint64_t seed, const std::function<void(World&)>& happens) {
   return told;
 }
 
-// In any of the worlds with the first so many seeds.
+// Returns the union of told_in() for the seeds 1 to `seeds`.
 Told told(std::uint64_t seeds, const std::function<void(World&)>& happens) {
   Told all;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed)

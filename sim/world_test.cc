@@ -248,8 +248,8 @@ TEST_F(WorldTest, EveryLifeDrawsAnewAndStreamsDoNotDisturbEachOther) {
   EXPECT_EQ(backoffs[0], backoffs[2]);
 }
 
-// Nodes that gossip with random peers, write to their disks and set alarms: enough traffic for
-// every class of fault to bite.
+// The nodes send to random peers, write to their disks and set alarms, so that every class of fault
+// has an effect.
 ToyScript chatter() {
   ToyScript script;
   const auto talk = [](Toy& toy) {
@@ -303,7 +303,7 @@ TEST(WorldDeterminismTest, TheSameSeedGivesTheSameFingerprintAndOthersDiffer) {
   EXPECT_EQ(std::unique(prints.begin(), prints.end()), prints.end());
 }
 
-// The same up to the moment, another run from there, and each of them always the same.
+// A new seed changes the run only from `rekey_at` on, and each such run is repeatable.
 TEST(WorldDeterminismTest, ChanceCanBeDrawnAnewFromAMomentOn) {
   const auto play = [](Duration rekey_at, std::uint64_t rekey_seed) {
     ToyNodeFactory cast;

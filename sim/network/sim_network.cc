@@ -13,7 +13,7 @@
 namespace holdfast::sim {
 namespace {
 
-// Longer than any run; keeps sums of drawn delays far from the end of the clock.
+// This limit is longer than any run, and keeps sums of random delays from overflowing the clock.
 constexpr Duration kLongestTravel = Duration::seconds(86'400);
 
 Duration clamp_travel(Duration travel) {
@@ -35,7 +35,8 @@ SimNetwork::SimNetwork(const NetworkOptions& options, std::uint64_t seed, int no
 // A link's key does not depend on how many nodes there are.
 template <typename Visit>
 void SimNetwork::for_each_key(std::uint64_t seed, Visit visit) {
-  // The first are as they were when worlds had no more.
+  // The links among the first eight nodes have their own numbering, so that existing seeds and plan
+  // files keep their runs.
   constexpr std::size_t kFirst = 8;
   const KeyedRandom network = KeyedRandom(seed).at("network");
   for (std::size_t from = 0; from < width_; ++from) {
@@ -198,7 +199,8 @@ void SimNetwork::release(NodeId from, NodeId to, Instant now, std::vector<Releas
     const Duration after = options_.release_shuffled != 0
                                ? uniform(key.draw(number), Duration(), spread)
                                : spread / count * i;
-    // In order also where the spread is too short to tell frames apart.
+    // The tie-break keeps the frames in order even if the spread is too short to give each its own
+    // time.
     const std::uint32_t tie_break = options_.release_shuffled != 0
                                         ? static_cast<std::uint32_t>(key.draw(~number))
                                         : static_cast<std::uint32_t>(i);
@@ -256,8 +258,7 @@ Frame damaged(const Frame& frame, std::uint64_t key) {
     bytes->resize(below(random.draw(2), bytes->size()));
     return bytes;
   }
-  // Distinct bytes would be needed to rule out that flips undo each other; one bit each in
-  // different places of the byte order does it: flips at rising offsets.
+  // The bits are flipped at rising offsets, so that two flips cannot undo each other.
   std::uint64_t offset = below(random.draw(3), bytes->size());
   const std::uint64_t flips = 1 + below(random.draw(4), 3);
   for (std::uint64_t i = 0; i < flips && offset < bytes->size(); ++i) {

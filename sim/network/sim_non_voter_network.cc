@@ -18,13 +18,14 @@ struct Head {
   std::uint64_t number;
   std::uint8_t caller;
   std::uint8_t sender;
-  // Of the sender: no two lives say the same, so that a frame tells which connection carried it.
+  // The sender's boot count.  It makes the frames of different boots differ, so that a frame's
+  // bytes identify the connection that carried it.
   std::uint16_t life;
 };
 
 constexpr std::size_t kHeadBytes = kFramePrefix.size() + sizeof(Head);
 
-// Requires: it is long enough.
+// Requires: the frame has at least kHeadBytes bytes.
 Head head_of(std::string_view frame) {
   Head head;
   std::memcpy(&head, frame.data() + kFramePrefix.size(), sizeof(head));
@@ -50,7 +51,7 @@ void SimNonVoterNetwork::send(ConnectionId line, Frame frame) {
   if (at == ends_.end()) return;
   const End& end = at->second;
   Head head;
-  // Also the bytes between its fields.
+  // memset() also clears the padding, which becomes part of the frame.
   std::memset(&head, 0, sizeof(head));
   head.number = end.number;
   head.caller = end.caller.value;
@@ -80,8 +81,9 @@ bool SimNonVoterNetwork::is_over(const Frame& frame) const {
   return head.caller == self_.value && find({head.caller}, head.number) == ends_.end();
 }
 
-// Nobody hears that a caller has hung up, so a caller that keeps trying leaves thousands of ends
-// here.  Those in use are among the newest or the oldest.
+// A node is not told when a caller hangs up, so a caller that keeps trying leaves thousands of
+// entries in `ends_`.  The entries in use are among the newest or the oldest, so the search begins
+// at both ends.
 std::map<ConnectionId, SimNonVoterNetwork::End>::const_iterator SimNonVoterNetwork::find(
     NodeId caller, std::uint64_t number) const {
   const auto is_it = [&](const End& end) { return end.caller == caller && end.number == number; };

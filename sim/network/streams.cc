@@ -15,13 +15,13 @@ namespace holdfast::sim {
 namespace {
 
 constexpr std::uint32_t kMagic = 0x6d727473;
-// Segments that a receiver takes beyond those it has handed over.
+// A receiver accepts this number of segments beyond the last one that it has passed to its reader.
 constexpr std::uint32_t kWindow = 16;
 constexpr Duration kResendMin = Duration::milliseconds(30);
 constexpr Duration kResendMax = Duration::milliseconds(200);
-// An idle connection asks whether the other side is still there.
+// After this time, an idle connection asks whether the other side is still there.
 constexpr Duration kProbeAfter = Duration::milliseconds(700);
-// Where the number of a stream has the port.
+// A stream's id holds the port from this bit on.
 constexpr int kPortShift = 24;
 
 }  // namespace
@@ -29,24 +29,26 @@ constexpr int kPortShift = 24;
 enum class SegmentKind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
 
 struct Streams::Head {
-  // Of all that follows; first, where the world looks for one.
+  // The checksum of the rest of the frame.  It comes first, because World hashes a frame by its
+  // first eight bytes.
   std::uint64_t sum = 0;
   std::uint32_t magic = kMagic;
   SegmentKind kind = SegmentKind::kAck;
   std::uint16_t sender = 0;
   std::uint64_t stream = 0;
-  // Of the process that was called; 0: not known yet.
+  // The boot count of the process that was called, or 0 if that is not known yet.
   std::uint32_t life = 0;
-  // kAck: of the first segment that is missing.  Else: of this one.
+  // The number of this segment or, for kAck, of the first segment that is missing.
   std::uint32_t number = 0;
-  // As in TCP, data acknowledges too: a request never overtakes the news that a reply was read.
+  // As in TCP, a data segment also acknowledges, so that a request never overtakes the
+  // acknowledgement of the previous reply.
   std::uint64_t received = 0;
 };
 
 class Streams::End final : public protocol_link::Connection,
                            public std::enable_shared_from_this<End> {
  public:
-  // `life`: of the process that was called, if that is this one.
+  // `life` is this process's boot count if it accepts the connection, and 0 if it dials.
   End(Streams& streams, NodeId other, std::uint64_t stream, std::uint32_t life)
       : streams_(streams),
         other_(other),
@@ -119,7 +121,8 @@ class Streams::End final : public protocol_link::Connection,
       life_ = head.life;
       if (events_.connected) events_.connected();
     }
-    // A later life of the other side has taken a late copy of the call.
+    // A different `life` means that the other side has restarted, and has accepted a late duplicate
+    // of the connection request.
     if (is_over_ || life_ == 0 || (head.kind != SegmentKind::kOpen && head.life != life_)) return;
     heard_ = streams_.loop_.now();
     if (head.kind == SegmentKind::kAck) return acknowledged(head.number);
@@ -159,7 +162,7 @@ class Streams::End final : public protocol_link::Connection,
         payload);
   }
 
-  // Null: the end of the stream.
+  // A null frame marks the end of the stream.
   void push(Frame frame) {
     const bool was_idle = out_.empty();
     out_.push_back(std::move(frame));
@@ -234,12 +237,14 @@ class Streams::End final : public protocol_link::Connection,
   bool reads_ = false;
   bool is_finishing_ = false;
   bool is_over_ = false;
-  // Not acknowledged: the first has the number `first_`, and `sent_` of them are on their way.
+  // The segments that are not acknowledged yet.  The first has the number `first_`, and `sent_` of
+  // them are in flight.
   std::deque<Frame> out_;
   std::uint32_t first_ = 0;
   std::size_t sent_ = 0;
   std::size_t queued_ = 0;
-  // Not handed over, by number.  All below `received_` have come.
+  // The segments that the reader has not taken yet, by number.  All segments below `received_` have
+  // arrived.
   std::map<std::uint32_t, Frame> in_;
   std::uint32_t received_ = 0;
   std::uint32_t handed_over_ = 0;

@@ -7,7 +7,7 @@
 namespace holdfast::sim {
 namespace {
 
-// One seed's draws for knobs, each keyed by the name of what it decides.
+// Draws the settings of one seed.  Each draw is keyed by the name of its setting.
 class Knobs {
  public:
   explicit Knobs(std::uint64_t seed) : random_(KeyedRandom(seed).at("options")) {}
@@ -26,7 +26,7 @@ class Knobs {
     return log_uniform(draw(name), from, to);
   }
 
-  // 0 in a share of seeds, so that the whole class is missing there.
+  // Returns 0 for a share of the seeds, so that these seeds lack the feature entirely.
   std::int64_t number_or_off(std::string_view name,
                              std::int64_t off_ppm,
                              std::int64_t from,
@@ -106,7 +106,7 @@ Style draw_style(const Knobs& knobs) {
 ScheduleOptions draw_schedule(const Knobs& knobs, Profile profile, Duration length) {
   ScheduleOptions schedule;
   schedule.style = draw_style(knobs);
-  // From a couple of faults per class to a few dozen in the run.
+  // A run gets between two and about thirty faults of each class.
   const auto every = [&](std::string_view name, std::int64_t off_ppm) {
     return knobs.time_or_off(name, off_ppm, length / 30, length / 2);
   };

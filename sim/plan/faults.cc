@@ -23,7 +23,8 @@ constexpr bool kSudden = false;
 constexpr std::int64_t kHour = 3'600'000'000'000;
 constexpr std::int64_t kMillion = 1'000'000;
 
-// The sets of small worlds as one word each: seeds and plans of 0.1.0 have fingerprints of that.
+// A set of a small world is hashed as a single word, because the fingerprints of seeds and plan
+// files from release 0.1.0 depend on that.
 std::uint64_t digest(const Group& group) {
   constexpr unsigned kSmall = 8;
   const ByteSet& nodes = group.nodes.indexes;
@@ -50,7 +51,7 @@ bool has_loop(const LinkSet& links) {
   return found;
 }
 
-// What of `group` a kind of fault makes nothing of.
+// Returns true if `group` sets a field that this kind of fault does not use.
 bool is_foreign(const Group& group, GroupMeaning meaning) {
   return (meaning != GroupMeaning::kNodes && !group.nodes.empty()) ||
          (meaning != GroupMeaning::kLinks && !group.links.empty()) ||

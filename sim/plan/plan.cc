@@ -23,7 +23,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
 }
 
-// Cuts the first word off `text`.
+// Removes the first word from `text` and returns it.
 std::string_view take_word(std::string_view& text) {
   text = trimmed(text);
   const std::string_view word = text.substr(0, text.find_first_of(kBlanks));
@@ -42,7 +42,7 @@ std::string all_kinds() {
   return text;
 }
 
-// Parses one field of a fault into it.  Returns what is wrong, or nothing.
+// Parses one field into `fault`.  Returns an error message, or an empty string.
 std::string parse_field(std::string_view name, std::string_view value, Fault& fault) {
   const FaultInfo& kind = info(fault.kind);
   const auto bad = [&](std::string_view use) {
@@ -80,10 +80,10 @@ bool is_plain_line(std::string_view text) {
   return text == trimmed(text) && text.find('\n') == std::string_view::npos;
 }
 
-// The items of a plan, as its lines come.
+// Builds a plan from the lines of a plan file, one line at a time.
 class PlanParser {
  public:
-  // What is wrong with the line, or nothing.
+  // Returns an error message, or an empty string if the line is valid.
   std::string take(std::string_view line);
 
   tl::expected<Plan, std::string> finish();
@@ -150,7 +150,7 @@ tl::expected<Plan, std::string> PlanParser::finish() {
   const std::string problem = validate(plan_.world);
   if (!problem.empty()) return Error("options: " + problem);
   for (const Fault& fault : plan_.faults) {
-    // Loose: a node that is not there any more is nobody's fault.
+    // The check allows any node id, so that a plan stays valid when its number of nodes is reduced.
     const std::string wrong = validate(fault, kMaxNodes);
     if (!wrong.empty()) return Error("fault " + quoted(to_string(fault)) + ": " + wrong);
   }

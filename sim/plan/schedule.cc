@@ -75,7 +75,7 @@ std::span<const WeightedKind> kinds_of(FaultClass fault_class) {
   HOLDFAST_UNREACHABLE("a fault class without kinds");
 }
 
-// What the draws of one fault decide; each has a counter of its own under the fault's key.
+// Each random decision about a fault uses its own counter under the fault's key.
 enum Decision : std::uint64_t {
   kGap,
   kKind,
@@ -132,7 +132,7 @@ Target Drawing::draw_target(KeyedRandom key) const {
   return static_cast<Role>(weighted(key.draw(kWho), kWeights));
 }
 
-// One to all but one nodes; small sets are as likely as large ones.
+// Draws at least one node, and at most all but one.  Small sets are as likely as large ones.
 NodeSet Drawing::draw_side(KeyedRandom key) const {
   if (nodes() == 1) return NodeSet::first(1);
   const KeyedRandom members = key.at(kGroup);
@@ -148,7 +148,7 @@ NodeSet Drawing::draw_side(KeyedRandom key) const {
 LinkSet Drawing::draw_held_links(KeyedRandom key) const {
   const NodeSet everybody = NodeSet::first(nodes());
   const KeyedRandom links = key.at(kGroup);
-  // A structured mask now and then: one node that is not heard, or hears nobody.
+  // A quarter of the draws select all links from one node, or all links to one node.
   const std::uint64_t shape = below(links.draw(), 8);
   const NodeSet one = NodeSet::of(node_at(static_cast<unsigned>(below(links.draw(1), nodes()))));
   if (shape == 0) return links_from_to(one, everybody);
@@ -168,7 +168,7 @@ Group Drawing::draw_group(const FaultInfo& kind, KeyedRandom key) const {
     case GroupMeaning::kKey:
       return {.key = key.draw(kGroup)};
     case GroupMeaning::kNodes: {
-      // Links of one node: half the time all of them.
+      // Half of the faults on one node's links affect all of its links, which an empty group means.
       const bool everybody = kind.targeted && kind.kind != K::kBridge;
       if (everybody && chance(key.draw(kMode), 500'000)) return {};
       return {.nodes = draw_side(key)};
@@ -194,7 +194,8 @@ std::int64_t Drawing::draw_arg(const FaultInfo& kind, KeyedRandom key) const {
     case ArgMeaning::kDirection:
       return uniform(key.draw(kArg), 0, 2);
     case ArgMeaning::kVariant:
-      // The two-way ring of three or fewer nodes cuts nothing.
+      // With three or fewer nodes the symmetric ring would cut no link, so the one-way ring is
+      // used.
       return nodes() <= 3 ? 1 : uniform(key.draw(kArg), 0, 1);
     case ArgMeaning::kCount:
       if (kind.kind == K::kDiskFull) return log_uniform(key.draw(kArg), 1, 100'000);
@@ -222,13 +223,14 @@ Fault Drawing::draw_fault(FaultKind kind, Duration at, KeyedRandom key) const {
   return fault;
 }
 
-// Now and then the power fails for everybody at once.
+// Some crashes hit all machines at the same time.
 void Drawing::add_crash(Fault fault, KeyedRandom key) {
   if (chance(key.draw(kMode), options_.schedule.step_cut_ppm)) {
     fault.arg = log_uniform(key.draw(kArg), 1, 32);
   }
   if (!chance(key.draw(kLead), 70'000)) {
-    // Most of the time a disk is idle, and a power failure then finds no unsynced data.
+    // A disk is idle most of the time, and a power failure then finds no unsynced data.  So some
+    // crashes wait for a write.
     if (fault.kind != FaultKind::kRestart && chance(key.draw(kInWrite), 300'000)) {
       fault.kind = FaultKind::kCrashInWrite;
       fault.arg = 0;
@@ -242,7 +244,8 @@ void Drawing::add_crash(Fault fault, KeyedRandom key) {
   }
 }
 
-// A lost disk alone shows little; what a surviving coordinator of before sends late does.
+// A lost disk alone finds few bugs; it takes late frames of the old coordinator too.  So most wipes
+// come with a freeze or a pause of the coordinator.
 void Drawing::add_wipe(const Fault& fault, KeyedRandom key) {
   faults_.push_back(fault);
   if (!chance(key.draw(kMode), 600'000)) return;
@@ -280,8 +283,8 @@ void Drawing::draw_class(FaultClass fault_class, Duration every) {
   }
 }
 
-// A phase ends by time.  Heartbeats never let the world go quiet, an operation may need the links
-// that are held, and a phase that holds all links delivers nothing to count.
+// A phase ends after a drawn time, because other conditions might never hold: heartbeats keep the
+// world busy, an operation may need the frozen links, and no frame arrives if all links are frozen.
 void Drawing::draw_phases() {
   const Duration mean = options_.schedule.phase_length;
   Duration at;
@@ -313,7 +316,7 @@ std::vector<Fault> Drawing::all() {
   const bool frozen = schedule.style == Style::kFrozen || schedule.style == Style::kMixed;
   const bool phases = schedule.style == Style::kPhases || schedule.style == Style::kMixed;
   if (phases) draw_phases();
-  // Phases need quiet links; frozen links need many freezes and little else on the network.
+  // The style kPhases has no other network faults, and the frozen styles have many freezes.
   const bool only_phases = schedule.style == Style::kPhases;
   const Duration freezes = frozen ? options_.length / 25 : schedule.freezes_every;
   draw_class(FaultClass::kCuts, only_phases ? Duration() : schedule.cuts_every);

@@ -17,7 +17,7 @@ struct Unit {
   std::int64_t ns;
 };
 
-// From the largest; a suffix is matched as a whole, so "s" never eats the end of "ms".
+// The largest unit comes first.  A suffix is matched as a whole, so "s" never matches in "ms".
 constexpr Unit kUnits[] = {{"s", 1'000'000'000}, {"ms", 1'000'000}, {"us", 1'000}, {"ns", 1}};
 
 template <typename Integer>
@@ -34,7 +34,7 @@ std::string hexadecimal(std::uint64_t value) {
   return "0x" + std::string(digits, end);
 }
 
-// Calls visit(item) for each of the items between commas; false as soon as it returns false.
+// Calls visit(item) for each item of a comma-separated list.  Returns false as soon as a call does.
 template <typename Visit>
 bool split_at_commas(std::string_view text, Visit&& visit) {
   while (true) {

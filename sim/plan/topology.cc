@@ -75,7 +75,7 @@ std::array<NodeId, kMaxNodes> drawn_order(int count, std::uint64_t key) {
 LinkSet ring_of_majorities_cuts(int count, RingKind kind, std::uint64_t key) {
   HOLDFAST_REQUIRE(count >= 1 && count <= kMaxNodes, count);
   const std::array<NodeId, kMaxNodes> order = drawn_order(count, key);
-  const int others = count / 2;  // heard by each node, to make a majority with itself
+  const int others = count / 2;  // Each node must hear this many others to see a majority.
   LinkSet cuts;
   for (int hearer = 0; hearer < count; ++hearer) {
     for (int distance = 1; distance < count; ++distance) {
