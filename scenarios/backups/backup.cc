@@ -14,7 +14,7 @@ namespace {
 
 using protocol_client::ReadEntry;
 
-// No machine of a run gives this number to its keys.
+// The client number in the keys of restored entries.  No machine of a run uses this number.
 constexpr std::uint64_t kFormerClient = 1000;
 
 Retention draw_retention(const sim::KeyedRandom& key, const protocol_client::BackupRange& range) {
@@ -52,7 +52,7 @@ Backup draw_backup(std::uint64_t seed, Position begin, std::int64_t entries, std
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("backup");
   const std::int64_t without_time = sim::uniform(key.draw(0), 0, entries / 2);
   Backup backup;
-  // No entry ever lies at position 0.
+  // The first entry lies above `begin`, because position 0 never holds an entry.
   Position last = begin;
   for (std::int64_t i = 0; i < entries; ++i) {
     const auto number = static_cast<std::uint64_t>(i);
@@ -107,7 +107,7 @@ std::string check_restore(const Backup& backup, const NodeOptions& member) {
   if ((list ? list->retention : Retention()) != promised_retention(backup.range))
     return wrong("its limits and holds are not those of the backup");
   Access access = list ? list->access : Access();
-  // A restore may add this hold, with an owner.
+  // A restore may add the hold "restored" with an owner, which the backup does not have.
   if (!backup.range.access.owners.contains("restored")) access.owners.erase("restored");
   if (access != backup.range.access)
     return wrong("its roles, owners and authors are not those of the backup");
@@ -125,7 +125,8 @@ std::string difference_from(const Backup& backup, const ReadEntry& entry) {
     return name + " has an entry, but the backup has none there";
   if (*kept->bytes != *entry.bytes || kept->key != entry.key)
     return name + " has other bytes or another key than in the backup";
-  // Times never decrease in a restored log, but they may among the votes that a rescue takes.
+  // A restore raises a time that is below an earlier entry's time.  Such times can occur among the
+  // votes that a rescue collects.
   const auto has_this_time = [&](const ReadEntry& each) { return each.time_ms == entry.time_ms; };
   const bool is_raised =
       entry.time_ms > kept->time_ms && std::any_of(backup.entries.begin(), kept, has_this_time);

@@ -20,10 +20,10 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr std::size_t kScrubBytes = 2 << 10;
-// The last bytes of a block of a MANIFEST may be unused.
+// Bits are flipped only in this many bytes of a MANIFEST, because the end of a block may be unused.
 constexpr std::size_t kUsedManifestBytes = 32'000;
 
-// A machine with a copy of the files, as a killed process leaves them.
+// A private file system with a copy of a member's files, as a killed process would leave them.
 class AuditedCopy {
  public:
   AuditedCopy(const sim::FileSystemImage& image, std::string directory)
@@ -48,7 +48,7 @@ class AuditedCopy {
            storage::Severity::kNote;
   }
 
-  // The path of the file with the highest number among those whose name has `part`.
+  // Returns the path of the highest-numbered file whose name contains `part`.
   std::string newest(std::string_view part) const {
     std::vector<std::string> names;
     HOLDFAST_CHECK(files_.list(directory_, &names) == sim::FileError::kNone);
@@ -63,7 +63,7 @@ class AuditedCopy {
     return storage::scan_log_file(env, log, scan).ok() ? scan.intact_bytes : 0;
   }
 
-  // Changes of these bytes are changes on the device.
+  // Changing the returned bytes changes the file, as damage to the device would.
   std::string& bytes(const std::string& path) { return files_.find(path)->bytes; }
 
   void finish_compactions() { port_.drain(); }
@@ -87,7 +87,8 @@ AuditFinding against_stored(std::string text) {
   return {&properties::kStored, std::move(text)};
 }
 
-// Flips a bit that a checksum or the store's memory covers.  Returns the file, if there is one.
+// Flips a bit that a checksum or the store's memory covers.  Returns the damaged file, or nullopt
+// if there is no file of the chosen kind.
 std::optional<std::string> flip_used_bit(AuditedCopy& copy, std::uint64_t key) {
   constexpr std::array<std::string_view, 6> kKinds = {
       ".ldb", ".ldb", ".ldb", ".log", "MANIFEST", "CURRENT"};
@@ -103,7 +104,7 @@ std::optional<std::string> flip_used_bit(AuditedCopy& copy, std::uint64_t key) {
   return path;
 }
 
-// Returns false if the round finds damage.
+// Runs one whole round of the scrub.  Returns false if the scrub finds damage.
 bool scrub_all(ReplicaStore& store, Position end) {
   while (true) {
     const auto scrubbed = store.scrub(end, kScrubBytes);
@@ -114,7 +115,7 @@ bool scrub_all(ReplicaStore& store, Position end) {
 std::optional<AuditFinding> audit_scrub(AuditedCopy& copy,
                                         const Restored& restored,
                                         std::uint64_t key) {
-  // The start has left the write-ahead log empty.
+  // Opening the store has left the write-ahead log empty, so this write gives it bytes to damage.
   const auto written = copy.store().write(
       {.metadata = restored.metadata, .actions = {}, .count = restored.metadata.count});
   if (!written) return against_stored(written.error().text);
@@ -174,7 +175,7 @@ std::optional<AuditFinding> audit_last_write(const sim::FileSystemImage& files,
   // The file is cut, or its end is overwritten with zeros or with other bytes.
   bytes.resize(last - last % storage::kLogPageBytes);
   if (key % 3 != 0) bytes.resize(size, key % 3 == 1 ? '\0' : 'x');
-  // The page may have held only zeros of a batch.
+  // If the page held only zeros of a batch, no data is lost and there is nothing to detect.
   if (copy.intact_bytes(log) == written) return std::nullopt;
   const bool checks = mix(key, 1) % 4 == 0;
   if (checks ? !copy.passes_check() : !copy.open()) return std::nullopt;

@@ -17,7 +17,7 @@ namespace {
 using storage::Certainty;
 using storage::Rescue;
 
-// A coordinator has at most so many positions in flight.
+// A coordinator never has more positions in flight than this.
 constexpr std::uint64_t kPositionsAhead = 2000;
 
 class RecordsInMemory final : public storage::SurvivorRecords {
@@ -56,7 +56,8 @@ std::string compare(const storage::Inspection& seen,
   return agrees ? "" : "`holdfast check` and `holdfast rescue read` find different contents";
 }
 
-// If a disk has a record of a later list, the rescue may keep more than the newest adopted one.
+// The rescue must keep the limits and holds of the newest adopted list.  If a disk has a record of
+// a later list, the rescue may keep more, and nothing is checked.
 std::string check_retention(const std::vector<storage::Survivor>& survivors,
                             const Retention& kept) {
   MemberList newest;
@@ -118,7 +119,7 @@ void Rescuer::add(NodeId machine, const sim::FileSystemImage& files, const std::
 
 void Rescuer::add(NodeId machine, Disk disk) {
   disk.survivor.name = "node " + std::to_string(int{machine.value});
-  // In production the founders are in a file beside the log, which only founders have.
+  // In production the founders' ids are in a file beside the log, and only founders have that file.
   if (founder_.membership.founders().contains(machine))
     disk.survivor.founders = founder_.membership.founders().members;
   disks_.push_back(std::move(disk));
@@ -166,7 +167,7 @@ RescueCheck Rescuer::merge() const {
   return check;
 }
 
-// Nothing that any disk has learned is missing, or called uncertain.
+// Checks that the rescue keeps every value that any disk has learned, and calls it certain.
 std::string Rescuer::check_learned(const Rescue& rescue, const Merged& merged) const {
   for (const Disk& disk : disks_) {
     for (const Action& record : disk.records) {
@@ -182,7 +183,8 @@ std::string Rescuer::check_learned(const Rescue& rescue, const Merged& merged) c
   return "";
 }
 
-// Everything that is called certain was chosen, and everything else is called uncertain.
+// Checks that each value that the rescue calls certain was chosen, and that its report lists all
+// other positions as uncertain.
 std::string Rescuer::check_certain(const Rescue& rescue, const Merged& merged) const {
   if (rescue.begin() > std::max(chosen_.truncated(), first_))
     return "it begins at " + position_text(rescue.begin()) + ", which no truncation has reached";
@@ -213,7 +215,7 @@ std::optional<Position> Rescuer::first_lost(const Rescue& rescue, const Merged& 
   for (Position p = std::max({rescue.begin(), chosen_.forgotten(), first_}); p <= last;
        p = p.next()) {
     if (!chosen_.decided(p)) continue;
-    // What a client never sees may as well be missing.
+    // A missing position counts as a NOP, because a client never sees the difference.
     const auto at = merged.find(p);
     if (!chosen_.chosen(p, (at == merged.end() ? Value::nop() : at->second.value).digest()))
       return p;

@@ -24,7 +24,7 @@ struct RescueCheck {
   std::string wrong;
   // False if the disks were empty.
   bool has_merged = false;
-  // What the rescue has said: that the disks are a quorum, and that no entry can be missing.
+  // The rescue's own claims: that the disks are a quorum, and that no entry can be missing.
   bool has_quorum = false;
   bool is_complete = false;
   // True if a chosen entry is missing or replaced.
