@@ -29,7 +29,7 @@ std::string calibration_name(const testing::TestParamInfo<Calibration>& info) {
   return name;
 }
 
-// The slow one is left to calibrate_figures.
+// The slowest calibration is left to the test calibrate_figures.
 std::vector<Calibration> quick_ones() {
   std::vector<Calibration> quick;
   for (const Calibration& calibration : calibrations())
@@ -51,18 +51,18 @@ TEST(Orders, AgreeOnAllStates) {
   EXPECT_EQ(automata.executions(), 916u);
 }
 
-// With two servers that know nothing of each other a client does not find what it wrote.
+// With two servers that know nothing of each other, a client may not read what it wrote.
 TEST(Judges, FindThatTwoCopiesAreNoRegister) {
   const RegisterSystem system = single_copy_register(2, 2);
   explore::Automata automata(*system.behaviour, *system.judge);
   const explore::Result result = search(automata, explore::Order::kBreadthFirst, {});
   ASSERT_EQ(result.ending, explore::Ending::kViolation);
   EXPECT_EQ(result.violation.text, "no order of the operations explains what clients were told");
-  // Put, its answer, Get, its answer.
+  // The events are the Put, its answer, the Get, and its answer.
   EXPECT_EQ(result.violation.events.size(), 4u);
 }
 
-// Orbits have as many members as there are states, in all.
+// The symmetry merges the 599 states into 77 orbits.
 TEST(Symmetry, OrbitsCoverAllStates) {
   ConsensusModel model{.acceptors = 3, .values = 2, .ballots = 2, .symmetric = true};
   const std::vector<Renaming> renamings = renamings_of(model);
@@ -78,7 +78,7 @@ TEST(Voting, RefusesWhatCouldGoWrong) {
   EXPECT_EQ(voting.raise(0, 1), std::nullopt);
   EXPECT_EQ(voting.raise(0, 1), "ballot 1 is not above 1");
   EXPECT_EQ(voting.vote(0, 0, 7), "it will not vote below ballot 1");
-  // Nobody else has promised anything.
+  // No other acceptor has promised anything yet.
   const std::string unsafe =
       "no quorum shows that no other value can have been chosen in a lower ballot";
   EXPECT_EQ(voting.vote(0, 1, 7), unsafe);
@@ -89,7 +89,7 @@ TEST(Voting, RefusesWhatCouldGoWrong) {
   EXPECT_TRUE(voting.chosen().empty());
   EXPECT_EQ(voting.vote(1, 1, 7), std::nullopt);
   EXPECT_EQ(voting.chosen(), std::vector<Voting::Value>{7});
-  // Every quorum of a higher ballot has one that voted for 7.
+  // Every quorum of a higher ballot includes an acceptor that voted for 7.
   EXPECT_EQ(voting.raise(2, 2), std::nullopt);
   EXPECT_EQ(voting.raise(1, 2), std::nullopt);
   EXPECT_EQ(voting.vote(2, 2, 8), unsafe);

@@ -117,7 +117,8 @@ void add_services(std::vector<Calibration>& all) {
   }
 }
 
-// Ballots and figures of a specification; the orbits are those under names of acceptors and values.
+// The expected counts for one specification with `ballots` ballots.  `orbits` counts states that
+// differ only in the names of acceptors and values as one state.
 struct SpecificationRow {
   std::uint32_t ballots;
   Figures plain;

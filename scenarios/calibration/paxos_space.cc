@@ -9,10 +9,10 @@ namespace {
 using explore::Transitions;
 using explore::Words;
 
-// A state, with numbers that are 0 for "none" and else one more than what they say.
+// In the numbers of a state, 0 means "none", and a ballot or value n is stored as n + 1.
 //
-// An acceptor answers a ballot's 1a once, since it answers only if the ballot is above its highest;
-// and a ballot has one 2a.  So messages fit into tables.
+// The messages fit into tables that are indexed by ballot.  A ballot has only one 2a message, and
+// an acceptor answers a ballot's 1a only once, because the ballot must be above its highest one.
 struct Promise {
   std::uint32_t sent = 0;
   std::uint32_t vote_ballot = 0;
@@ -23,17 +23,17 @@ struct Acceptor {
   std::uint32_t max_ballot = 0;
   std::uint32_t vote_ballot = 0;
   std::uint32_t vote_value = 0;
-  std::vector<Promise> promises;     // its 1b, by ballot
-  std::vector<std::uint32_t> votes;  // the value of its 2b, by ballot
+  std::vector<Promise> promises;     // The acceptor's 1b message for each ballot.
+  std::vector<std::uint32_t> votes;  // The value of its 2b message for each ballot.
 };
 
 struct State {
-  std::vector<std::uint32_t> asked;     // by ballot: whether its 1a was sent
-  std::vector<std::uint32_t> proposed;  // by ballot: the value of its 2a
+  std::vector<std::uint32_t> asked;     // For each ballot, 1 if its 1a message was sent.
+  std::vector<std::uint32_t> proposed;  // For each ballot, the value of its 2a message.
   std::vector<Acceptor> acceptors;
 };
 
-// Reads the words of a state, or writes them: `word(w)` is called for each, in one order.
+// Calls `word` for each word of the state, in a fixed order, so that `word` can read or write it.
 template <typename Word>
 void visit(State& state, const Word& word) {
   for (std::uint32_t& each : state.asked)
@@ -104,7 +104,7 @@ class Actions {
 
   void all() {
     for (std::uint32_t ballot = 0; ballot < model_.ballots; ++ballot) {
-      // Phase1a: whoever leads the ballot asks, as often as it likes.
+      // Phase1a: the ballot's leader may send its request any number of times.
       add([&](State& next) { next.asked[ballot] = 1; });
       for (std::uint32_t value = 0; value < model_.values; ++value)
         phase_2a(ballot, value);
@@ -137,7 +137,7 @@ class Actions {
     });
   }
 
-  // One transition for each quorum and each vote that shows the value.
+  // As in TLC, each quorum and each vote that justifies the value gives one transition.
   void phase_2a(std::uint32_t ballot, std::uint32_t value) {
     if (now_.proposed[ballot] != 0) return;
     const auto majority = static_cast<int>(model_.acceptors / 2 + 1);
@@ -149,8 +149,8 @@ class Actions {
     }
   }
 
-  // How many promises of the quorum show that the value may be proposed; 1 if none says anything of
-  // any value, 0 if it may not, or not yet.
+  // Returns how many of the quorum's promises show that the value may be proposed.  The result is 1
+  // if no promise reports a vote, and 0 if the value may not be proposed now.
   std::uint32_t witnesses(std::uint32_t quorum, std::uint32_t ballot, std::uint32_t value) const {
     std::uint32_t highest = 0;
     std::uint32_t count = 0;
@@ -215,7 +215,7 @@ std::string PaxosSpace::violation(Words words) {
     for (const Acceptor& acceptor : state.acceptors)
       votes += acceptor.votes[ballot] == 0 ? 0 : 1;
     if (votes < model_.acceptors / 2 + 1) continue;
-    // A ballot has one value: that of its 2a.
+    // All votes of a ballot are for the value of its 2a message.
     const std::uint32_t value = state.proposed[ballot];
     if (chosen != 0 && chosen != value) return "two values are chosen";
     chosen = value;

@@ -11,8 +11,9 @@ using explore::Program;
 using explore::Ready;
 using explore::Words;
 
-// State: the array; where the search reads next, counted from 1, or 0 if it has ended; and for each
-// writer how many of its two steps it has taken, and what the first one read.
+// A state holds the array, then the index that the search reads next (counted from 1, or 0 once it
+// has ended).  For each writer it also holds how many of its two steps the writer has taken, and
+// the value that the first step read.
 class LastZero : public Program {
  public:
   explicit LastZero(std::uint32_t writers) : writers_(writers) {}
@@ -55,7 +56,7 @@ class LastZero : public Program {
   std::uint32_t writers_;
 };
 
-// Processes of one step each.  State: which have taken it.
+// Each process takes exactly one step.  A state records which processes have taken theirs.
 class SingleSteps : public Program {
  public:
   explicit SingleSteps(std::vector<Access> accesses) : accesses_(std::move(accesses)) {}

@@ -47,7 +47,7 @@ bool RegisterHistory::explainable(const History& history,
     const std::uint32_t done = explained[client];
     if (done == operations.size()) continue;
     const Operation& next = operations[done];
-    // One that has not returned may not have happened.
+    // An operation that has not returned may be left out, because it may never have taken effect.
     all = all && !next.returned;
     if (std::any_of(next.after.begin(), next.after.end(), [&](const auto& bound) {
           return explained[bound.first] < bound.second;

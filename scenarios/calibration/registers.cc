@@ -11,7 +11,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// One copy.
+// --- A register with a single copy.
 
 struct Copy {
   RegisterValue value = 0;
@@ -37,7 +37,7 @@ class SingleCopy : public RegisterService<Copy> {
   }
 };
 
-// ABD.
+// --- The register of Attiya, Bar-Noy and Dolev (ABD).
 
 struct Stamp {
   std::uint32_t count = 0;
@@ -174,7 +174,7 @@ class Abd : public RegisterService<AbdServer, Query, QueryDone, Record, RecordDo
   }
 };
 
-// Paxos.
+// --- A register that Paxos decides.
 
 struct PaxosBallot {
   std::uint32_t round = 0;
@@ -236,7 +236,7 @@ class Paxos : public RegisterService<PaxosServer, Prepare, Prepared, Accept, Acc
   using RegisterService::RegisterService;
 
  private:
-  // A server speaks to itself within the step.
+  // A server sends itself no messages: it counts its own promise and vote within the step.
   void on_request(StepOf& step, PaxosServer& server, Node from, const Content& content) override {
     if (server.decided) {
       if (const auto* get = std::get_if<Get>(&content)) {

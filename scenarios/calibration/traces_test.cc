@@ -9,7 +9,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// The runs that were made, after checking that the slow way finds as many traces.
+// Counts the program's traces, and checks that the slow TraceSpace finds the same number.
 explore::TraceCount traces_of(const explore::Program& program) {
   explore::TraceSpace space(program);
   const explore::Result all = search(space, explore::Order::kBreadthFirst, {});

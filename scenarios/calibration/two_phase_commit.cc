@@ -8,21 +8,21 @@ namespace {
 using explore::Transitions;
 using explore::Words;
 
-// Word 0 is the transaction manager: its state, and the outcomes it has sent.
+// Word 0 holds the transaction manager's state, and the outcomes that it has sent.
 constexpr std::uint32_t kUndecided = 0;
 constexpr std::uint32_t kCommitted = 1;
 constexpr std::uint32_t kAborted = 2;
-constexpr std::uint32_t kDecision = 3;  // mask
+constexpr std::uint32_t kDecision = 3;  // This masks the three states above.
 constexpr std::uint32_t kCommitSent = 4;
 constexpr std::uint32_t kAbortSent = 8;
 
-// Each other word is a resource manager: its state, whether it has sent "prepared", and whether the
-// transaction manager knows.
+// Each further word holds one resource manager's state, whether it has sent "prepared", and whether
+// the transaction manager has received that message.
 constexpr std::uint32_t kWorking = 0;
 constexpr std::uint32_t kPrepared = 1;
 constexpr std::uint32_t kRmCommitted = 2;
 constexpr std::uint32_t kRmAborted = 3;
-constexpr std::uint32_t kRmState = 3;  // mask
+constexpr std::uint32_t kRmState = 3;  // This masks the four states above.
 constexpr std::uint32_t kPreparedSent = 4;
 constexpr std::uint32_t kPreparedKnown = 8;
 
@@ -71,7 +71,7 @@ void TwoPhaseCommit::successors(Words state, Transitions& out) {
 
 explore::Fingerprint TwoPhaseCommit::fingerprint(Words state) {
   if (symmetry_ == Symmetry::kNone) return explore::fingerprint_of(state);
-  // All there is of a resource manager is in its word, so that their order is canonical.
+  // A resource manager's whole state is one word, so sorting the words gives a canonical form.
   std::vector<std::uint32_t> sorted(state.begin(), state.end());
   std::sort(sorted.begin() + 1, sorted.end());
   return explore::fingerprint_of(sorted);

@@ -12,8 +12,8 @@ namespace {
 using explore::Transitions;
 using explore::Words;
 
-// A state is, of each acceptor in turn, its highest ballot + 1 (0: none), and for each ballot the
-// value it voted for + 1 (0: none).
+// For each acceptor in turn, a state holds its highest ballot, and the value that it voted for in
+// each ballot.  Each number is stored plus one, so that 0 means "none".
 std::uint32_t width(const ConsensusModel& model) {
   return model.ballots + 1;
 }
@@ -29,7 +29,8 @@ std::vector<std::uint32_t> words_of(const Voting& voting, const ConsensusModel& 
   return words;
 }
 
-// By the specification's own actions, in an order it allows: ballot by ballot, first all promises.
+// Rebuilds the state with the specification's own actions, in an order that it allows: ballot by
+// ballot, with the promises before the votes.
 Voting voting_of(Words state, const ConsensusModel& model) {
   Voting voting(model.acceptors);
   const auto must = [](const std::optional<std::string>& refusal) {
@@ -75,7 +76,7 @@ void VotingSpace::initial(Transitions& out) {
 void VotingSpace::successors(Words state, Transitions& out) {
   const Voting now = voting_of(state, model_);
   explore::EventName event = 0;
-  // In how many ways it is allowed, which TLC counts one by one.
+  // `ways` is the number of ways in which the action is allowed; TLC counts each as a transition.
   const auto attempt = [&](std::size_t ways, const auto& action) {
     Voting next = now;
     if (!action(next)) {
