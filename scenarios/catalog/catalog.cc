@@ -29,7 +29,8 @@ using sim::Fault;
 using sim::FaultKind;
 using sim::Role;
 
-// A quiet world of `nodes` members for a scenario with a story of its own: timing is still drawn.
+// Returns a plan without faults, for a scenario that adds its own.  The timing still depends on the
+// seed.
 RunPlan quiet(std::string_view name, std::uint64_t seed, sim::Profile profile, int nodes) {
   RunPlan plan;
   plan.scenario = std::string(name);
@@ -53,7 +54,7 @@ Operation operation(std::int64_t at_ms, int node, OperationKind kind, std::uint3
       .at = ms(at_ms), .node = NodeId{static_cast<std::uint8_t>(node)}, .kind = kind, .arg = arg};
 }
 
-// `count` entries from one node, every `every_ms`.
+// Makes `node` append `count` entries every `every_ms`, until the end of the first phase.
 void append_steadily(RunPlan& plan, int node, std::int64_t every_ms, std::uint32_t count) {
   for (std::int64_t at = every_ms; at < plan.world.length.ns() / 1'000'000; at += every_ms) {
     plan.operations.push_back(operation(at, node, OperationKind::kAppend, count));
@@ -64,7 +65,7 @@ sim::KeyedRandom key_of(std::uint64_t seed, std::string_view name) {
   return sim::KeyedRandom(seed).at("scenario").at(name);
 }
 
-// --- the stories
+// --- Scenarios with hand-written faults and operations.
 
 RunPlan draw_steady(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("steady", seed, profile, 5);
@@ -107,7 +108,7 @@ RunPlan draw_coordinator_crash(std::uint64_t seed, sim::Profile profile) {
     const int node = 1 + static_cast<int>(i % 5);
     plan.operations.push_back(operation(at, node, OperationKind::kElect));
     plan.operations.push_back(operation(at + 200, node, OperationKind::kAppend, 40));
-    // While the window is full; now and then a step is cut in the middle of its sends.
+    // The coordinator crashes while its window is full.
     plan.faults.push_back({.kind = FaultKind::kCrashLost,
                            .at = ms(at + 200) + sim::uniform(key.at(i).draw(), Duration(), ms(20)),
                            .duration = ms(300),
@@ -133,7 +134,7 @@ RunPlan draw_truncate_catchup(std::uint64_t seed, sim::Profile profile) {
   append_steadily(plan, 1, 10, 3);
   for (std::uint64_t i = 0; i < 4; ++i) {
     const std::int64_t at = 300 + static_cast<std::int64_t>(i) * 1100;
-    // Node 3 misses a stretch of the log, and catches up while its tail is cut off.
+    // Member 3 misses a part of the log, and catches up while that part is being truncated.
     plan.faults.push_back(
         {.kind = FaultKind::kIsolate, .at = ms(at), .duration = ms(500), .target = NodeId{3}});
     plan.operations.push_back(operation(at + 501, 3, OperationKind::kCatchUp));
@@ -146,9 +147,8 @@ RunPlan draw_truncate_catchup(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Members that do not append keep copies hot while the log is cut off under them all the time. What
-// they read has no hole, and what they are refused is refused for a documented reason: the judges
-// no_holes and refusals.
+// A member that does not append keeps copying the log while the log is truncated all the time.  The
+// judge `no_holes` checks the entries that it reads, and `refusals` the reasons for refused reads.
 RunPlan draw_standby(std::uint64_t seed, sim::Profile profile) {
   const auto key = key_of(seed, "standby");
   const auto draw = [&](std::string_view what, std::int64_t from, std::int64_t to) {
@@ -163,7 +163,7 @@ RunPlan draw_standby(std::uint64_t seed, sim::Profile profile) {
   plan.cluster.window = draw("window", 1, 16);
   plan.cluster.chosen_interval = ms(draw("chosen", 5, 200));
   append_steadily(plan, 1, draw("appends", 5, 30), static_cast<std::uint32_t>(draw("burst", 1, 6)));
-  // Another writer takes over now and then.
+  // Now and then member 2 takes over as the writer.
   for (std::int64_t at = draw("rival", 300, 2000); at < 1200; at += 700)
     plan.operations.push_back(operation(at, 2, OperationKind::kAppend, 2));
   const std::int64_t truncations = draw("truncations", 5, 60);
@@ -184,7 +184,7 @@ RunPlan draw_standby(std::uint64_t seed, sim::Profile profile) {
          .at = ms(sim::uniform(one.draw(1), 100, 900)),
          .duration = ms(sim::uniform(one.draw(2), 10, 400)),
          .target = NodeId{3},
-         // A direction, or the step in which it crashes.
+         // `arg` is the direction of a freeze, or the step in which the member crashes.
          .arg = kind == FaultKind::kIsolate ? 0 : sim::uniform(one.draw(3), 0, 2)});
   }
   return plan;
@@ -218,8 +218,8 @@ RunPlan draw_slow_disk(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Mesos leaves its test of this empty: a fill while a majority is away must not decide anything,
-// and must finish once they are back.
+// A fill must not decide anything while a majority is away, and must finish once the majority is
+// back.  Mesos has only an empty test for this case.
 RunPlan draw_fill_no_quorum(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("fill_no_quorum", seed, profile, 3);
   append_steadily(plan, 1, 50, 2);
@@ -237,8 +237,9 @@ RunPlan draw_fill_no_quorum(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Another empty one: two replicas hold different unlearned values at one position.  Each of two
-// coordinators reaches only its own replica, one after the other; a third then has to choose.
+// Two members hold different unlearned values at one position, because two coordinators in turn
+// reach only their own replicas.  A third coordinator then has to choose.  Mesos has only an empty
+// test for this case.
 RunPlan draw_fill_inconsistent(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("fill_inconsistent", seed, profile, 3);
   plan.cluster.write_deadline = ms(300);
@@ -248,7 +249,7 @@ RunPlan draw_fill_inconsistent(std::uint64_t seed, sim::Profile profile) {
       const std::int64_t turn = at + 400 * (node - 1);
       plan.operations.push_back(operation(turn, node, OperationKind::kElect));
       plan.operations.push_back(operation(turn + 150, node, OperationKind::kAppend, 2));
-      // Its writes stay at home.
+      // The cut keeps the coordinator's writes from reaching the other members.
       plan.faults.push_back({.kind = FaultKind::kCut,
                              .at = ms(turn + 140),
                              .duration = ms(200),
@@ -261,8 +262,8 @@ RunPlan draw_fill_inconsistent(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Two more empty ones: the coordinator knows that its entry is chosen, nobody else does; then it is
-// gone, and in the second story comes back.
+// Only the coordinator knows that its entry is chosen.  It then crashes, and stays down for the
+// time `away`.  Mesos has only empty tests for the cases in which it stays away and comes back.
 RunPlan learned_on_one(std::string_view name,
                        std::uint64_t seed,
                        sim::Profile profile,
@@ -296,9 +297,9 @@ RunPlan draw_learned_on_one_back(std::uint64_t seed, sim::Profile profile) {
   return learned_on_one("learned_on_one_back", seed, profile, ms(250));
 }
 
-// --- planted
+// --- Scenarios with planted bugs.
 
-// The lesson of docs/start/first-simulation.md.  Member 1 appends twice, and each time another
+// This is the run of docs/start/first-simulation.md.  Member 1 appends twice, and each time another
 // member loses power just before its commit of that entry would end.  The seed decides only the
 // delays, and what a power loss leaves of the commit.
 RunPlan draw_canary(std::uint64_t seed, sim::Profile profile) {
@@ -334,7 +335,7 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// --- the swarm
+// --- The swarm.
 
 RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
   RunPlan plan;
@@ -350,17 +351,18 @@ RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides&
   plan.faults = sim::draw_faults(plan.world);
   WorkloadOptions workload = draw_workload(seed, plan.world.length);
   if (plan.cluster.elections == Elections::kByElector) {
-    // No shorter than an answer can take: such a member would never hear one in time.
+    // With a timeout shorter than a round trip, a member would never get an answer in time.
     const sim::NetworkOptions& network = plan.world.network;
     const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
     plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
-    // Elections that nobody needs are for the other seeds; here one is an operator's, now and then.
+    // Other seeds cover needless elections.  With an elector, only an operator starts one, and
+    // rarely.
     const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
     workload.elections_every = never ? Duration() : plan.world.length;
   }
   plan.operations = draw_operations(plan.world, workload);
   const bool changes = sim::chance(key_of(seed, "members").draw(), 200'000);
-  // In a larger world, the changes are among the first nodes.
+  // In a larger world, only the first seven machines take part in changes of the members.
   const std::int64_t nodes = plan.world.nodes;
   plan.world.nodes = std::min<std::int64_t>(nodes, 7);
   if (changes && nodes > 1) let_members_change(plan, 6);
@@ -379,8 +381,8 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
                                   {OperationKind::kCopyAtOnce, 30, 4, 1},
                                   {OperationKind::kRescue, 40, 4, 1000}};
 
-// The log grows to hundreds of entries, and goes on growing while a member that has missed most of
-// them catches up.
+// Adds a load under which the log grows to hundreds of entries, and goes on growing while a member
+// that has missed most of them catches up.
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
@@ -440,7 +442,8 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
   const auto key = key_of(seed, "load");
   if (loses_disks || !sim::chance(key.draw(0), 80'000)) return plan;
-  // The load needs the sizes of answers that it chooses.
+  // The load needs the sizes of answers that it has chosen, so it is left out if the user's
+  // settings change them.
   RunPlan loaded = plan;
   overrides.apply(loaded);
   add_steady_load(loaded, key);
@@ -449,7 +452,8 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   return overridden == loaded ? loaded : plan;
 }
 
-// Lives that were lost before they voted: it takes many lost disks.
+// Each array lists the coverage points that one scenario must reach.  The first needs incarnations
+// that were lost before they voted, which takes many lost disks.
 constexpr std::array kOfLostDisks{
     Point::kRecoveryRenumbered, Point::kRenumberedVoting, Point::kOutnumbered};
 constexpr std::array kOfChanges{Point::kListLearned,

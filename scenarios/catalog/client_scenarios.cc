@@ -68,7 +68,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.store = sim::chance(key.at("store").draw(), 600'000) ? StoreKind::kMemory : StoreKind::kLevelDb;
   o.elections = Elections::kByElector;
   o.comparisons = Comparisons::kOn;
-  // Short against ClientSettings::bound, as the defaults are against a client's deadline.
+  // These timeouts are short compared with ClientSettings::bound, as the default timeouts are
+  // compared with a client's deadline.
   o.election_timeout = o.witness_deadline = o.resend_max = ms(200);
   o.heartbeat_interval = o.resend_min = ms(40);
   o.election_deadline = o.write_deadline = o.recovery_deadline = ms(500);
@@ -112,7 +113,8 @@ void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
     clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length);
 }
 
-// Disks that have less than their reserve and still work, or that do not answer, for long.
+// In some runs, disks have less free space than their reserve but still work, or they stall.  Both
+// faults last long.
 void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
   if (plan.world.length < ms(600)) return;
   const std::int64_t members = members_in(plan.world, plan.cluster);
@@ -156,7 +158,8 @@ void add_deposition(std::vector<sim::Fault>& faults, const RunPlan& plan, Durati
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// In some runs up to two machines are cut off from the others for good, but not from their readers.
+// In some runs up to two machines are cut off from the others for good, while their readers can
+// still reach them.
 bool has_minority(const RunPlan& plan, const KeyedRandom& key) {
   return plan.world.length > ms(2000) && sim::chance(key.draw(0), 150'000);
 }
@@ -196,7 +199,8 @@ void add_rival_copies(std::vector<sim::Fault>& faults, const RunPlan& plan) {
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// The operator changes a setting at the successor, and changes it back around the end of the pause.
+// The operator changes a setting at the paused coordinator's successor, and changes it back around
+// the end of the pause.
 void add_reversal(std::vector<Operation>& operations,
                   const RunPlan& plan,
                   Duration at,
@@ -207,7 +211,7 @@ void add_reversal(std::vector<Operation>& operations,
   const NodeId node = sim::node_at(adds ? static_cast<unsigned>(sim::below(key.draw(3), last)) : 0);
   operations.push_back({.at = at / 2, .node = node, .kind = kRelease});
   operations.push_back({.at = at + ms(400), .node = node, .kind = adds ? kMemberRemove : kHold});
-  // The outcome of a truncation that is under way at the cut stays unknown.
+  // These truncations are in progress when the cut begins, so their outcome stays unknown.
   for (std::uint32_t i = 0; i < 3; ++i) {
     const Duration lead = sim::log_uniform(key.draw(5 + i), ms(1), ms(16));
     operations.push_back({.at = at - lead, .node = node, .kind = kCallTruncate, .arg = 3 - i});
@@ -220,7 +224,7 @@ void add_reversal(std::vector<Operation>& operations,
   }
 }
 
-// Streams of the gRPC API are open at a member that is told to shut down.
+// Opens streams of the gRPC API at each member shortly before that member is told to shut down.
 void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom& key) {
   for (const Operation& stop : std::vector(operations)) {
     if (stop.kind != OperationKind::kStop) continue;
@@ -233,8 +237,9 @@ void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom&
   }
 }
 
-// One member or all get new addresses, and restart, so that the others must call them there.  With
-// further changes of addresses or members, a member that was away might know nobody's address.
+// One member or all members get new addresses and restart, so that the others must connect to the
+// new addresses.  Further changes of addresses or members are left out, because a member that was
+// away might then know no valid address at all.
 void add_renumbering(std::vector<Operation>& operations,
                      const RunPlan& plan,
                      const KeyedRandom& key) {
@@ -269,7 +274,8 @@ constexpr Share kShares[] = {
     {OperationKind::kShowRetention, 30, 4, 1},    {OperationKind::kBadRequest, 60, 12, 1000},
     {OperationKind::kRescue, 60, 4, 1000},        {OperationKind::kMemberCancel, 15, 2, 1}};
 
-// The newcomers join, others leave, and some of these changes are cancelled soon after their start.
+// Newcomers join and other members leave.  Some of these changes are cancelled soon after they
+// start.
 void add_member_commands(std::vector<Operation>& operations,
                          const RunPlan& plan,
                          const KeyedRandom& key) {
@@ -306,7 +312,8 @@ KeyedRandom clients_key(std::uint64_t seed) {
 
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
-  // A right clock is missing from the start, so that the others cannot tell which one is wrong.
+  // A member with a correct clock is down from the start, so that the others cannot tell which
+  // clock is wrong.
   if (plan.cluster.clients.wrong_clocks != 0 &&
       sim::chance(clients_key(plan.world.seed).at("unread").draw(), 150'000)) {
     faults.insert(faults.begin(),
@@ -333,7 +340,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
   add_shares(operations, kShares, plan, key);
-  // A hold at the moment of a truncation, for positions that the truncation removes.
+  // Some truncations race with a hold on the positions that they remove.
   for (const Operation& truncation : std::vector(operations)) {
     const KeyedRandom one = key.at("race").at(static_cast<std::uint64_t>(truncation.at.ns()));
     if (truncation.kind != OperationKind::kCallTruncate || !sim::chance(one.draw(0), 300'000))
@@ -345,7 +352,8 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
                           .kind = OperationKind::kHold,
                           .arg = truncation.arg + 2});
   }
-  // More readers than a member has places, early enough to keep writers out for a whole bound.
+  // More readers arrive than a member has connections for.  They come early enough that they could
+  // keep the writers out for a whole ClientSettings::bound.
   if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
     operations.push_back(
         {.at = sim::uniform(rush.draw(1), ms(1), std::max(ms(1), plan.world.length / 8)),

@@ -22,7 +22,8 @@ struct Period {
   Duration to;
 };
 
-// A quiet world whose times are counted in hops: in one, a message arrives and is on the disk.
+// Builds a plan without random faults, whose times are counted in hops.  A hop is long enough for a
+// message to arrive and be written to the disk.
 class PlanBuilder {
  public:
   PlanBuilder(std::string_view name, std::uint64_t seed, sim::Profile profile)
@@ -39,7 +40,7 @@ class PlanBuilder {
     world.disk.bulk = world.disk.commit;
     hop_ = world.network.delay_base + world.network.delay_spread + world.disk.commit.base * 2;
     world.network.release_spread = hop_ / 2;
-    // A whole run has about a thousand.
+    // A whole run normally takes about a thousand events.
     plan_.liveness_events_max = 30'000;
     ClusterOptions& cluster = plan_.cluster;
     cluster.store = sometimes("leveldb", 20) ? StoreKind::kLevelDb : StoreKind::kMemory;
@@ -50,7 +51,7 @@ class PlanBuilder {
     cluster.recovery_deadline = hops(number("recovery_deadline", 4, 8));
     cluster.recovery_pause = hop_;
     cluster.close_deadline = hops(number("close_deadline", 2, 8));
-    // Mostly, members do not make up for a mistake by catching up in time.
+    // In most runs members catch up too late for that to hide a mistake.
     cluster.fetch_delay = hops(sometimes("eager", 20) ? 2 : 200);
     for (int i = 0; i < world.nodes; ++i)
       free_ = free_ | NodeSet::of(sim::node_at(static_cast<unsigned>(i)));
@@ -62,7 +63,7 @@ class PlanBuilder {
 
   Duration hops(std::int64_t count) const { return hop_ * count; }
 
-  // Each `what` is drawn once; with `of`, once for that member.
+  // The same `what` always gives the same draw.  The argument `of` gives each member its own draw.
   std::int64_t number(std::string_view what, std::int64_t from, std::int64_t to) const {
     return sim::uniform(key_.at(what).draw(), from, to);
   }
@@ -75,7 +76,7 @@ class PlanBuilder {
     return sim::uniform(key_.at(what).draw(of.value), Duration(), hops(most));
   }
 
-  // A member that has no part yet.
+  // Picks a member that has no part in the scenario yet.
   NodeId cast_one() {
     const auto place = [this](NodeId id) { return key_.at("part").draw(id.value); };
     NodeId first;
@@ -105,7 +106,7 @@ class PlanBuilder {
         {.kind = kind, .at = when.from, .duration = when.to - when.from, .target = who});
   }
 
-  // Between `who` and `others`, if there are any.
+  // Adds a fault on the links between `who` and `others`, unless `others` is empty.
   void links(FaultKind kind, Period when, NodeId who, NodeSet others, Direction direction) {
     if (others.empty()) return;
     suffer(kind, when, who);
@@ -139,8 +140,8 @@ class PlanBuilder {
   NodeSet free_;
 };
 
-// From `at` on its questions are lost.  It is started again, and only then hears the answers that
-// were on their way.
+// From `at` on, the member's requests are lost.  It restarts, and only then receives the answers
+// that were on their way.
 void restart_before_answers(PlanBuilder& s, NodeId who, Duration at) {
   const NodeSet others = s.all_but(who);
   s.links(FaultKind::kCut, {at, at + s.hops(12)}, who, others, Direction::kOut);
@@ -150,10 +151,11 @@ void restart_before_answers(PlanBuilder& s, NodeId who, Duration at) {
 
 }  // namespace
 
-// The writer's last entries get the votes of the victims, and of the slow ones much later; the rest
-// never hear of them.  The victims lose their disks.  From some step of its recovery on, each is
-// cut off from the writer, and hears the others: those that recover as well, twice, or from before
-// a restart.  In the end the victims and the rest elect one of themselves.
+// The writer's last entries get the votes of `victims`, and much later those of `slow`; `rest`
+// never hears of the entries.  The victims then lose their disks.  From some step of its recovery
+// on, each victim is cut off from the writer and hears only the others.  Their answers may come
+// from members that are recovering too, may be duplicated, or may date from before a restart.  In
+// the end the victims and the rest elect a coordinator among themselves.
 RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile) {
   PlanBuilder s("last_witness", seed, profile);
   const bool restarts = s.sometimes("restarts", 40);
@@ -193,9 +195,10 @@ RunPlan draw_last_witness(std::uint64_t seed, sim::Profile profile) {
   return s.end(end);
 }
 
-// A quorum of empty members is up, and one of them is asked to append; the others have never been
-// up.  All of that quorum lose their disks but the writer, which is cut off when the others come.
-// Members that began a log without everybody now begin a second one.
+// A quorum of empty members is up, and one of them, the writer, is asked to append.  The other
+// members have never been up.  Most of that quorum then lose their disks, but not the writer, which
+// is cut off when the late members come up.  If members initialised a log without waiting for all
+// members, they would now initialise a second one.
 RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   PlanBuilder s("first_start_lost_disk", seed, profile);
   s.plan().cluster.auto_initialise = AutoInitialise::kOn;
@@ -208,7 +211,7 @@ RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   const Duration comes = wiped + s.hops(2);
   const Duration end = comes + s.hops(110);
   for_each_node(late, [&](NodeId id) {
-    // Before its directory is open.
+    // The late member crashes before it has opened its directory.
     s.suffer(FaultKind::kCrashLost, {us(1), comes + s.some_hops("comes", 10, id)}, id);
   });
   for_each_node(early, [&](NodeId id) {
@@ -222,10 +225,11 @@ RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   return s.end(end);
 }
 
-// The first coordinator dies with open positions.  The filler decides them, and all that it says to
-// the victim is held.  The first comes back, appends, and truncates the log at about these
-// positions.  The victim learns where the log begins, is cut off somewhere on its way to the
-// TRUNCATE, hears the filler at last, writes something, and loses power.
+// The first coordinator dies with open positions.  The member `filler` decides them, but its
+// messages to `victim` are held back.  The first coordinator returns, appends, and truncates the
+// log near these positions.  The victim learns where the log now begins, and is cut off while it
+// catches up towards the TRUNCATE.  It then gets the filler's messages, writes to its disk, and
+// crashes.
 RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   PlanBuilder s("late_fill", seed, profile);
   ClusterOptions& cluster = s.plan().cluster;
@@ -257,7 +261,7 @@ RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   s.act(s.hops(59), first, OperationKind::kTruncate, later + s.number("kept", 0, open + 1));
   s.act(hears, victim, OperationKind::kCatchUp);
   s.links(FaultKind::kCut, {deaf, end}, victim, others, Direction::kBoth);
-  // What it learns goes to the disk with its next promise.
+  // The election makes the victim store a promise, and with it the positions that it has learned.
   s.act(released + s.hops(1), victim, OperationKind::kElect);
   s.suffer(s.sometimes("power", 70) ? FaultKind::kCrashLost : FaultKind::kRestart,
            {crash, crash + s.hops(1)},

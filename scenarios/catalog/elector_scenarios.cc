@@ -27,8 +27,8 @@ NodeId any_node(const RunPlan& plan, std::uint64_t draw) {
   return NodeId{static_cast<std::uint8_t>(sim::uniform(draw, 1, plan.world.nodes))};
 }
 
-// Members that elect by themselves, in a world that breaks nothing by itself but drifts; clients
-// ask any member, who sends them to the coordinator.
+// Returns a plan in which the members hold elections by themselves, and the only fault is the drift
+// of clocks.  Clients ask any member, which sends them on to the coordinator.
 RunPlan elector_plan(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
   RunPlan plan;
   plan.scenario = std::string(name);
@@ -56,8 +56,8 @@ void append_anywhere(RunPlan& plan, Duration every) {
   }
 }
 
-// What a member suffers in a steady run, one thing at a time, all of it shorter than the timeout
-// where it silences a member.
+// Draws one fault for a run that must have no second election.  A fault that silences a member is
+// shorter than the election timeout.
 Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
   const Duration silence = plan.cluster.election_timeout / 2;
   Fault fault{.at = at};
@@ -78,7 +78,8 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
       break;
     case 2:
       fault.kind = FaultKind::kDiskStall;
-      // A coordinator whose disk is silent for two of them hands over.
+      // The stall is short, because a coordinator hands over if its disk is silent for two
+      // timeouts.
       fault.duration = plan.cluster.election_timeout;
       break;
     case 3:
@@ -97,7 +98,8 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
 }  // namespace
 
 Duration leaderless_bound(const ClusterOptions& options) {
-  // Silence and a turn, on a clock that is slow by a fifth; two split canvasses; the election.
+  // The bound covers the timeout and the wait for a member's turn, on a clock that is slow by a
+  // fifth.  It also covers two split canvasses, and the election itself.
   return options.election_timeout * 5 + ms(500);
 }
 
@@ -126,7 +128,8 @@ RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile)
   std::uint64_t i = 0;
   for (Duration at = s(4); at < plan.world.length - s(6); at = at + s(6)) {
     const auto one = key.at(++i);
-    // So few that a coordinator keeps a quorum, whichever end of the cut it is at.
+    // The cut involves so few members that the coordinator keeps a quorum, on either side of the
+    // cut.
     NodeSet others = NodeSet::of(any_node(plan, one.draw(1)));
     if (five) others = others | NodeSet::of(any_node(plan, one.draw(2)));
     Fault fault{.kind = FaultKind::kCut,
@@ -171,7 +174,8 @@ RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile) {
   const NodeId preferred{static_cast<std::uint8_t>(plan.cluster.preferred)};
   constexpr std::int64_t kFailures = 3;
   plan.world.length = s(15 * (kFailures + 1));
-  // Whoever is elected may hand over to the second in the order before the first is healthy.
+  // Each failure may cause three elections, because the winner may hand over to the second member
+  // in the order of preference before the preferred one is healthy again.
   plan.cluster.elections_max = 1 + 3 * kFailures;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   append_anywhere(plan, ms(50));

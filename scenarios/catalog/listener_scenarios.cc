@@ -22,7 +22,7 @@ NodeId any_machine(std::uint64_t draw) {
   return sim::node_at(static_cast<unsigned>(sim::below(draw, kMachines)));
 }
 
-// What goes wrong with machines one by one; the members have troubles of their own besides.
+// Draws a fault of one machine.  The members also get the faults of the scenario `wipes`.
 Fault draw_trouble(const KeyedRandom& key, Duration length) {
   constexpr std::array kKinds{FaultKind::kCrashLost,
                               FaultKind::kCrashTorn,
@@ -54,7 +54,8 @@ Fault draw_trouble(const KeyedRandom& key, Duration length) {
   return fault;
 }
 
-// A switch fails, or the power: many look for another upstream at the same time.
+// Many machines fail at once, as if a switch or the power had failed, so that many listeners look
+// for another upstream at the same time.
 void add_storm(RunPlan& plan, const KeyedRandom& key) {
   constexpr std::array kKinds{FaultKind::kRestart, FaultKind::kIsolate, FaultKind::kPause};
   const FaultKind kind = kKinds[sim::below(key.draw(0), kKinds.size())];
@@ -72,7 +73,7 @@ void add_storm(RunPlan& plan, const KeyedRandom& key) {
   }
 }
 
-// Up to seven; those that are to be members are as often as not members already.
+// Draws a list of up to seven members.  More than half of the picks come from the founders.
 NodeSet draw_members(const KeyedRandom& key) {
   const std::int64_t size = sim::uniform(key.draw(0), 1, 7);
   NodeSet members;
@@ -104,7 +105,7 @@ RunPlan draw_listeners(std::uint64_t seed, sim::Profile profile) {
   cluster.auto_initialise = AutoInitialise::kOff;
   cluster.preferred = 0;
   cluster.feeds_max = static_cast<std::size_t>(sim::uniform(key.at("feeds").draw(), 3, 8));
-  // So that there are many questions in a run.
+  // The intervals are short, so that listeners send many requests in one run.
   const Duration turn = cluster.election_deadline / 40;
   cluster.chosen_interval = std::min(cluster.chosen_interval, turn);
   cluster.resend_min = std::min(cluster.resend_min, turn * 2);
@@ -121,7 +122,7 @@ RunPlan draw_listeners(std::uint64_t seed, sim::Profile profile) {
     add_storm(plan, key.at("storm").at(static_cast<std::uint64_t>(i)));
   std::ranges::stable_sort(plan.faults, {}, &Fault::at);
 
-  // Clients read wherever they are.
+  // Clients read at any machine, whether it is a member or a listener.
   const std::int64_t reads = sim::uniform(key.at("reads").draw(), 0, 12);
   for (std::int64_t i = 0; i < reads; ++i) {
     const auto one = key.at("read").at(static_cast<std::uint64_t>(i));

@@ -15,7 +15,7 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
   plan.cluster.newcomers = sim::uniform(key.at("newcomers").draw(), 1, nodes - 1);
   plan.cluster.auto_initialise = AutoInitialise::kOff;
   plan.cluster.preferred = 0;
-  // With one place each, eight machines can be a branch that is too deep.
+  // If each machine fed only one listener, eight machines could form a chain that is too deep.
   plan.cluster.feeds_max = static_cast<std::size_t>(sim::uniform(key.at("feeds").draw(), 2, 4));
   const auto any_of = [&](std::uint64_t draw) {
     return sim::NodeSet{
@@ -48,7 +48,7 @@ RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
   ClusterOptions& cluster = plan.cluster;
   const Duration turn = cluster.election_deadline / 40;
   plan.world.length = plan.world.length * sim::uniform(key.at("length").draw(), 1, 4);
-  // So that a step is taken between two elections, and not only once in a run.
+  // The pauses are short, so that a change of the members can take a step between two elections.
   cluster.resend_min = std::min(cluster.resend_min, turn * 2);
   cluster.recovery_pause = std::min(cluster.recovery_pause, turn);
   const std::int64_t rivalry = sim::uniform(key.at("rivalry").draw(), 0, 100);
@@ -57,7 +57,7 @@ RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
     return operation.kind == OperationKind::kElect && operation.at > turn &&
            !sim::chance(one.draw(), rivalry * 10'000);
   });
-  // A member that is silent for four of these is considered dead.
+  // A member that is silent for four election timeouts is considered dead.
   if (cluster.elections == Elections::kByApplication) {
     cluster.election_timeout = turn * sim::uniform(key.at("timeout").draw(), 1, 3);
     cluster.heartbeat_interval = cluster.election_timeout / 4;

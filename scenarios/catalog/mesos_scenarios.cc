@@ -20,7 +20,8 @@ NodeSet nodes(std::initializer_list<std::uint8_t> ids) {
   return set;
 }
 
-// A world that breaks nothing by itself.  Delays are drawn, and short against the steps of a story.
+// Returns a plan without random faults.  The delays are random, but short compared with the steps
+// of the scenario.
 RunPlan mesos_plan(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
   RunPlan plan;
   const ClusterOptions drawn = draw_cluster_options(seed);
@@ -36,9 +37,10 @@ RunPlan mesos_plan(std::string_view name, std::uint64_t seed, sim::Profile profi
   plan.cluster.first_position = drawn.first_position;
   // Mesos writes one position at a time.
   plan.cluster.window = 1;
-  // Nor does an election of Mesos leave anything behind that would tell a member which forgot it.
+  // In Mesos an election also leaves nothing behind that would inform a member that has forgotten
+  // it.
   plan.cluster.mesos_compat.d14 = true;
-  // Nobody tells what is chosen unless somebody has something else to say.
+  // Members announce chosen positions only together with other messages.
   plan.cluster.chosen_interval = Duration::seconds(10);
   return plan;
 }
@@ -51,7 +53,7 @@ void add_operation_ms(RunPlan& plan, std::int64_t at_ms, std::uint8_t node, Oper
        .arg = kind == OperationKind::kTruncate ? std::uint32_t{1000} : std::uint32_t{1}});
 }
 
-// Links of `node` to `others`, in one direction or both, from one time to another.
+// Returns a fault on the links between `node` and `others`.  during() gives the fault its times.
 Fault on_links(FaultKind kind,
                std::uint8_t node,
                std::initializer_list<std::uint8_t> others,
@@ -70,11 +72,11 @@ void during(RunPlan& plan, std::int64_t from_ms, std::int64_t to_ms, Fault fault
 
 }  // namespace
 
-// Five members.  n1 is elected by all of them, then n2 by n2, n3 and n4.  n5 knows nothing of n2's
-// ballot when it votes for x under it, and so completes its quorum {n2, n3, n5}: x is acknowledged.
-// An older write y of n1 for the same position comes late.  n5 never promised anybody but n1, and a
-// vote raises no promise: y replaces x.  Now {n1, n4, n5} elect n4, which finds y twice and x
-// never.
+// There are five members.  All elect n1, and then n2, n3 and n4 elect n2. n5 has not heard of n2's
+// ballot when it votes for x under it.  That vote completes the quorum {n2, n3, n5}, so x is
+// acknowledged.  An older write y of n1 for the same position arrives late. n5 has promised only
+// n1's ballot, and a vote raises no promise, so y replaces x.  Now {n1, n4, n5} elect n4, which
+// finds y twice and never finds x.
 RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
   RunPlan plan = mesos_plan("mesos_g1", seed, profile, 5);
@@ -82,29 +84,30 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
   constexpr std::int64_t kEnd = 3000;
 
   add_operation_ms(plan, 10, 1, OperationKind::kElect);
-  // y stays on its way to n5.
+  // The write y is held on its way to n5.
   during(plan, 300, 800, on_links(FaultKind::kFreeze, 1, {5}, Direction::kOut));
   during(plan, 300, 1000, on_links(FaultKind::kCut, 1, {2, 3, 4}, Direction::kBoth));
   add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   // n2 is elected without n1 and n5.
   during(plan, 350, 600, on_links(FaultKind::kCut, 5, {2, 3, 4}, Direction::kBoth));
   add_operation_ms(plan, 400, 2, OperationKind::kElect);
-  // x reaches n3 and n5, and then nobody hears of n2 and n3 any more.
+  // x reaches n3 and n5.  Then n2 and n3 are cut off from the others.
   during(plan, 600, 780, on_links(FaultKind::kCut, 4, {2, 3}, Direction::kBoth));
   add_operation_ms(plan, 700, 2, OperationKind::kAppend);
   during(plan, 780, kEnd, {.kind = FaultKind::kSplit, .group = {.nodes = nodes({2, 3})}});
-  // y reaches n5 at 800.
+  // The write y reaches n5 at 800 ms, when the freeze ends.
   add_operation_ms(plan, 1500, 4, OperationKind::kElect);
   add_operation_ms(plan, 2500, 4, OperationKind::kRead);
   return plan;
 }
 
-// Five members.  n1 is elected by all, then n2 by n2, n3 and n4: n1 and n5 hear nothing of it, n4
-// not how it ended.  n3 loses its disk and learns the log from n1, n4 and n5.  Its promise to n2 is
-// forgotten, so n1 still finds a quorum {n1, n3, n5} for x; and n2 one {n2, n3, n4} for y, at the
-// same position.  Both are acknowledged.
+// There are five members.  All elect n1, and then n2, n3 and n4 elect n2. n1 and n5 hear nothing of
+// that election, and n4 does not hear how it ended. n3 loses its disk and learns the log from n1,
+// n4 and n5.  Its promise to n2 is forgotten, so n1 still finds the quorum {n1, n3, n5} for x,
+// while n2 finds {n2, n3, n4} for y at the same position.  Both entries are acknowledged.
 //
-// (With three members the newcomer would ask n2 itself, hear that it coordinates, and tell n1.)
+// (With three members, the recovering member would ask n2 itself, hear that n2 coordinates, and
+// tell n1.)
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
   RunPlan plan = mesos_plan("mesos_g2a", seed, profile, 5);
@@ -113,22 +116,23 @@ RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
 
   add_operation_ms(plan, 10, 1, OperationKind::kElect);
   during(plan, 300, kEnd, on_links(FaultKind::kCut, 2, {1, 5}, Direction::kBoth));
-  // n4 promises; by the time n2 hears of it and is elected, it cannot tell anybody.
+  // n4's promise is delayed.  By the time that it arrives and elects n2, n2 can reach no other
+  // member.
   during(plan, 390, 450, on_links(FaultKind::kFreeze, 4, {2}, Direction::kOut));
   add_operation_ms(plan, 400, 2, OperationKind::kElect);
   during(plan, 420, 1200, on_links(FaultKind::kCut, 2, {3, 4}, Direction::kOut));
   during(plan, 600, 700, {.kind = FaultKind::kWipe, .target = NodeId{3}});
-  // n4 would refuse x, and n1 step down.
+  // Without this cut, n4 would refuse x, and n1 would step down.
   during(plan, 1300, kEnd, on_links(FaultKind::kCut, 1, {4}, Direction::kBoth));
   add_operation_ms(plan, 1400, 1, OperationKind::kAppend);
   add_operation_ms(plan, 1700, 2, OperationKind::kAppend);
   return plan;
 }
 
-// Five members.  n1 proposes x, n1 and n5 vote for it, and what it sends the others is held or
-// lost.  n5 loses its disk and learns the log from n2, n3 and n4, where x never was.  Now n2 gets x
-// and votes: with the vote of n5, which is gone, n1 counts three, and x is acknowledged.  Then n3,
-// n4 and n5 go on without n1 and n2, and put y there.
+// There are five members. n1 proposes x, and n1 and n5 vote for it; n1's messages to the others are
+// held or lost. n5 loses its disk and learns the log from n2, n3 and n4, which never had x.  Now n2
+// gets x and votes.  Together with n5's lost vote, n1 counts three votes, and x is acknowledged.
+// Then n3, n4 and n5 go on without n1 and n2, and put y at the same position.
 RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
   RunPlan plan = mesos_plan("mesos_g2b", seed, profile, 5);
@@ -141,16 +145,16 @@ RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
   add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   during(plan, 400, kEnd, on_links(FaultKind::kCut, 1, {5}, Direction::kBoth));
   during(plan, 450, 550, {.kind = FaultKind::kWipe, .target = NodeId{5}});
-  // x reaches n2 at 1300.
+  // The write x reaches n2 at 1300 ms, when the freeze ends.
   during(plan, 1200, kEnd, on_links(FaultKind::kCut, 2, {3, 4, 5}, Direction::kBoth));
   add_operation_ms(plan, 1800, 4, OperationKind::kAppend);
   return plan;
 }
 
-// Three members.  n1 is elected, then n2 by all.  n1's client cuts the log off, is refused, and
-// does not look at the answer (as Mesos' own state store does not).  n2 writes x, n1 goes on with
-// y: at the same position and under the same ballot, which n1 has taken from the refusal.  n3 votes
-// for both, and so each of them has a quorum.
+// There are three members. n1 is elected, and then all elect n2. n1's client truncates the log, is
+// refused, and ignores the answer (as Mesos' own state store does). n2 writes x, and n1 goes on to
+// write y at the same position and under the same ballot, which n1 has taken from the refusal. n3
+// votes for both values, so each has a quorum.
 RunPlan draw_mesos_g3(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = mesos_plan("mesos_g3", seed, profile, 3);
   plan.cluster.mesos_compat.d3 = true;

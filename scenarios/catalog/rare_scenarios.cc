@@ -42,10 +42,10 @@ void suffer(RunPlan& plan, Duration from, Duration to, FaultKind kind, std::uint
 
 }  // namespace
 
-// n1 coordinates, is cut off, and goes on writing to positions that n2 decides and truncates, whom
-// n3 and n4 have elected.  n5 hears of it afterwards and is started anew: of n2's election it only
-// had a memory, but where its log begins is on its disk.  Now n1 and n5 are alone, and n5 has
-// nothing to refuse n1 by but the beginning of its log.
+// The coordinator n1 is cut off, and goes on writing.  Meanwhile n3 and n4 elect n2, which decides
+// and truncates the same positions. n5 hears of that afterwards, and restarts: it forgets n2's
+// election, but the new beginning of its log is on its disk.  Then n1 can reach only n5, whose only
+// reason to refuse n1's writes is that their positions are truncated.
 RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = rare_plan("deposed_by_truncation", seed, profile, 5);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
@@ -71,14 +71,14 @@ RunPlan draw_deposed_by_truncation(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// n3's files are copied, its disk is lost, it recovers under a new number and votes; then whoever
-// looks after it brings the copy back.
+// n3's files are copied.  It then loses its disk, recovers under a new incarnation, and votes.
+// Finally an operator puts the copy back.
 RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile) {
   RunPlan plan = rare_plan("restored_backup", seed, sim::Profile::kBeyond, 3);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   const auto later = [&](std::uint64_t i) { return sim::uniform(key.draw(i), ms(0), ms(200)); };
   plan.world.length = Duration::seconds(6);
-  // Files are what is copied.
+  // The fault copies files, so the store must be one that has files.
   plan.cluster.store = StoreKind::kLevelDb;
 
   add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 4);
@@ -89,8 +89,8 @@ RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile) {
   return plan;
 }
 
-// n1 and n2 decide entries while n3 is down.  n2 goes back to before them, and decides others with
-// n3 while n1 is down.  Then n1 returns.
+// n1 and n2 decide entries while n3 is down. n2 is then reset to a copy from before these entries,
+// and decides other entries with n3 while n1 is down.  Then n1 returns.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
   RunPlan plan = rare_plan("older_copy_unseen", seed, sim::Profile::kBeyond, 3);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
@@ -105,9 +105,9 @@ RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
 
   add_rare_operation(plan, ms(300), 1, OperationKind::kAppend, few(0));
   suffer(plan, ms(800) + later(1), ms(2100) + later(2), FaultKind::kStaleCopy, 2);
-  // Back after the copy is, or n2 would tell it how far it had come.
+  // n3 returns only after the copy is put back.  Otherwise n2 would tell n3 how far it had come.
   suffer(plan, ms(950), ms(2200) + later(3), FaultKind::kCrashLost, 3);
-  // The second takes to the disk what was learned of the first.
+  // The second append makes the members store what they have learned about the first.
   add_rare_operation(plan, ms(1000), 1, OperationKind::kAppend, few(4));
   add_rare_operation(plan, ms(1400), 1, OperationKind::kAppend, 1);
   suffer(plan, ms(1900) + later(5), ms(4000) + later(6), FaultKind::kRestart, 1);
@@ -128,14 +128,14 @@ RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile) {
       add_rare_operation(plan, ms(at), 1, OperationKind::kAppend);
   };
   if (sim::chance(key.draw(0), 400'000)) {
-    // The copy of n2 lacks a vote below its end, for a write that was sent again.
+    // The copy of n2 lacks a vote below the end of its log, which n2 casts for a resent write.
     append({300, 1010, 1100});
     suffer(plan, ms(900), ms(3900), FaultKind::kIsolate, 3);
     suffer(plan, ms(1000), ms(1050), FaultKind::kIsolate, 2);
     suffer(plan, ms(1300), ms(2300), FaultKind::kStaleCopy, 2);
     suffer(plan, ms(3000), ms(5500), FaultKind::kIsolate, 1);
   } else {
-    // The copy of the coordinator meets its witnesses only long after its start.
+    // The coordinator's copy reaches the members that could detect it only long after its start.
     append({300, 1400, 1600, 1800});
     suffer(plan, ms(1300), ms(2000), FaultKind::kStaleCopy, 1);
     suffer(plan, ms(2000) + Duration::nanoseconds(1), ms(3900), FaultKind::kIsolate, 1);
@@ -153,15 +153,15 @@ RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile) {
   plan.world.length = Duration::seconds(9);
   plan.cluster.stand_in_at = ms(3000);
   if (sim::chance(key.draw(0), 300'000)) plan.cluster.first_format = kFormat3;
-  // The original may have recovered in the same boot.
+  // In most runs the original member has itself recovered from a lost disk, in the same boot.
   if (sim::chance(key.draw(1), 700'000)) suffer(plan, ms(600), ms(700), FaultKind::kWipe, 1);
   for (const int at : {300, 2000, 5000, 6000})
     add_rare_operation(plan, ms(at), 2, OperationKind::kAppend, 3);
   return plan;
 }
 
-// n1's run is held on its way to n5, and reaches nobody else.  n5 misses the election of n2 and its
-// first entries, so it has no promise and no record against the start of the run.
+// n1's run of entries is held on its way to n5, and reaches no other member. n5 misses the election
+// of n2 and n2's first entries, so it has no promise or record that forbids the start of n1's run.
 RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = rare_plan("late_run", seed, profile, 5);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);

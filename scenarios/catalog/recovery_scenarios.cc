@@ -17,8 +17,8 @@ using sim::Role;
 
 namespace {
 
-// A world that breaks nothing by itself.  Recovery takes many small steps, each of which a fault
-// can meet.
+// Returns a plan without random faults.  A recovery in it takes many small steps, so that a fault
+// can hit each of them.
 RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
   RunPlan plan;
   plan.scenario = std::string(name);
@@ -57,12 +57,13 @@ class RecoveryPlanBuilder {
     return sim::uniform(key_.at(what).draw(), from, to);
   }
 
-  // Members have parts, 1 to members(); who plays which differs from telling to telling.
+  // Returns the member that plays `part`, from 1 to members().  The assignment of parts depends on
+  // the seed.
   NodeId who(int part) const {
     return NodeId{static_cast<std::uint8_t>(1 + (part - 1 + turn_) % members())};
   }
 
-  // From `from` to `to`, both included.
+  // Returns the members that play the parts `from` to `to`, inclusive.
   NodeSet parts(int from, int to) const {
     NodeSet set;
     for (int part = from; part <= to; ++part)
@@ -90,7 +91,7 @@ class RecoveryPlanBuilder {
     fault(from_ms, to_ms, {.kind = FaultKind::kWipe, .target = who(part)});
   }
 
-  // Between the member that plays `part` and `others`.
+  // Adds a fault on the links between the member that plays `part` and `others`.
   void links(std::int64_t from_ms,
              std::int64_t to_ms,
              FaultKind kind,
@@ -122,14 +123,14 @@ using sim::Direction;
 void tell_under_load(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2400, 1, 20);
-  // Now and then somebody else takes the log.
+  // Now and then a second member takes over as the coordinator.
   t.appends(1300, 2400, 2, 600);
   t.wipe(500, 500 + t.draw("down", 10, 400), static_cast<int>(t.draw("victim", 1, t.members())));
   t.ends(2500);
 }
 
-// The K-th step of a recovery that asks for anything (a send, a job of the disk, an alarm) is cut
-// off, for every K; and then steps of the recoveries that follow.
+// The member crashes in the K-th step of its recovery that makes any request (a send, a disk job or
+// an alarm), and the seeds cover every K.  Further crashes hit the recoveries that follow.
 void tell_crash_steps(RecoveryPlanBuilder& t) {
   constexpr std::array kCrashes{
       FaultKind::kCrashLost, FaultKind::kCrashPrefix, FaultKind::kCrashTorn, FaultKind::kRestart};
@@ -158,9 +159,9 @@ void tell_wiped_again(RecoveryPlanBuilder& t) {
   t.ends(3000);
 }
 
-// The coordinator reaches one other member only, which votes and loses its disk.  Either the
-// coordinator has these votes and hears later that they are of a life that is over; or they are
-// held, and reach it when the member votes again.
+// The coordinator reaches only one other member, which votes and then loses its disk.  Either the
+// coordinator gets these votes, and hears later that their disk is lost; or the votes are held, and
+// arrive when the member votes again.
 void tell_dead_votes(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   t.act(1, 1, OperationKind::kElect);
@@ -173,8 +174,8 @@ void tell_dead_votes(RecoveryPlanBuilder& t) {
   t.ends(3000);
 }
 
-// A coordinator is deposed and does not know; its writes are held while another member forgets whom
-// it promised, and comes back.
+// A coordinator is deposed without knowing it.  Its writes are held while another member loses its
+// disk, forgets its promise, and recovers.
 void tell_deposed_writer(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 380, 1, 20);
@@ -187,7 +188,7 @@ void tell_deposed_writer(RecoveryPlanBuilder& t) {
   t.ends(3000);
 }
 
-// The log is cut off at its beginning while a member learns it from there.
+// The log is truncated while a recovering member fetches it from its beginning.
 void tell_truncation(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2400, 1, 10);
@@ -198,8 +199,9 @@ void tell_truncation(RecoveryPlanBuilder& t) {
   t.ends(2500);
 }
 
-// A life of the member registers at n1 only and is lost; so is the next one, which n1 told of it.
-// The third hears nothing of n1, takes a lower number, and votes; then it meets n1.
+// Two incarnations of the victim in turn register only at n1 and are lost; the second has heard of
+// the first from n1.  The third cannot reach n1, takes a lower number, and votes.  Then it meets
+// n1.
 void tell_outnumbered(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   const NodeSet others = t.parts(2, victim - 1);
@@ -207,20 +209,20 @@ void tell_outnumbered(RecoveryPlanBuilder& t) {
   t.appends(20, 380, 1, 20);
   for (const std::int64_t at : {400, 850}) {
     t.wipe(at, at + 60, victim);
-    // It hears how they count it only when it can no longer tell them anything.
+    // The victim gets the others' answers about its number only when it can no longer send to them.
     t.links(at, at + 300, FaultKind::kFreeze, victim, {others, Direction::kIn});
     t.links(at + 250, at + 500, FaultKind::kCut, victim, {others, Direction::kOut});
   }
   t.wipe(1300, 1380, victim);
   t.links(1300, 2600, FaultKind::kCut, victim, {t.parts(1, 1), Direction::kBoth});
   t.appends(1500, 3900, 2, 100);
-  // n1 has to say something.
+  // The election makes n1 send messages, so that the victim hears from it.
   t.act(2700, 1, OperationKind::kElect);
   t.appends(2800, 3900, 1, 100);
   t.ends(4000);
 }
 
-// Machines are switched on one after the other, some twice, and messages get lost.
+// The machines are switched on one after the other, some of them twice, while messages get lost.
 void tell_first_start(RecoveryPlanBuilder& t) {
   t.plan().cluster.auto_initialise = AutoInitialise::kOn;
   t.plan().cluster.first_position = 0;
@@ -274,7 +276,7 @@ RunPlan draw_alone(std::string_view name, std::uint64_t seed, sim::Profile profi
   return plan;
 }
 
-// Three, five or seven members.
+// Draws three, five or seven members.
 int drawn_size(std::uint64_t seed) {
   return 3 + 2 * static_cast<int>(sim::below(sim::KeyedRandom(seed).at("recovery size").draw(), 3));
 }
@@ -304,7 +306,7 @@ RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
 
 RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = recovery_plan("recovery_all_disks", seed, 3);
-  // No budget pays for that, whatever profile is asked for.
+  // The loss of all disks exceeds every fault budget, so the default profile is not possible.
   plan.world.profile = profile == sim::Profile::kDefault ? sim::Profile::kBeyond : profile;
   RecoveryPlanBuilder t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
   t.act(1, 1, OperationKind::kElect);
@@ -322,7 +324,7 @@ RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
 RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = recovery_plan("wipe_hour", seed, 5);
   plan.world.profile = profile;
-  // Few enough events that an hour is played in seconds.
+  // These settings keep the events so few that the hour is played in seconds.
   plan.cluster.chosen_interval = Duration::seconds(2);
   plan.cluster.fetch_positions_max = 256;
   plan.cluster.fetches_in_flight = 3;

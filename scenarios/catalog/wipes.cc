@@ -24,9 +24,10 @@ constexpr auto kOut = static_cast<std::int64_t>(sim::Direction::kOut);
 constexpr auto kIn = static_cast<std::int64_t>(sim::Direction::kIn);
 constexpr auto kBoth = static_cast<std::int64_t>(sim::Direction::kBoth);
 
-// A run is cut into turns, and everything in it is drawn against their length: who is cut off or
-// held back from whom for a few of them, what rivals do meanwhile, who loses its disk.  A turn is a
-// few round trips and syncs long, so in one turn a message arrives, and a recovery takes some.
+// A run is divided into turns, and all its times are drawn as multiples of a turn: how long links
+// are cut or frozen, when the rivals for coordinator act, and when a member loses its disk.  A turn
+// lasts a few round trips and syncs, so a message arrives within one turn, and a recovery takes
+// several.
 class Wipes {
  public:
   Wipes(std::uint64_t seed, sim::Profile profile);
@@ -34,7 +35,7 @@ class Wipes {
   RunPlan draw() &&;
 
  private:
-  // Two members, mostly, are all that ever want to write.
+  // Nearly all elections and appends come from two members, the rivals.
   enum class Rival : std::uint8_t { kFirst, kSecond };
 
   void set_world();
@@ -48,7 +49,7 @@ class Wipes {
   void draw_work(KeyedRandom key, Duration at);
   void draw_wipe(KeyedRandom key, Duration at);
   void draw_companion(KeyedRandom key, const Fault& wipe);
-  // Each returns when it is over.
+  // Each of these draws a sequence of faults and operations, and returns the time at which it ends.
   Duration draw_bridged(KeyedRandom key, Duration at);
   Duration draw_late(KeyedRandom key, Duration at);
   Duration draw_forgotten(KeyedRandom key, Duration at);
@@ -78,7 +79,7 @@ class Wipes {
     return sim::log_uniform(key_.at(name).draw(), from, to);
   }
 
-  // Part of a turn.
+  // Draws a duration of at most one turn.
   Duration moment(KeyedRandom key, std::uint64_t draw) const {
     return sim::uniform(key.draw(draw), Duration(), turn_);
   }
@@ -91,10 +92,11 @@ class Wipes {
   RunPlan plan_;
   Duration turn_;
   std::uint64_t turns_ = 0;
-  // How often links are troubled in a turn, in ppm; some seeds leave them alone.
+  // The probability, in ppm, that a fault on links begins in a turn.
   std::int64_t links_ppm_ = 0;
   std::int64_t elections_ppm_ = 0;
-  // What happens takes several things in order: in these seeds little else comes between.
+  // Some bugs need several events in a certain order.  A calm run draws such sequences, and few
+  // other faults that could disturb them.
   bool calm_ = false;
 };
 
@@ -160,8 +162,8 @@ void Wipes::set_members() {
   o.entry_bytes_max = 32;
 }
 
-// In some seeds members elect by themselves; in the others two or three rivals, or one coordinator
-// that nobody deposes but by a fault.
+// In some seeds the members hold elections by themselves.  In the others, two or three rivals
+// compete, or a single coordinator stays until a fault deposes it.
 void Wipes::set_elections() {
   ClusterOptions& o = plan_.cluster;
   elections_ppm_ = sometimes("one_coordinator", 15) ? 0 : number("elections", 50'000, 600'000);
@@ -197,11 +199,11 @@ void Wipes::draw_turn(std::uint64_t number) {
   if (sim::chance(key.draw(5), 150'000)) draw_crash(key.at(5), at + moment(key, 6));
 }
 
-// One after the other, and into some of them something else.
+// Draws sequences of faults one after the other, and adds a random fault to some of them.
 void Wipes::draw_stories() {
   Duration at = turn_;
   const auto stories = static_cast<std::uint64_t>(number("stories", 1, 4));
-  // Of three members the others are all that it takes to recover, so there nobody forgets.
+  // With three members, a recovery asks all other members, so no incarnation can be forgotten.
   const bool forgotten = members() >= 5 && sometimes("forgotten", 15);
   for (std::uint64_t story = 0; story < stories; ++story) {
     const KeyedRandom key = key_.at("story").at(story);
@@ -253,7 +255,7 @@ void Wipes::draw_links(KeyedRandom key, Duration at) {
       fault.group.nodes = side(key.at(3));
       break;
     case 3:
-      // With the operation of a client.
+      // A phase also makes a client perform the operation that `arg` selects.
       fault.kind = FaultKind::kPhase;
       fault.group.links = some_links(key.at(3));
       fault.arg = sim::uniform(key.draw(4), 0, sim::kWhole);
@@ -319,8 +321,8 @@ void Wipes::draw_wipe(KeyedRandom key, Duration at) {
   }
 }
 
-// What the victim said before, or what a coordinator asked, is held or lost from shortly before the
-// wipe, and perhaps until the victim votes again.
+// Holds or drops the frames of the victim, or of the coordinator, from shortly before the wipe.
+// The fault may last until the victim votes again.
 void Wipes::draw_companion(KeyedRandom key, const Fault& wipe) {
   const Duration lead = sim::log_uniform(key.draw(0), turn_ / 16, turn_ * 3);
   Fault fault{.kind = sim::chance(key.draw(1), 700'000) ? FaultKind::kFreeze : FaultKind::kCut,
@@ -334,9 +336,9 @@ void Wipes::draw_companion(KeyedRandom key, const Fault& wipe) {
   plan_.faults.push_back(fault);
 }
 
-// Two sides that do not hear each other, with a coordinator each, and a member that talks to both:
-// what it promised one side must bind it towards the other when its disk is lost in between
-// (G2(a)).
+// Two sides cannot reach each other, and each has a coordinator.  One member reaches both sides,
+// and loses its disk.  Its promise to one side must still bind it towards the other (gap G2 of
+// docs/operate/mesos.md, as in the scenario `mesos_g2a`).
 Duration Wipes::draw_bridged(KeyedRandom key, Duration at) {
   const NodeId victim = bystander(key.at(0));
   const Rival old = sim::chance(key.draw(1), 500'000) ? Rival::kFirst : Rival::kSecond;
@@ -359,14 +361,14 @@ Duration Wipes::draw_bridged(KeyedRandom key, Duration at) {
   return end;
 }
 
-// Lives of a victim, and perhaps of another, register with few and are lost; the next hears nothing
-// of those, takes a number that is theirs or below, and votes.  It may be started anew before it
-// meets the few, and as many others as may lose their disks when it does: then they, and perhaps
-// the other victim, are nearly all that it can ask.
+// Incarnations of one or two victims register with only a few members, and are lost.  A victim's
+// next incarnation cannot reach these few, takes the same number or a lower one, and votes.  It may
+// restart before it meets the few.  At that moment, as many other members as the budget allows may
+// lose their disks, so that the victim can ask hardly any member but the few and the other victim.
 Duration Wipes::draw_forgotten(KeyedRandom key, Duration at) {
   NodeSet victims = NodeSet::of(bystander(key.at(0)));
   if (sim::chance(key.draw(1), 400'000)) victims = victims | NodeSet::of(bystander(key.at(1)));
-  // So few that a quorum of others is left.
+  // `few` is so small that the other members still form a quorum.
   const NodeSet few = some(key.at(2), plan_.world.quorum - 2, everybody() - victims);
   Duration wiped = at + turn_;
   std::vector<std::pair<NodeId, Duration>> votes;
@@ -399,7 +401,8 @@ Duration Wipes::draw_forgotten(KeyedRandom key, Duration at) {
   return met + turn_ * 4;
 }
 
-// One or two, which the rest do not hear of.  Returns when the last of them is lost.
+// The victim loses one or two incarnations of which `rest` never hears.  Returns the time at which
+// the last of them is to be lost.
 Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, NodeSet rest) {
   const std::int64_t lives = sim::uniform(key.draw(0), 1, 2);
   for (std::int64_t life = 0; life < lives; ++life) {
@@ -407,7 +410,8 @@ Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, Nod
     const Duration heard = at + turn_ * 2 + moment(one, 1) * 2;
     const Duration end = heard + turn_ * 2 + moment(one, 2) * 2;
     add(FaultKind::kWipe, at, moment(one, 3) / 2, {.target = victim});
-    // It hears how the rest count it when it can not tell them anything any more.
+    // The victim gets the answers of `rest` about its number only when it can no longer send to
+    // them.
     add(FaultKind::kFreeze,
         at,
         heard - at,
@@ -421,23 +425,24 @@ Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, Nod
   return at;
 }
 
-// What a coordinator writes reaches the victim at once, some others late and the rest never; the
-// victim votes, loses its disk, and recovers without the coordinator.  Its vote must not be counted
-// any more when the late ones get the write after all (G2(b)).
+// A coordinator's write reaches the victim at once, some other members late, and the rest never.
+// The victim votes, loses its disk, and recovers without the coordinator.  Its vote must no longer
+// count when the late members get the write after all (gap G2 of docs/operate/mesos.md, as in the
+// scenario `mesos_g2b`).
 Duration Wipes::draw_late(KeyedRandom key, Duration at) {
   const NodeId victim = bystander(key.at(0));
   const Rival writer = sim::chance(key.draw(1), 500'000) ? Rival::kFirst : Rival::kSecond;
   const Rival next = writer == Rival::kFirst ? Rival::kSecond : Rival::kFirst;
   const NodeSet self = NodeSet::of(node_of(writer));
   const NodeSet near = self | NodeSet::of(victim) | NodeSet::of(node_of(next));
-  // With the victim and the writer they are a quorum.
+  // Together with the victim and the writer, the late members form a quorum.
   NodeSet late;
   for (std::uint64_t i = 0; late.size() < plan_.world.quorum - 2; ++i)
     late = (late | NodeSet::of(anybody(key.at(2).at(i)))) - near;
   act_of(writer, at, OperationKind::kElect, 1);
   const Duration written = at + turn_ + moment(key, 3);
   const Duration wiped = written + turn_ / 4 + moment(key, 4);
-  // The victim needs the late ones to recover; afterwards they are on the writer's side.
+  // The victim needs the late members for its recovery.  Afterwards they are on the writer's side.
   const Duration split = wiped + turn_ * sim::uniform(key.draw(5), 2, 8);
   const Duration released = split + moment(key, 6);
   const Duration end = released + turn_ * sim::uniform(key.draw(7), 2, 12);
@@ -454,8 +459,8 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
       {.target = node_of(writer), .group = {.nodes = never}, .arg = kBoth});
   act_of(writer, written + turn_ / 16, OperationKind::kAppend, 1);
   add(FaultKind::kWipe, wiped, moment(key, 9), {.target = victim});
-  // The writer has the victim's vote and may not keep it; or the vote comes when the victim is
-  // known to be another.
+  // Either the writer already has the victim's vote and must discard it, or the vote arrives when
+  // the victim's new incarnation is already known.
   const bool counted = sim::chance(key.draw(12), 500'000);
   add(FaultKind::kCut,
       wiped,
@@ -475,7 +480,7 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
   return end;
 }
 
-// Half of them at a step of whoever recovers.
+// Most of these crashes hit a recovering member, and most happen within one of its steps.
 void Wipes::draw_crash(KeyedRandom key, Duration at) {
   constexpr std::array kKinds{
       FaultKind::kCrashLost, FaultKind::kCrashPrefix, FaultKind::kCrashTorn, FaultKind::kRestart};
@@ -491,7 +496,7 @@ void Wipes::draw_crash(KeyedRandom key, Duration at) {
   plan_.faults.push_back(crash);
 }
 
-// By a rival, at any moment.
+// Adds an operation of a randomly chosen rival.
 void Wipes::act(KeyedRandom key, Duration at, OperationKind kind, std::uint32_t arg) {
   plan_.operations.push_back({.at = at, .node = rival(key), .kind = kind, .arg = arg});
 }
@@ -521,7 +526,7 @@ NodeId Wipes::node_of(Rival who) const {
   return sim::node_at(static_cast<unsigned>((first + (who == Rival::kFirst ? 0 : other)) % all));
 }
 
-// Neither of the rivals.
+// Draws a member that is not one of the two rivals.
 NodeId Wipes::bystander(KeyedRandom key) const {
   std::vector<NodeId> all;
   for (int i = 0; i < members(); ++i) {
@@ -535,7 +540,7 @@ NodeId Wipes::anybody(KeyedRandom key) const {
   return sim::node_at(static_cast<unsigned>(sim::below(key.draw(22), members())));
 }
 
-// One to all but one members.
+// Draws at least one member, and at most all but one.
 NodeSet Wipes::side(KeyedRandom key) const {
   const auto size = sim::uniform(key.draw(0), 1, members() - 1);
   NodeSet drawn;
@@ -546,7 +551,7 @@ NodeSet Wipes::side(KeyedRandom key) const {
   return drawn;
 }
 
-// As many of these as there are, at most.
+// Draws `size` members from `of`, or all of them if `of` has fewer.
 NodeSet Wipes::some(KeyedRandom key, std::int64_t size, NodeSet of) const {
   NodeSet drawn;
   for (std::uint64_t i = 0; drawn.size() < std::min<std::int64_t>(size, of.size()); ++i)
