@@ -26,7 +26,7 @@ protocol_link::Address client_address_of(NodeId machine, HostName name = HostNam
 // Requires: one of the two functions above has returned `address`.
 NodeId machine_at(const protocol_link::Address& address);
 
-// A machine that the world does not have.  Nobody answers at its addresses.
+// A machine that the world does not have.  No process answers at its addresses.
 inline constexpr NodeId kNoSuchMachine{99};
 
 // The addresses that the configuration files have, and those at which the machines answer.  One

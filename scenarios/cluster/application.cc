@@ -53,7 +53,7 @@ Application::Application(Node& node, Ports ports, Notebook& notebook, const Sett
       reader_(node.log().reader()) {}
 
 void Application::spawn(std::function<void()> body) {
-  // Also when a cancelled fiber unwinds.
+  // The deleter lowers the count even if the fiber is cancelled and unwinds.
   auto counted = std::shared_ptr<void>(nullptr, [this](void*) { --running_; });
   ++running_;
   node_.scheduler().spawn([counted = std::move(counted), body = std::move(body)] { body(); });
@@ -111,7 +111,7 @@ void Application::perform(const Operation& operation) {
       spawn([this] { copy_at_once(); });
       return;
     default:
-      // The others are for clients, state machines and operators.
+      // All other kinds of operations are performed by clients, state machines or the operator.
       HOLDFAST_REQUIRE(operation.kind >= OperationKind::kCall, to_string(operation));
   }
 }
@@ -126,7 +126,8 @@ bool Application::elect() {
   return result.ok();
 }
 
-// Runs for coordinator if that is the application's to decide.
+// Returns true if this member can write.  If the application holds the elections, it runs for
+// coordinator first.
 bool Application::get_writer() {
   if (node_.options().elections == Elections::kByApplication) return has_writer_ || elect();
   if (!node_.coordinating()) return false;
@@ -134,7 +135,7 @@ bool Application::get_writer() {
   return true;
 }
 
-// At least `length` bytes, unless that is more than an entry may have.
+// The entry has at least `length` bytes, unless that exceeds the limit on an entry's size.
 Payload Application::make_entry(std::uint64_t op, std::uint64_t draw, std::size_t length) const {
   auto bytes = std::make_shared<std::string>("op" + std::to_string(op) + " ");
   while (bytes->size() < length) {
@@ -148,7 +149,7 @@ Payload Application::make_entry(std::uint64_t op, std::uint64_t draw, std::size_
 WriteResult Application::append_one() {
   const std::uint64_t op = notebook_.ids().next();
   const std::uint64_t draw = ports_.random.draw(RandomStream::kWorkload);
-  // Short entries are many, long ones few: most of a long one's cost is LevelDB's checksum.
+  // Most entries are short, because a long one is slow to simulate, mostly for LevelDB's checksum.
   return append_entry(op, make_entry(op, draw, settings_.entry_bytes_max >> (draw % 8)));
 }
 
@@ -171,7 +172,7 @@ WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payl
                        {op, Value::append(bytes, key).digest(), key.client, key.sequence});
   const bool has_key = key != IdempotencyKey{};
   if (has_key) notebook_.note(key, bytes, Outcome::kUnknown);
-  // Milliseconds from 1, since 0 is no time.
+  // The time is at least 1 ms, because 0 means that the entry has no time.
   const auto time_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(ports_.clock.now().ns() / 1'000'000, 1));
   const WriteResult result =
@@ -184,7 +185,7 @@ WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payl
   return result;
 }
 
-// A write that was refused for what it asks says nothing of the election.
+// A write that was refused as invalid does not mean that this member has stopped coordinating.
 void Application::note_outcome(const WriteResult& result) {
   if (result.failure == Failure::kTooLarge || result.failure == Failure::kBadTruncate) return;
   const bool lost = settings_.careless ? result.failure == Failure::kNotElected : !result.ok();
@@ -215,7 +216,7 @@ void Application::truncate(std::uint32_t keep) {
   const auto end = reader_.ending();
   const Position begin = reader_.beginning();
   if (!end) return;
-  // Now and then more than may be forgotten: that must be refused.
+  // Now and then the target lies beyond what may be truncated, and the log must refuse it.
   const Position to =
       std::max(begin, Position{end->value + 2 - std::min<std::uint64_t>(keep, end->value)});
   const std::uint64_t op = notebook_.ids().next();
@@ -229,11 +230,12 @@ void Application::truncate(std::uint32_t keep) {
 void Application::read_last(std::uint32_t count) {
   const auto end = reader_.ending();
   if (!end) return;
-  // All of it, or a tail that may reach below the beginning: that must be refused.
+  // A count of 0 reads the whole log.  Any other range may begin in the truncated part, and the log
+  // must then refuse the read.
   const std::uint64_t length = count == 0 ? ~std::uint64_t{0} : count;
   const Position from =
       length <= end->value ? Position{end->value + 1 - length} : reader_.beginning();
-  // Now and then past the end, which must be refused as well.
+  // Some reads go past the end of the log, and must be refused too.
   const Position to = count % 8 == 7 ? end->next() : *end;
   if (from <= to) read_range(from, to);
 }
@@ -284,7 +286,7 @@ void Application::read_acknowledged() {
   if (token && await(*token) && reader_.beginning() <= *token) read_range(*token, *token);
 }
 
-// What Log::Reader::copy does, with each of its steps recorded.
+// Does what Log::Reader::copy() does, but records each step for the judges.
 void Application::copy() {
   const Instant deadline = node_.scheduler().now() + settings_.patience;
   while (node_.scheduler().now() < deadline) {
@@ -321,7 +323,8 @@ void Application::follow(std::uint32_t batches) {
   record_command("Follower", has_read ? Outcome::kOk : Outcome::kFailed);
 }
 
-// The read is recorded after its end, so the judges would object if it had been truncated by now.
+// The read is recorded only after it has ended.  If its range has been truncated in the meantime,
+// it is left out, because the judges would object to it.
 void Application::record_entries(Position from, Position to, const std::vector<Entry>& entries) {
   if (from < reader_.beginning()) return;
   const std::uint64_t op = notebook_.ids().next();
@@ -351,7 +354,8 @@ void Application::append_oversize(std::uint32_t excess) {
   HOLDFAST_CHECK(!result.ok(), std::to_string(bytes) + " bytes were accepted");
 }
 
-// The network does not say who sent a frame: what counts is what it says of itself.
+// The network does not say who sent a frame, so the receiver must judge by the frame's own
+// envelope.
 void Application::deliver_foreign_frame(std::uint32_t draw) {
   const NodeOptions& options = node_.options();
   const Position near = reader_.ending().value_or(Position{});

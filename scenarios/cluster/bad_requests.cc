@@ -18,7 +18,7 @@ struct BadRequest {
   Certificate certificate;
   RpcExchange::Body body;
   ErrorKind error;
-  // The method of the gRPC API that can send it, or "".
+  // The gRPC method that can send this request, or "" if there is none.
   std::string method = {};
 };
 
@@ -100,14 +100,14 @@ std::optional<protocol_client::Failed> send_by_rpc(RpcClient& rpc,
   return RpcClient::failure_of(*rpc.call(bad.method, at, std::move(request)));
 }
 
-// True for an error that a member may report before it looks at the request.
+// Returns true for an error that a member may report before it looks at the request.
 bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
   const bool is_lost = kind == ErrorKind::kUnknown || kind == ErrorKind::kBroken ||
                        kind == ErrorKind::kUnreachable || kind == ErrorKind::kRefused ||
                        kind == ErrorKind::kStopping || kind == ErrorKind::kOverloaded;
-  // The role is checked before everything else.
+  // A member checks the role first, so no other error may hide a missing role.
   if (is_lost || bad.error == ErrorKind::kNotAllowed) return is_lost;
-  // Retention is refused until the upgrade is finished.
+  // A member refuses all requests about retention until the upgrade is finished.
   const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);
   return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||
          kind == ErrorKind::kNotCaughtUp || (is_retention && kind == ErrorKind::kChangeRefused);

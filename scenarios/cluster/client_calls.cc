@@ -67,7 +67,8 @@ ClientCalls::Append ClientCalls::called(const Notebook::Attempt& entry) {
   return append;
 }
 
-// A first call that is still in progress may yet take a newer `after`.
+// `afters_` lacks the key while its first call is in progress, because that call may still take a
+// newer `after`.
 std::optional<Position> ClientCalls::repeat(const IdempotencyKey& key) {
   repeated_.insert(key);
   if (afters_.contains(key) && below(4) != 0) return afters_.at(key);
@@ -116,8 +117,8 @@ void ClientCalls::truncate(
                  {op, word(outcome_of(result)), result ? result->value : 0});
 }
 
-// For the judges each of these truncations is a call that never returns, and so they object to one
-// that goes further.
+// The judges see each allowed truncation as a call that never returns, so they object to a
+// truncation that goes further.
 void ClientCalls::allow_retention(Position to) {
   while (released_ < to) {
     released_ = released_.next();
@@ -143,7 +144,7 @@ void ClientCalls::record_page(std::optional<Position>& from, const protocol_clie
   const Position first = from ? *from : page.entries.front().position;
   const Position last = page.next ? page.next->previous() : page.entries.back().position;
   from = last.next();
-  // The judges cannot check what they have forgotten.
+  // The judges cannot check positions that they have already forgotten.
   if (first < host_.judges.facts().chosen().forgotten()) return;
   const std::uint64_t op = host_.notebook.ids().next();
   tracer_.record(EventKind::kReadCalled, {op, first.value, last.value});

@@ -1,7 +1,8 @@
 #pragma once
 
-// What all simulated clients share: how they connect, and how they record their calls and the
-// results as trace events for the judges.  Call the functions on a fiber of the clients' machine.
+// The code that all simulated clients share: how they connect, and how they record their calls and
+// the results as trace events for the judges.  Call the functions on a fiber of the clients'
+// machine.
 
 #include <cstdint>
 #include <functional>

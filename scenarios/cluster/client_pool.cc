@@ -21,15 +21,15 @@ namespace {
 using protocol_client::ClientResult;
 using protocol_client::ErrorKind;
 
-// Parts of ClientSettings::bound.
+// Timeouts and pauses are ClientSettings::bound divided by these numbers.
 constexpr std::int64_t kSilenceParts = 8;
 constexpr std::int64_t kPollParts = 12;
 constexpr std::int64_t kConnectParts = 20;
-// One in so many writers has members pass its appends on.
+// One writer in this many asks the members to forward its appends.
 constexpr std::uint64_t kForwardingParts = 3;
-// And after one in so many appends a client without that role tries it.
+// After one append in this many, a client that lacks the role for it tries to append too.
 constexpr std::uint64_t kUnentitledParts = 16;
-// One in so many single appends has no idempotency key.
+// One single append in this many has no idempotency key.
 constexpr std::uint64_t kKeylessParts = 8;
 
 }  // namespace
@@ -143,7 +143,7 @@ void ClientPool::perform(const Operation& operation) {
   end_step();
 }
 
-// --- writers
+// --- Writers.
 
 bool ClientPool::forwards() {
   return ports_.random.below(RandomStream::kWorkload, kForwardingParts) == 0;
@@ -167,7 +167,7 @@ void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
   if (calls_.below(3) == 0 || !operator_.revoke_in_log()) host_.revoke();
-  // Some machines may have an old list.
+  // Every machine is tried, because some machines may still have an old list that grants the role.
   for (int i = 0; i < calls_.host().machines; ++i) {
     spawn(1, [this, i] {
       SimClient other = calls_.connect(sim::node_at(i), Certificate::kContractor, true);
@@ -177,7 +177,8 @@ void ClientPool::append_until_revoked(NodeId first) {
   append_without_role(client);
 }
 
-// The judges are told that it has failed, whatever the answer, so they object if it is in the log.
+// The append is recorded as failed whatever the answer is, so the judges object if its entry
+// appears in the log.
 void ClientPool::append_without_role(SimClient& client) {
   const Notebook::Attempt entry = calls_.new_entry();
   const std::uint64_t op = notebook_.ids().next();
@@ -189,7 +190,8 @@ void ClientPool::append_without_role(SimClient& client) {
 }
 
 void ClientPool::probe() {
-  // One way for the whole run, so that the other cannot hide that it is blocked.
+  // The probe either always or never asks for forwarding, so that one path cannot hide that the
+  // other is blocked.
   const bool forward = forwards();
   while (!is_closed_) {
     const NodeId first = calls_.any_machine();
@@ -214,12 +216,12 @@ void ClientPool::append_again(NodeId first, std::uint32_t count) {
   }
 }
 
-// As real::AppendStream drives it.
+// This function drives the AppendQueue as real::AppendStream does.
 void ClientPool::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
   protocol_client::AppendQueue queue(options, calls_.timeout(), ports_.random);
-  // By key, which is the order of the calls.
+  // The order of the keys is the order of the calls.
   std::map<IdempotencyKey, int> times_sent;
   std::map<IdempotencyKey, Position> sent_once;
   for (std::uint32_t i = 0; i < count; ++i) {
@@ -276,7 +278,7 @@ void ClientPool::retain(std::uint32_t keep) {
   if (operator_.hold("writers", from)) operator_.set_limits();
 }
 
-// --- readers
+// --- Readers.
 
 // Readers poll as `holdfast tail` does, or wait at their source as programs do.
 void ClientPool::tail(std::optional<NodeId> at) {
@@ -300,7 +302,7 @@ void ClientPool::tail(std::optional<NodeId> at) {
     } else if (!at && number % 2 == 1) {
       follow(client, source, from);
     } else if (poll(source, from) && !at) {
-      // A crowd of readers may fill the machines that are in touch.
+      // A crowd of readers may use up the connections of the machines that are in touch.
       const bool has_room = std::cmp_less(2 * readers_, options_.clients.connections_max);
       if (has_room && std::min(loop_.now() - served_at, host_.reachable_for()) > bound)
         calls_.object(properties::kFresh, "a reader stays although " + source.warning());
@@ -354,7 +356,8 @@ void ClientPool::find(NodeId at, std::uint32_t back) {
     maybe(client.find(machine_.addresses.client_address(at), time_ms, timeout).has_value());
 }
 
-// Every other read waits for an entry that never comes.
+// The client sends `count` reads and never takes the replies.  Every second read waits for an entry
+// that never comes.
 void ClientPool::stall(NodeId at, std::uint32_t count) {
   const Duration bound = options_.clients.bound;
   const auto channel = StreamDialer(machine_, Certificate::kReader)

@@ -1,8 +1,7 @@
 #pragma once
 
 // The process in which all simulated clients run.  Each client is a fiber that uses the real client
-// library.  The clients record their calls and the results as trace events for the judges, which
-// check the log's properties during a run.
+// library.  The clients record their calls and the results as trace events for the judges.
 //
 // One client is the probe.  It repeatedly appends an entry and then asks all members for their
 // status, each time over new connections.

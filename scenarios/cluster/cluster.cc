@@ -56,18 +56,19 @@ bool may_be_damaged(const sim::DiskFaultCounts& faults) {
   return std::ranges::any_of(kDamaging, [&](F fault) { return faults.of(fault) != 0; });
 }
 
-// Errors and a full disk excuse a stop, but not files that the member can never open again.
+// Disk errors and a full disk excuse a stop, but they do not excuse corrupt files that the member
+// can never open again.
 bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
   return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
          !may_be_damaged(faults);
 }
 
-// Null while the node is down or runs today's code.
+// Returns null while the member is down, or runs the current release.
 EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
   return rollout == nullptr ? nullptr : rollout->member(id);
 }
 
-// Of a member of either release, if one runs.
+// Returns the status of a member of either release.  All flags are false if the member is down.
 EarlierMember::NodeStatus standing_of(const Node* node, const EarlierMember* earlier) {
   if (node == nullptr)
     return earlier == nullptr ? EarlierMember::NodeStatus{} : earlier->standing();
@@ -83,7 +84,7 @@ EarlierMember::NodeStatus standing_of(const Node* node, const EarlierMember* ear
 
 }  // namespace
 
-// One life of a member: the node and the application on it.
+// The process of a member from one boot to its end: the Node, and the application on it.
 class Cluster::Member final : public Process {
  public:
   Member(Cluster& cluster, NodeId id, const Ports& ports, Files& files)
@@ -117,7 +118,8 @@ class Cluster::Member final : public Process {
         host_(cluster.state_machines_ != nullptr
                   ? cluster.state_machines_->create_host(id, node_, files)
                   : nullptr) {
-    // As in holdfastd, so that runs show whether our own code fits.
+    // Fibers get the small stacks of holdfastd, so that runs show whether our own code fits into
+    // them.
     if (!host_) node_.scheduler().use_small_stacks();
     cluster_.machine(id_).member = this;
     cluster_.machine(id_).server = server_.get();
@@ -164,7 +166,8 @@ class Cluster::Member final : public Process {
     end_step();
   }
 
-  // Returns false once the second process has ended.
+  // Advances the process that stands in for this member.  Returns false once that process has
+  // ended.
   bool step_stand_in(bool begins) {
     if (begins) {
       stand_in_ = std::make_unique<SecondProcess>(
@@ -180,7 +183,7 @@ class Cluster::Member final : public Process {
 
   Application& application() { return application_; }
 
-  // What its store left out when it was opened.
+  // Returns the store's notes on the data that it left out when it was opened.
   std::string store_notes() const {
     std::string text;
     if (cluster_.options_.store != StoreKind::kLevelDb) return text;
@@ -217,7 +220,7 @@ class Cluster::Member final : public Process {
       server_->end_step();
       if (const std::string excess = server_->excess(); !excess.empty()) object(excess);
     }
-    // Nobody knows how many fibers a state machine needs.
+    // A user's state machine may need any number of fibers, so there is no limit to check.
     if (!host_) check_fibers();
     check_unwritten();
   }
@@ -227,9 +230,10 @@ class Cluster::Member final : public Process {
     if (judge != nullptr && !std::exchange(too_much_, true)) judge->object(id_, text);
   }
 
-  // What arrives while a little less than the limit waits is still taken: a whole window, and the
-  // answers to what it asked for.  A coordinator is left out until its disk has caught up: to hand
-  // over, it writes everything that its clients wait for.
+  // The check allows more than the limit, because a member that is just below the limit still
+  // accepts a whole window, and the answers to its own requests.  A coordinator is not checked
+  // until its disk has caught up: before a hand-over, it writes every entry that its clients wait
+  // for.
   void check_unwritten() {
     if (cluster_.options_.judges_disks == 0) return;
     const std::size_t waiting = node_.unwritten_bytes();
@@ -243,13 +247,14 @@ class Cluster::Member final : public Process {
            std::to_string(options.unwritten_bytes_max));
   }
 
-  // What a member may have, however much it misses: more is a round of catch-up without its bound,
-  // and a real member runs out of stacks by that.
+  // The number of fibers must be bounded, however many entries the member lacks.  A catch-up
+  // without such a bound would make a real member run out of stacks.
   void check_fibers() {
     const NodeOptions& options = node_.options();
-    // 16: barriers for others.
+    // 16 of the member's own fibers serve barriers for other machines.
     const std::size_t own = 10 + 16 + options.feeds_max;
-    // Those that catch up: the node itself, by several ways, and whatever operations it runs.
+    // A catch-up can be started by the member's own fibers, and by each operation or request that
+    // runs.
     const std::size_t callers =
         own + application_.running() + (server_ ? cluster_.options_.clients.requests_max : 0);
     const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight +
@@ -264,16 +269,16 @@ class Cluster::Member final : public Process {
   Ports ports_;
   EagerDisk eager_disk_;
   sim::SimNonVoterNetwork non_voter_network_;
-  // The node owns it.
+  // `node_` owns the store.
   const ReplicaStore* store_ = nullptr;
   Node node_;
   Application application_;
   const std::unique_ptr<SimServer> server_;
   const std::unique_ptr<Host> host_;
   std::unique_ptr<SecondProcess> stand_in_;
-  // Since its disk last had nothing to do.
+  // True if the member has coordinated since its disk last had no write waiting.
   bool coordinated_ = false;
-  // Said once in a life.
+  // True once an exceeded limit has been reported, which happens at most once per boot.
   bool too_much_ = false;
 };
 
@@ -307,8 +312,9 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                    .leaderless_ns_max = options.leaderless_max.ns()});
   }
   if (auto* feeds = judge_set_.feeds()) {
-    // What a machine learns from reaches it with the next answer: in each machine of a circle after
-    // one question and what its disk takes.  Clocks may be slow.
+    // A listener hears of its upstream's path with the next answer.  So that news takes one request
+    // and one disk write for each machine of a cycle.  The limit is doubled because clocks may be
+    // slow.
     const Duration travel = world_options.network.delay_base + world_options.network.delay_spread;
     const sim::LaneLatency& disk = world_options.disk.commit;
     const Duration turn = feed_hold(options) + travel * 4 + (disk.base + disk.spread) * 4;
@@ -372,13 +378,14 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
        .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
        .run_bytes = static_cast<std::size_t>(options_.run_bytes),
        .summary_bytes = static_cast<std::uint64_t>(options_.summary_bytes),
-       // Where bits flip, a start must be able to miss them.
+       // In the profile that flips bits, a start does not verify the records, so that it can miss
+       // the damage.
        .verifies_at_start = world_->options().profile == sim::Profile::kDefault},
       {.log_zeros = world_->disk(id).log_padding(),
        .syncs_directories = options_.directory_sync != 0});
 }
 
-// What an operator does once, before the member ever runs.
+// Does what an operator does once, before the member's first start.
 void Cluster::initialise(NodeId id) {
   membership_.on_began_voting(id);
   Files& files = world_->disk(id).files();
@@ -402,7 +409,7 @@ void Cluster::initialise(NodeId id) {
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
 }
 
-// --- sim::NodeFactory
+// --- The implementation of sim::NodeFactory.
 
 std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& files) {
   machine(id).catching_up = false;
@@ -473,7 +480,7 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
 }
 
 bool Cluster::may_wipe(NodeId id) {
-  // A first start takes every founder: until each has been up, no disk may hold anything.
+  // A first start needs every founder, so no disk holds any data until each founder has been up.
   const auto never_up = [&](NodeId each) { return judge_set_.facts().replica(each).restores == 0; };
   const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
   if (from_nothing && std::ranges::any_of(ids_of(membership_.founders()), never_up)) return true;
@@ -485,7 +492,7 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
   if (options_.copies_run == 0) return;
   world_->at(world_->now(), [this, id, copy] {
     if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
-    // Only voters of format 3 are told apart by their frames.
+    // Only in format 3 can members tell a voter from its copy by their frames.
     const auto& stored = machine(id).image.metadata();
     const bool sends = stored && stored->status == Status::kVoting && stored->count != 0;
     const SentFrames frames =
@@ -496,7 +503,7 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
   });
 }
 
-// Until the second process has recovered, it gets the member's frames.
+// Until the second process has recovered, it gets the frames that are sent to the member.
 void Cluster::run_stand_in(NodeId id, bool begins) {
   Member* const member = machine(id).member;
   if (member == nullptr || !world_->up(id) || world_->paused(id)) return;
@@ -514,7 +521,7 @@ void Cluster::note_status(NodeId id, std::uint64_t status) {
   votes ? membership_.on_began_voting(id) : membership_.on_stopped_voting(id);
 }
 
-// --- operations
+// --- Operations.
 
 Node* Cluster::node(NodeId id) {
   Member* member = machine(id).member;
@@ -528,7 +535,8 @@ void Cluster::schedule(std::span<const Operation> operations) {
   }
 }
 
-// Where members elect by themselves, a client asks the one it finds for the coordinator.
+// If the members hold elections by themselves, a client's write goes to the member that the
+// client's own member believes to be the coordinator.
 NodeId Cluster::redirect(const Operation& operation) {
   if (operation.kind == OperationKind::kChange) {
     const auto coordinators = with_role(sim::Role::kCoordinator);
@@ -557,7 +565,8 @@ void Cluster::perform(const Operation& operation) {
   with_application(id, [&](Application& application) { application.perform(operation); });
   if (operation.kind != OperationKind::kStranger || node(id) == nullptr || world_->paused(id))
     return;
-  // Not through the network: a disk that is lost meanwhile would take the founding from that frame.
+  // The frame bypasses the network.  If it were delayed, the receiver might lose its disk in the
+  // meantime, and then take over the other log's founding from the frame.
   if (const Frame frame = frame_of_earlier_log(*node(id), operation.arg))
     world_->step(id, [&] { machine(id).member->node().on_frame(frame); });
 }
@@ -618,7 +627,7 @@ void Cluster::with_application(NodeId id, const std::function<void(Application&)
   });
 }
 
-// --- what is seen
+// --- The implementation of sim::Observer.
 
 void Cluster::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kCatchingUp) machine(event.node).catching_up = true;
@@ -635,7 +644,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
   if (watcher_ != nullptr && opened != nullptr) {
-    // For people: no judge and no fingerprint depends on it.
+    // The notes are only shown to people.  No judge and no fingerprint depends on them.
     const std::string notes = opened->store_notes();
     sim::TraceEvent told = event;
     told.bytes = notes;
@@ -661,7 +670,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
       world_->options().profile == sim::Profile::kDefault) {
     judge_set_.object(properties::kStored, event.node, std::string(event.bytes));
   }
-  // State machines judge their own stops.
+  // A run with a user's state machines has its own judge of stops.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
       is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
@@ -671,7 +680,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   }
 }
 
-// An error the disk drew by itself is as much a storage fault as one that was scheduled.
+// A disk's own random errors count as storage faults, just like the faults that the plan lists.
 void Cluster::note_disk_faults(NodeId id) {
   const sim::DiskFaultCounts& faults = world_->disk(id).faults();
   using sim::DiskFault;
@@ -694,7 +703,7 @@ void Cluster::note_disk_faults(NodeId id) {
 void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (point == Point::kWitnessMissing) on_witness_missing(id);
-  // The records that a tombstone has met are deleted a moment later.
+  // The audit runs now, because the records below the tombstone are deleted a moment later.
   if (point == Point::kTombstoneStored) audit(id);
   if (watcher_ != nullptr) watcher_->on_point(id, point);
 }
@@ -729,12 +738,13 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   faults_.on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
-  // A phase is a set of held links and one operation.
+  // A phase consists of a set of frozen links and one client operation.
   const Operation operation = phase_operation(nodes_, note.fault.arg);
   world_->at(note.at, [this, operation] { perform(operation); });
 }
 
-// What the gauge of a disk would say shortly before it is full, and when it is so no more.
+// Tells a member that its disk is nearly full when the fault begins, and that it has space again
+// when the fault ends.  In production the server does that.
 void Cluster::tell_of_space(const sim::FaultNote& note) {
   const bool is_short = note.moment == sim::FaultMoment::kBegan;
   if (!is_short && note.moment != sim::FaultMoment::kEnded) return;

@@ -1,7 +1,7 @@
 #pragma once
 
-// A cluster of members in a simulated world, with an application on each member.  The judges, which
-// check the log's properties during a run, observe all members.
+// A cluster of members in a simulated world, with an application on each member.  The judges
+// observe all members.
 //
 // The cluster creates the world's processes (as its sim::NodeFactory), and passes their trace
 // events to the judges (as its sim::Observer).  The world knows nothing about the protocol, so the

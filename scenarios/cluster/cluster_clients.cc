@@ -14,11 +14,12 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Of ClientSettings::bound.
+// The conditions are checked at intervals of ClientSettings::bound divided by this number.
 constexpr std::int64_t kLookParts = 60;
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
-// The invalid requests of bad_requests.cc must not excuse anything.
+// Tells the judge `times` of a request that may remove entries.  The invalid requests of
+// bad_requests.cc are left out, because they must not excuse a removal.
 void tell_of_request(properties::Times& times, const protocol_client::Request& request) {
   const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body);
   if (truncation != nullptr && truncation->to != Position::max())
@@ -59,7 +60,8 @@ void tell_of_answer(properties::Times& times,
   }
 }
 
-// Most fields of most responses are only shown to people, so no other judge would miss them.
+// Returns true if decoding the encoded response gives the same response.  Most fields are only
+// shown to people, so no other judge would notice if the encoding lost them.
 bool survives_encoding(protocol_client::Response response) {
   const auto round = [](Duration& time) { time = Duration::milliseconds(time.ns() / kNsPerMs); };
   if (auto* const branch = std::get_if<protocol_client::Branch>(&response.body)) round(branch->age);
@@ -70,7 +72,7 @@ bool survives_encoding(protocol_client::Response response) {
     round(status->disk.value().silent);
   }
   const auto survives = [&]<typename Body>(const Body& body) {
-    // Pages cannot be compared, and have judges of their own.
+    // Pages of entries have no operator==, and other judges check them.
     if constexpr (std::equality_comparable<Body>) {
       const auto read = protocol_client::decode_response(encode(response));
       return read && std::holds_alternative<Body>(read->body) && std::get<Body>(read->body) == body;
@@ -113,7 +115,8 @@ ClusterClients::ClusterClients(Host host)
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
   check_clocks_of(host_.membership.founders());
-  // The step of a wall clock makes its machine drop all readings.
+  // A jump of a wall clock makes its machine drop all readings of other clocks, so it counts as a
+  // fault.
   const ClientSettings& settings = host_.options.clients;
   for_each_node(sim::NodeSet::first(static_cast<int>(settings.wrong_clocks)), [&](NodeId id) {
     world_.at(Instant() + settings.clocks_wrong_from,
@@ -140,7 +143,8 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   properties::Times* const times = judge_set_.times();
   if (event.kind == EventKind::kProposed && times != nullptr && may_lack_right_clocks(node)) {
     times->allow_doubt(Position{*event.words.begin()});
-    // In format 2 an entry then gets the later of two times.
+    // In format 2 the entry then gets the later of two times, which may come from a clock that is
+    // ahead.
     const ClientSettings& settings = host_.options.clients;
     if (node.members().format() == kFormat2 && settings.clocks_ahead != 0)
       times->allow_lateness(settings.clock_error.ns());
@@ -166,14 +170,15 @@ MemberList ClusterClients::with_addresses(MemberList list) const {
   return list;
 }
 
-// The promises about times need a majority of members with right clocks.
+// The promises about the times of entries hold only while a majority of members has correct clocks.
 void ClusterClients::check_clocks_of(sim::NodeSet members) {
   const auto wrong = sim::NodeSet::first(static_cast<int>(host_.options.clients.wrong_clocks));
   if (judge_set_.times() != nullptr && 2 * (members & wrong).size() >= members.size())
     judge_set_.times()->stop_watching();
 }
 
-// As an operator who edits every file, and sends SIGHUP to every machine that is up.
+// Acts like an operator who edits every configuration file, and sends SIGHUP to every machine that
+// is up.
 void ClusterClients::revoke() {
   is_revoked_ = true;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
@@ -181,7 +186,7 @@ void ClusterClients::revoke() {
   });
 }
 
-// Their listed addresses lead nowhere from now on.
+// The restart counts as a lasting fault, because the addresses in the member list are now wrong.
 void ClusterClients::restart_all() {
   host_.faults.add(NodeId{}, Instant::never());
   world_.at(world_.now(), [this] {
@@ -203,15 +208,16 @@ std::uint64_t ClusterClients::wall_ms(NodeId id) const {
   return static_cast<std::uint64_t>((kWallAtZeroMs * kNsPerMs + shown.ns()) / kNsPerMs);
 }
 
-// True if an injected fault may have kept `coordinator` from reading a quorum of right clocks.
+// Returns true if an injected fault may have kept `coordinator` from reading a quorum of correct
+// clocks.
 bool ClusterClients::may_lack_right_clocks(const Node& coordinator) const {
   const ClientSettings& settings = host_.options.clients;
   const auto is_hidden = [&](NodeId id) {
     return host_.faults.had_fault_or_crash(id, world_.now(), settings.bound);
   };
   const Configuration& members = coordinator.members().now();
-  // An entry may have got its time under the list before, and a lost frame can delay the first
-  // reading of a new member's clock.
+  // An entry may have got its time under the previous member list, and a lost frame can delay the
+  // first reading of a new member's clock.
   bool has_fault = world_.options().network.loss_ppm != 0;
   for_each_node(host_.membership.ever_listed(), [&](NodeId id) { has_fault |= is_hidden(id); });
   const bool may_be_delayed = has_fault && world_.now() < listed_at_ + settings.bound;
@@ -222,7 +228,8 @@ bool ClusterClients::may_lack_right_clocks(const Node& coordinator) const {
          !members.quorum().reached(static_cast<std::size_t>(right));
 }
 
-// A member that calls another one at any other address could work with a running copy.
+// A member may connect to another member only at an address from its list or from the operator.  At
+// any other address it could reach a running copy of that member.
 void ClusterClients::check_links(const Node& node) {
   const NodeId self = node.options().self;
   if (!node.is_ready() || !node.members().list()) return;
@@ -238,7 +245,7 @@ void ClusterClients::check_links(const Node& node) {
   }
 }
 
-// Until the faults end.
+// Checks the conditions at short intervals, until the faults end.
 void ClusterClients::watch() {
   if (faults_have_ended()) {
     conditions_.reset();
@@ -261,8 +268,8 @@ void ClusterClients::watch() {
 std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t boot) {
   const auto probed = [this](bool acknowledged, bool status_says_yes) {
     if (!conditions_) return;
-    // A coordinator whose disk hangs is right to say that it is not ready, also while appends work.
-    // They do if no other member has the space to take over, and the others are a quorum.
+    // A coordinator whose disk hangs is right to say that it is not ready, even while appends work.
+    // They do work if the other members form a quorum, and none of them has the space to take over.
     const auto is_ready = [&](NodeId id) {
       if (world_.paused(id)) return false;
       const SimServer& server = *host_.server(id);
@@ -317,14 +324,14 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                                                        Node& node,
                                                        std::uint64_t boot) {
   const NodeId id = node.options().self;
-  // A program that appends inside a member goes by its own clock, which the manual requires to be
+  // A program that appends inside a member uses its own clock, which the manual requires to be
   // right.
   node.log().take_time_from(
       [this] { return static_cast<std::uint64_t>(kWallAtZeroMs + world_.now().ns() / kNsPerMs); });
   const auto free_bytes = [this, id] {
     return world_.disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
   };
-  // Members have the name server of the clients, until the faults end.
+  // Until the faults end, members use the same name server as the clients.
   const auto finds_name_of = [this](NodeId other) {
     return faults_have_ended() || !world_.up(machine()) || client_pool_->finds_name_of(other);
   };
@@ -374,7 +381,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
       if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
     };
   }
-  // These requests must tell if the machine is out of touch.
+  // The answers to these requests must say so if the machine is out of touch.
   const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
                      std::holds_alternative<protocol_client::StatusRequest>(request.body);
   return [this, times, &node, tells](const protocol_client::Response& response) {
@@ -386,7 +393,8 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   };
 }
 
-// No original runs here, so this checks the order that docs/internals/proofs.md, 13, relies on.
+// No original of a moved member runs in the simulation, so this function checks the order of steps
+// that section 13 of docs/internals/proofs.md relies on.
 void ClusterClients::check_move(const Node& node,
                                 const protocol_client::ChangeMembersRequest& done) {
   using Purpose = protocol_client::ChangeMembersRequest::Purpose;
@@ -444,7 +452,8 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
   }
 }
 
-// The other judges take what a directory held before the run as given.
+// The other judges trust the entries that a directory held before the run, so this function
+// compares them with the backup.
 void ClusterClients::compare_with_backup(NodeId member, const protocol_client::Response& response) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr || host_.restored == nullptr) return;
@@ -459,7 +468,8 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   NodeId newcomer;
   for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
                 [&](NodeId id) { newcomer = newcomer == NodeId{} ? id : newcomer; });
-  // This is the lowest id that was never used, so the coordinator must choose it by itself.
+  // `newcomer` is the lowest id that was never used.  Its server hides the id, so that the
+  // coordinator must choose that id by itself.
   if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }

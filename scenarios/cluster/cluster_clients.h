@@ -43,7 +43,8 @@ inline constexpr std::int64_t kWallAtZeroMs = 1'800'000'000'000;
 
 class ClusterClients {
  public:
-  // What this class uses of the cluster.  The references must stay valid while it is in use.
+  // The parts of the cluster that this class uses.  The references must stay valid while it is in
+  // use.
   struct Host {
     sim::World& world;
     const ClusterOptions& options;

@@ -1,4 +1,4 @@
-// The part of Cluster that puts older copies of disks back, and judges what members make of them.
+// The part of Cluster that puts older copies of disks back, and checks that members detect them.
 
 #include <algorithm>
 
@@ -12,7 +12,8 @@ namespace {
 
 constexpr const char* kUnnoticedCopy =
     "a member restarted from an old disk copy, and no reachable member could detect it";
-// A start asks, is asked in return, and gets the votes of its ballots back.
+// A starting member asks the others, is asked in return, and gets back the votes of its own
+// ballots.  That takes this number of frames in a row.
 constexpr std::int64_t kFramesOfARecall = 6;
 
 }  // namespace
@@ -23,7 +24,7 @@ bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
          copies_.would_be_noticed(id, copy, open_members(id));
 }
 
-// To the judges it is a lost disk.
+// The judges treat the return of an older copy as the loss of the disk.
 void Cluster::put_back(NodeId id, std::uint64_t copy) {
   copies_.put_back(id, copy, open_members(id), machine(id).image);
   machine(id).had_copy = true;
@@ -57,7 +58,8 @@ void Cluster::watch_copies(const sim::TraceEvent& event) {
       static_cast<Status>(*event.words.begin()) != Status::kVoting)
     copies_.clear(event.node);
   for (const NodeId id : copies_.impatient()) {
-    // Nobody can stop a copy from running ballots by itself, which the judges take for votes.
+    // No other member can stop a copy from starting its own ballots, which the judges count as
+    // votes.
     const bool proposes =
         event.node == id &&
         (event.kind == EventKind::kElecting ||
@@ -83,13 +85,14 @@ std::uint64_t Cluster::frames_harmed() const {
   return network.lost + network.corrupted + network.overflowed + network.tails;
 }
 
-// The member's word that it has waited counts only if an injected fault has hidden each witness.
+// The member says that it has waited in vain for a witness.  That excuses it only if an injected
+// fault has hidden each witness, or has affected the member itself.
 void Cluster::on_witness_missing(NodeId id) {
   if (!copies_.is_suspect(id)) return;
   const Instant now = world_->now();
   const Duration deadline = options_.witness_deadline;
   const Duration waited = now - machine(id).booted_at;
-  // Frames and connections can feel a fault for a while after its end.
+  // A fault can affect frames and connections for a while after it has ended.
   const Duration span = waited + deadline;
   const sim::NetworkOptions& network = world_->options().network;
   const Duration travel = network.delay_base + network.delay_spread + network.link_bias_max;
@@ -98,14 +101,15 @@ void Cluster::on_witness_missing(NodeId id) {
   const auto is_hidden = [&](const auto& witness) {
     return is_network_poor || faults_.had_fault_or_crash(witness.first, now, span);
   };
-  // Without a fault, no clock is faster than this.
+  // The tolerance allows for a fast clock.  Without a fault, no clock gains more than that.
   const bool has_waited = waited >= deadline - deadline / 10;
   if (faults_.had_fault(id, now, span) ||
       (has_waited && std::ranges::all_of(copies_.witnesses_of(id), is_hidden)))
     copies_.gave_up_waiting(id);
 }
 
-// Only a list without it, or a second directory, may make a member give up its vote.
+// A member may give up its vote only if the member list leaves it out, or if a second directory
+// with its id exists.
 void Cluster::check_loss_of_vote(const sim::TraceEvent& status) {
   const NodeId id = status.node;
   if (static_cast<Status>(*status.words.begin()) == Status::kVoting || !voting().contains(id) ||

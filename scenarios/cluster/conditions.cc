@@ -79,7 +79,8 @@ sim::NodeSet Conditions::healthy_members(const sim::World& world) const {
   return well;
 }
 
-// Of those, with links to each other.  It must be a quorum of every member list that is in use.
+// Returns true if some of the members in `well` have links to each other, and form a quorum of
+// every member list that is in use.
 bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) const {
   const auto lists = host_.membership.lists_in_use();
   for (std::uint64_t bits = 1; bits < std::uint64_t{1} << host_.members; ++bits) {

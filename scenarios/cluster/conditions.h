@@ -1,10 +1,9 @@
 #pragma once
 
-// A judge checks one property during a simulated run.  The judge `available` checks that appends
-// succeed, and `truthful` checks that status reports are correct.  This class tells these two
-// judges when their properties must hold.  That depends on the faults which affect members and
-// clients at the moment, and the judges cannot see those faults themselves.  It does the
-// same for the judge `fresh`.
+// The judge `available` checks that appends succeed, and `truthful` checks that status reports are
+// correct.  This class tells these two judges when their properties must hold.  That depends on the
+// faults which affect members and clients at the moment, and the judges cannot see those faults
+// themselves.  It does the same for the judge `fresh`.
 
 #include <cstdint>
 #include <deque>

@@ -16,11 +16,11 @@ void FaultHistory::on_fault(const sim::FaultNote& note) {
   using enum sim::FaultClass;
   const sim::FaultKind kind = note.fault.kind;
   const sim::FaultClass group = info(kind).fault_class;
-  // on_life() hears when these faults take effect.
+  // Crashes are left to on_life(), which is called when they take effect.
   const bool is_crash = group == kCrashes || group == kWipes || group == kBeyond ||
                         kind == sim::FaultKind::kStaleCopy;
   if (note.moment != sim::FaultMoment::kBegan || is_crash) return;
-  // A bridge cuts the links between the other machines.
+  // A bridge cuts the links between the other machines, so it counts as a fault of all machines.
   add(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, note.at + note.fault.duration);
 }
 
@@ -31,7 +31,8 @@ void FaultHistory::on_life(const sim::LifeNote& note) {
   machines_[sim::index_of(note.node)].down_until = runs ? note.at : Instant::never();
 }
 
-// After a partial healing no fault ends by itself, and links to the other machines stay cut.
+// After only some machines are healed, no fault ends by itself, and the links to the other machines
+// stay cut.
 void FaultHistory::on_heal(Instant at, sim::NodeSet healed) {
   const bool are_all_healed = std::cmp_equal(healed.size(), machines_.size());
   for (Machine& machine : machines_)

@@ -20,7 +20,7 @@ constexpr std::uint64_t kMebibyte = 1 << 20;
 // With smaller entries, filling the lowest size limit takes too many events.
 constexpr std::size_t kLargeEntryBytes = 700;
 constexpr std::size_t kStreamEntriesMax = 32;
-// The status reports a clock that is wrong by so much.
+// `holdfast status` must report a clock that is wrong by at least this much.
 constexpr Duration kNoticedClockError = Duration::seconds(3);
 
 LastFailure wrong_report(std::string text) {
@@ -108,7 +108,7 @@ LastFailure LastCommands::change_settings() {
   return failure;
 }
 
-// The client knows only one machine, which must name the coordinator or pass the append on.
+// The client knows only one machine, which must name the coordinator or forward the append.
 LastFailure LastCommands::write_natively() {
   for (const bool forward : {false, true}) {
     const NodeId at = any_of(forward ? current_machines() : calls_.host().listed());
@@ -124,7 +124,7 @@ LastFailure LastCommands::write_natively() {
   return {};
 }
 
-// All members in the client's file are gone.
+// No member in the client's configuration exists any more, so the client must use its `seeds`.
 LastFailure LastCommands::write_by_seed() {
   if (choice_ != 2) return {};
   protocol_client::ClientOptions options = calls_.options_for(any_of(current_machines()));
@@ -137,7 +137,8 @@ LastFailure LastCommands::write_by_seed() {
   return {result ? "" : "an append by a seed fails with " + error_text(result.error())};
 }
 
-// The first append of a stream that is longer than `key_positions` is repeated with its `after`.
+// Appends more entries than a member remembers keys for, and then repeats the first append with its
+// `after`.
 LastFailure LastCommands::repeat_old_append() {
   const ClusterOptions& options = calls_.host().options;
   if (options.clients.forgets_keys == 0 || options.key_positions > kStreamEntriesMax) return {};
@@ -186,7 +187,8 @@ LastFailure LastCommands::use_rpc() {
   return rpc_.tail(at, 1) ? LastFailure{} : fails("Tail");
 }
 
-// Under faults a temporary error is accepted, so a member could answer every bad request with one.
+// While there are faults, a temporary error is accepted for a bad request.  Without this step, a
+// member could pass by answering every bad request with such an error.
 LastFailure LastCommands::send_bad_request() {
   if (!bad_request_) bad_request_ = static_cast<std::uint32_t>(calls_.below(1 << 16));
   return {scenarios::send_bad_request(calls_, rpc_, any_of(calls_.host().listed()), *bad_request_),
@@ -203,7 +205,7 @@ LastFailure LastCommands::hand_over() {
     return wrong_report("`holdfast hand-over` chooses the coordinator as its successor");
   const std::optional<NodeId> coordinator = operator_.hand_over(*to);
   if (!coordinator) return failed_command();
-  // A preferred member takes the role back.
+  // If a member is preferred, it may already have become the coordinator again.
   if (coordinator == to || calls_.host().options.preferred != 0) return {};
   return {"a hand-over to " + node_text(*to) + " elects " + node_text(*coordinator)};
 }
@@ -274,7 +276,8 @@ LastFailure LastCommands::compare_status() {
   return must_tell && !is_told ? wrong("the clocks, of which one is far off") : LastFailure{};
 }
 
-// The reference is the backup, whose entries the judge `no_holes` has checked.
+// The report on retention is compared with a backup, whose entries the judge `no_holes` has
+// checked.
 LastFailure LastCommands::compare_retention() {
   const std::optional<Backup> backup = operator_.back_up();
   if (!backup) return failed_command();
@@ -297,7 +300,7 @@ LastFailure LastCommands::compare_retention() {
                       std::to_string(oldest_ms));
 }
 
-// With roles in the log, a hold belongs to its maker and to administrators.
+// Once the roles are in the log, only a hold's owner and administrators may change the hold.
 LastFailure LastCommands::contest_hold() {
   if (choice_ != 3) return {};
   using enum Certificate;
@@ -325,9 +328,9 @@ LastFailure LastCommands::release_holds() {
 LastFailure LastCommands::limit_size() {
   const ClusterOptions& options = calls_.host().options;
   if (options.entry_bytes_max < kLargeEntryBytes) return {};
-  // The judge `times` would take this for the work of an earlier age limit.
+  // Otherwise the judge `times` would blame an earlier age limit for the truncation that follows.
   if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
-  // As many as a member takes at a time.
+  // Each stream has as many entries as a member accepts at a time.
   const auto count = static_cast<std::uint32_t>(options.clients.requests_max / 2);
   while (appended_bytes_ < kMebibyte + kMebibyte / 16) {
     calls_.allow_retention(calls_.acknowledged());
@@ -339,7 +342,7 @@ LastFailure LastCommands::limit_size() {
   return await_truncation(kMebibyte - options.entry_bytes_max, kMebibyte + kMebibyte / 64);
 }
 
-// While the backup stalls, all its entries pass the age limit.
+// A backup must succeed even if all its entries pass the age limit while it stalls.
 LastFailure LastCommands::back_up_slowly() {
   if (choice_ != 0 || calls_.host().options.clients.wrong_clocks != 0) return {};
   if (!operator_.set_age(0)) return failed_command();
@@ -354,7 +357,8 @@ LastFailure LastCommands::back_up_slowly() {
   return {operator_.last_failure(), &properties::kBackups};
 }
 
-// Entries with a late time stay until that time, and retention waits for clocks that differ.
+// Runs with wrong clocks are skipped: an entry with a time in the future stays until that time, and
+// retention waits while clocks differ.
 LastFailure LastCommands::limit_age() {
   if (calls_.host().options.clients.wrong_clocks != 0) return {};
   calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
@@ -363,7 +367,7 @@ LastFailure LastCommands::limit_age() {
 
 LastFailure LastCommands::renumber_all() {
   if (choice_ != 1) return {};
-  // An append that arrives late would pass the age limit while the members move.
+  // The age limit is removed, because a late append would pass it while the members move.
   if (!has_renumbered_ && !operator_.set_age(0)) return failed_command();
   if (!has_renumbered_ && !operator_.renumber_all()) return {};
   has_renumbered_ = true;
@@ -387,7 +391,7 @@ LastFailure LastCommands::exchange_addresses() {
   return operator_.move_all(exchanged_) ? write_natively() : failed_command();
 }
 
-// Appends that began earlier may still arrive meanwhile.
+// Retention is allowed again after each pause, because earlier appends may still arrive.
 void LastCommands::let_retention_work(Duration time) {
   constexpr int kParts = 4;
   for (int part = 0; part < kParts; ++part) {

@@ -15,7 +15,7 @@
 
 namespace holdfast::scenarios {
 
-// What has failed, or "", and the property that is violated if that never changes.
+// A description of the failure, or "", and the property that is violated if that never changes.
 struct LastFailure {
   std::string text;
   const properties::PropertyInfo* property = &properties::kProgress;

@@ -7,7 +7,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// A call whose name server does not answer.
+// A connection attempt that hangs forever, because the name server does not answer.
 class HangingCall final : public protocol_link::Connection {
  public:
   void start(Events) override {}

@@ -40,8 +40,8 @@ MembershipTracker::Change MembershipTracker::changes_under_way() const {
   return all;
 }
 
-// A coordinator counts answers that were sent before a disk was lost: that of a newcomer, and the
-// confirmation of a member.  A step adds or removes one member.
+// A coordinator may count answers that were sent before a disk was lost: a newcomer's answer, and a
+// member's confirmation.  Each step of a change adds or removes one member.
 bool MembershipTracker::next_list_survives(NodeId id) const {
   const sim::NodeSet& members = lists_.rbegin()->second.members;
   const sim::NodeSet voters = (members & voting_) - sim::NodeSet::of(id);
@@ -53,7 +53,7 @@ bool MembershipTracker::next_list_survives(NodeId id) const {
   return can_shrink || !confirmed_.contains(id) || (change.leaving & voters).empty();
 }
 
-// While a list is proposed, it is not known which list comes next.
+// While a list is proposed, no member may lose its disk, because the next list is not known yet.
 bool MembershipTracker::survives_disk_loss(NodeId id) const {
   if (!next_list_survives(id)) return false;
   const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
@@ -107,7 +107,7 @@ void MembershipTracker::on_list(const MemberList& list) {
 void MembershipTracker::on_event(const sim::TraceEvent& event) {
   const std::uint64_t* const words = event.words.begin();
   if (event.kind == EventKind::kMembersChanged) {
-    // A node's number is its bit there.
+    // The event has one bit for each member, at the index of its id.
     ByteSet ids;
     std::copy_n(words + 2, ids.words.size(), ids.words.begin());
     sim::NodeSet members;

@@ -147,7 +147,7 @@ bool Operator::change_limits(const std::string& text,
 }
 
 bool Operator::finish_upgrade() {
-  // Some clusters work in format 2 for a while, as those of release 0.2.0 do.
+  // Some clusters stay in format 2 for a while, as clusters of release 0.2.0 do.
   if (format_ == kNewestFormat || (format_ && calls_.below(4) != 0)) return true;
   const std::uint32_t format = !format_ && calls_.below(3) == 0 ? kFormat2 : kNewestFormat;
   const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = format};
@@ -199,7 +199,7 @@ void Operator::set_limits() {
   }
 }
 
-// A new limit also ends the hold that a restore has set.
+// A new limit also releases the hold that a restore has set.
 bool Operator::set_age(std::uint64_t seconds) {
   return change_limits(
       "retention set --age " + (seconds == 0 ? "none" : std::to_string(seconds) + "s"),
@@ -353,8 +353,8 @@ bool Operator::move_all(sim::NodeSet moved) {
       wanted,
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
-        // The list that a restore or `init` writes has no addresses.  So those of the files apply,
-        // and any later change may store them.
+        // The list that a restore or `init` writes has no addresses.  So the addresses in the
+        // configuration files apply, and any later change may store them.
         if (list && list->version == 1 && judge() != nullptr) {
           judge()->began(calls_.host().notebook.ids().next(), wanted);
           judge()->began(op, {});
@@ -379,7 +379,7 @@ void Operator::mistype(NodeId machine, std::uint32_t which) {
                            : sim::node_at(machine.value % calls_.host().machines);
   const auto members = [](NodeId id) { return member_address_of(id, HostName::kSecond).text(); };
   const auto clients = [](NodeId id) { return client_address_of(id, HostName::kSecond).text(); };
-  // The first two are for `member add`.
+  // The first two pairs are for `member add`, and the others for `member move`.
   const std::array<std::pair<std::string, std::string>, 7> typed{
       {{members(kNoSuchMachine), ""},
        {clients(machine), ""},
@@ -398,7 +398,7 @@ void Operator::mistype(NodeId machine, std::uint32_t which) {
          wanted);
 }
 
-// No judge looks at the replies.  The listeners must still get the log.
+// No judge checks the replies to these commands, but the listeners must still get the log.
 void Operator::steer_listeners(NodeId machine) {
   SimClient client = calls_.connect(machine, Certificate::kOperator);
   const protocol_link::Address at = calls_.machine().addresses.client_address(machine);
@@ -409,7 +409,7 @@ void Operator::steer_listeners(NodeId machine) {
     maybe(client.kick_listener(at, address, calls_.timeout()).has_value());
     return;
   }
-  // All other machines, or else no restriction.
+  // A listener without a list of upstreams gets all other machines.  Otherwise its list is cleared.
   std::vector<std::string> upstreams;
   for (int i = 0; branch->upstreams.empty() && i < calls_.host().machines; ++i)
     if (sim::node_at(i) != machine) upstreams.push_back(member_address_of(sim::node_at(i)).text());

@@ -16,7 +16,7 @@ std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
   const std::uint64_t op = calls_.asked("gRPC " + method + " at node " + std::to_string(at.value));
   request.lifetime = calls_.timeout();
   request.has_deadline = calls_.below(4) != 0;
-  // From a fast network to a client that is slow to read.
+  // The delay ranges from that of a fast network to that of a client that reads slowly.
   request.delay = Duration::microseconds(std::int64_t{100} << calls_.below(9));
   const auto exchange = std::make_shared<RpcExchange>(std::move(request));
   if (!calls_.host().start_rpc(at, exchange))
@@ -38,7 +38,7 @@ std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
   } else {
     calls_.answered(op, Outcome::kOk, "done");
   }
-  // A copy, because messages may still arrive.
+  // The result is a copy, because late messages may still change the original.
   return std::make_shared<const RpcExchange>(*exchange);
 }
 
@@ -107,7 +107,7 @@ bool RpcClient::truncate(NodeId at, std::uint32_t keep) {
   return written.has_value();
 }
 
-// Returns the words for the start that it has chosen.
+// Chooses where the read starts, and returns that choice in words for the trace.
 std::string RpcClient::choose_start(RpcReading& reading, std::uint32_t back) {
   const std::uint64_t way = calls_.below(4);
   if (way == 0) return "";
@@ -169,7 +169,8 @@ bool RpcClient::read(const std::string& method,
   };
   std::optional<Position> next = reading.from;
   for (const protocol_client::Entries& page : exchange->pages) {
-    // A member that lags begins before the time, and leaves out the entries that are too early.
+    // A member that lags starts before the requested time, and sends empty pages for the older
+    // entries.
     if (reading.since_ms && !next && page.entries.empty()) continue;
     for (const protocol_client::ReadEntry& entry : page.entries) {
       // The judge `times` has checked that a fault explains each unsure time.
@@ -178,7 +179,7 @@ bool RpcClient::read(const std::string& method,
       if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");
       if (calls_.below(8) == 0) seen_ = entry;
     }
-    // The judge `no_holes` must also see what the first page may have skipped.
+    // The judge `no_holes` must also see the positions that the first page may have skipped.
     if (!next && !page.entries.empty() && (reading.since_ms || !reading.follow)) {
       const Position latest_start = reading.since_ms ? std::max(since, truncated) : truncated;
       next = std::min(latest_start, page.entries.front().position);
@@ -193,8 +194,8 @@ bool RpcClient::read(const std::string& method,
   }
   const bool has_all = next > must_include;
   if (reading.follow) return has_all;
-  // A truncation may have removed everything that a read without a start had to return, and a
-  // time may be later than all of that.
+  // A read without a start may rightly return nothing: a truncation may have removed all entries
+  // that it had to return, or its time may be later than all of them.
   const bool may_be_empty =
       !next && (must_include < truncated ||
                 (reading.since_ms && (since < truncated || must_include < since)));

@@ -19,7 +19,7 @@ struct RpcExchange {
   using Body = decltype(protocol_client::Request::body);
   using Stream = std::vector<protocol_service::RpcAppends>;
 
-  // What the client sends.
+  // The client's request.
   std::variant<Body, protocol_service::RpcReading, Stream> request;
   Certificate certificate = Certificate::kReader;
   // The client cancels the call after `lifetime`.  It may have announced that as its deadline.
@@ -28,7 +28,7 @@ struct RpcExchange {
   // The time that each message takes.
   Duration delay{};
 
-  // What has reached the client.
+  // The answers that have reached the client.
   std::optional<protocol_client::Response> response{};
   std::vector<protocol_client::Entries> pages{};
   std::vector<std::vector<protocol_service::RpcAppended>> results{};

@@ -13,23 +13,25 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Of ClientSettings::bound: a disk that does not answer for so long is silent.
+// A disk counts as silent after ClientSettings::bound divided by this number.
 constexpr std::int64_t kDiskSilenceParts = 6;
-// And a member has so long to welcome another one as its client.
+// A member must welcome another member as its client within ClientSettings::bound divided by this
+// number.
 constexpr std::int64_t kWelcomeParts = 20;
 // The sender of the frames with which a machine calls its own ports.
 constexpr NodeId kLoopback{255};
-// Callers that have not said hello yet, and requests of one connection.
+// These limit the connections that have not said hello yet, and the requests on one connection.
 constexpr std::size_t kPendingMax = 32;
 constexpr std::size_t kRequestsEach = 16;
-// What a member takes beyond its limit from other members.
+// Beyond its limit on clients, a member accepts this number of connections from other members.
 constexpr std::size_t kMemberConnectionsMax = 16;
-// What a frame has for each entry besides its bytes, at most.
+// A frame needs at most this many bytes for each entry, besides the entry's own bytes.
 constexpr std::size_t kEntryOverheadBytes = 256;
-// To ClientSettings::reserve_bytes about as production's is to its reserve.
+// The ratio of the ballast to ClientSettings::reserve_bytes is about the same as in production.
 constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
 
-// Where queues are short, a few readers fill the budget.  Elsewhere pages keep their full size.
+// In runs with short queues, a few readers fill the memory budget for pages.  In other runs, pages
+// keep their full size.
 std::size_t read_memory_bytes_of(const ClientSettings& settings) {
   return settings.queue_bytes_max < (24 << 10) ? 1 << 10 : 1 << 20;
 }
@@ -56,7 +58,8 @@ std::vector<ListedMember> founders_of(const NodeOptions& options, const AddressB
 
 std::shared_ptr<ReplicaStore> store_with_ballast(
     Files& files, const std::function<std::shared_ptr<ReplicaStore>(Files&)>& make) {
-  // Disk jobs may keep a store beyond the life of its process.
+  // The store's pointer owns the files too, because disk jobs may keep a store after its process
+  // has ended.
   const auto ballasted =
       std::make_shared<protocol_service::BallastedFiles>(files, [&files](const std::string& file) {
         protocol_service::BallastKeeper::give_up(files, file, kBallast);
@@ -160,7 +163,7 @@ protocol_link::Dial SimServer::dial() {
   };
 }
 
-// The times are to ClientSettings::bound as the defaults are to a client's deadline.
+// These times relate to ClientSettings::bound as the defaults relate to a client's deadline.
 protocol_link::NetworkOptions SimServer::network_options() const {
   protocol_link::NetworkOptions options = mesh_options(node_.options());
   for (const NodeId id : host_.later_members)
@@ -348,7 +351,7 @@ std::string SimServer::excess() const {
       pages > max) {
     return over(pages, max, "bytes of pages wait for readers");
   }
-  // One frame may always wait.
+  // One frame of any size may always wait, even if it exceeds the queue's limit.
   const std::size_t queue_max = mesh_.options().limits.queue_bytes_max +
                                 std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
                                 node.window * (node.entry_bytes_max + kEntryOverheadBytes);

@@ -94,7 +94,7 @@ class SimServer final : private protocol_link::Journal,
                         private protocol_link::LogOutput,
                         private Network {
  public:
-  // What the server uses of the simulated world.
+  // The parts of the simulated world that the server uses.
   struct Host {
     std::uint64_t life = 0;
     Files& files;
@@ -140,7 +140,7 @@ class SimServer final : private protocol_link::Journal,
   // Updates the connections to other members so that they match the node's current member list.
   void follow_members();
 
-  // The connections of a second process with this member's id, which nobody calls.  It goes on
+  // The connections of a second process with this member's id, which no member calls.  It goes on
   // calling the other members for as long as this process runs.
   Network& network_of_copy();
   void switch_copy_off();

@@ -8,7 +8,7 @@ void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::Memo
   Copy& taken = copies_[copy];
   taken.image.copy_from(image);
   if (node == nullptr || !node->is_ready() || !node->watermark()) return;
-  // Memory is ahead of the disk.
+  // The state in memory is never behind the disk, so it gives an upper bound for the copy.
   const Metadata& metadata = node->image().metadata();
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
@@ -54,8 +54,9 @@ void OlderCopies::gave_up_waiting(NodeId id) {
   suspects_.at(id).gave_up_waiting = true;
 }
 
-// A member that restarts may forget.  In format 3 a copy that has stopped waiting still works with
-// no witness, so it can do no harm if all other members are witnesses.
+// A witness that has restarted may have forgotten what it knew.  In format 3, witnesses refuse a
+// copy even after it has stopped waiting, so the copy can do no harm if all other members are
+// witnesses.
 bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
   const Suspect& suspect = suspects_.at(id);
   const Copy& copy = copies_.at(suspect.copy);

@@ -72,7 +72,7 @@ class OlderCopies {
     // disk that they remember.  Empty if the owner was down or not allowed to vote when the copy
     // was taken.
     std::vector<NodeId> members;
-    // What HeardVotes::on_copy() has returned.
+    // The result of HeardVotes::on_copy().
     std::uint64_t proposals = 0;
     // The version of the list on the copy, if that list has format 3.
     std::optional<std::uint64_t> version;

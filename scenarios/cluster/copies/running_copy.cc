@@ -27,7 +27,7 @@ bool SecondProcess::votes() const {
 }
 
 SentFrames SecondProcess::run_alone() {
-  // Enough for the questions of a start, and for an attempt at an election.
+  // These steps are enough for the requests of a start, and for one attempt at an election.
   constexpr int kSteps = 40;
   for (int step = 0; step < kSteps; ++step) {
     if (finish_job() || clock_.alarm() == Instant::never()) continue;
