@@ -1,5 +1,5 @@
-// A power loss of each kind, at every file operation of real LevelDB: acknowledged writes survive,
-// and the write in flight survives as a whole or not at all.
+// Simulates each kind of power loss at every file operation of real LevelDB.  Acknowledged writes
+// must survive, and the write in flight must survive as a whole or not at all.
 
 #include <map>
 #include <optional>
@@ -29,22 +29,22 @@ using sim::UnsyncedEntries;
 using Contents = std::map<std::string, std::string>;
 
 constexpr int kWrites = 110;
-// No crash in this phase.
+// With this number of changes, the device never dies.
 constexpr std::uint64_t kNever = ~0ULL;
 
 struct Setup {
   DirectoryModel directories = DirectoryModel::kStrictPosix;
   DirectorySyncs syncs = DirectorySyncs::kAdded;
-  // Nothing: only the process dies.
+  // Nullopt means that only the process dies.
   std::optional<PowerLoss> loss = PowerLoss{};
   std::uint64_t seed = 1;
   std::size_t log_padding = 0;
 };
 
-// kIntactWithMore: the write in flight survived too.
+// kIntactWithMore means that the write in flight has survived too.
 enum class Outcome { kIntact, kIntactWithMore, kLost, kWillNotOpen };
 
-// A machine through its lives, with what its client knows.
+// A machine across its boots, together with the writes that its client has made.
 class Machine {
  public:
   explicit Machine(const Setup& setup)
@@ -54,7 +54,8 @@ class Machine {
 
   sim::SimFiles& port() { return port_; }
 
-  // Writes until all is written or the device dies.  False if the database would not open.
+  // Writes until all data is written or the device dies.  Returns false if the database does not
+  // open.
   bool live(std::uint64_t changes_until_death) {
     if (changes_until_death != kNever) port_.die_after(changes_until_death, setup_.seed);
     bool opened = false;
@@ -69,7 +70,7 @@ class Machine {
     return opened;
   }
 
-  // Opens only, and dies on the way.  True if it was opened before it died.
+  // Only opens the database, while the device may die.  Returns true if it opened before that.
   bool recover(std::uint64_t changes_until_death) {
     port_.die_after(changes_until_death, setup_.seed);
     { const Database database(port_, setup_.syncs, setup_.log_padding); }
@@ -80,7 +81,7 @@ class Machine {
     return survived;
   }
 
-  // What is there now, against what the client was told; then that the database still works.
+  // Compares the contents with the acknowledged writes, and checks that the database still works.
   Outcome inspect() {
     bool more = false;
     {
@@ -100,7 +101,7 @@ class Machine {
  private:
   struct Edit {
     std::string key;
-    // Nothing: a deletion.
+    // Nullopt stands for a deletion.
     std::optional<std::string> value;
   };
 
@@ -190,13 +191,12 @@ std::uint64_t changes_of_whole_workload(std::size_t log_padding) {
 }
 
 #ifdef __SANITIZE_ADDRESS__
-constexpr std::uint64_t kThinning =
-    11;  // Fifteen times as slow; what it looks for is the same everywhere.
+constexpr std::uint64_t kThinning = 11;  // ASan is 15 times as slow; a sample finds the same bugs.
 #else
 constexpr std::uint64_t kThinning = 1;
 #endif
 
-// A crash at every `stride`-th operation of the workload.
+// Crashes at every `stride`-th operation of the workload.
 Tally crash_everywhere(const Setup& setup, std::uint64_t stride = 1) {
   const std::uint64_t changes = changes_of_whole_workload(setup.log_padding);
   EXPECT_GT(changes, 200u);
@@ -211,7 +211,7 @@ Tally crash_everywhere(const Setup& setup, std::uint64_t stride = 1) {
   return tally;
 }
 
-// A crash in the workload, then up to ten more, each while the database opens.
+// Crashes once during the workload, and then up to ten more times while the database opens.
 Tally crash_in_recovery(const Setup& setup) {
   Tally tally;
   for (std::uint64_t run = 0; run < 60; ++run) {
@@ -291,7 +291,7 @@ TEST(CrashMatrix, CrashesWhileOpeningTakeNothingAcknowledged) {
   }
 }
 
-// With zeros written ahead of logs, each write that is cut short reads as zeros from there on.
+// If zeros are written ahead of a log's end, an interrupted write reads as zeros from the cut on.
 TEST(CrashMatrix, PaddedLogsLoseNothing) {
   for (const std::size_t padding : {std::size_t{512}, std::size_t{16'384}}) {
     for (const PowerLoss& loss : default_losses()) {
@@ -304,7 +304,7 @@ TEST(CrashMatrix, PaddedLogsLoseNothing) {
   }
 }
 
-// The disk must find what stock LevelDB does wrong on it.
+// The simulated disk must expose the directory syncs that stock LevelDB lacks.
 TEST(CrashMatrix, StockLevelDbLosesAcknowledgedWritesInStrictDirectories) {
   const Tally lost = crash_everywhere(
       {.syncs = DirectorySyncs::kStock,

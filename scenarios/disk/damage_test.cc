@@ -46,7 +46,7 @@ class DamagedStore : public testing::Test {
     }
   }
 
-  // Leaves tables, and a log with a few batches.
+  // Leaves some tables on the disk, and a write-ahead log with a few batches.
   void fill() {
     ASSERT_EQ(start(), "");
     append(150, 1000);
@@ -194,11 +194,12 @@ TEST_F(DamagedStore, ADirectoryWithOnlySyncedLeftIsNotNew) {
 TEST_F(DamagedStore, AScrubFindsEachKindOfDamageAndAStartKnowsIt) {
   struct Place {
     const char* file;
-    // From the last byte that is not zero.
+    // The distance back from the file's last byte that is not zero.
     std::size_t back;
   };
 
-  // In a table: the footer's number and its zeros, the index, and the records.
+  // The places in a table are the footer's magic number, the footer's zeros, the index and the
+  // records.
   for (const Place place : {Place{"CURRENT", 2},
                             Place{"MANIFEST", 0},
                             Place{".log", 0},
@@ -217,7 +218,7 @@ TEST_F(DamagedStore, AScrubFindsEachKindOfDamageAndAStartKnowsIt) {
     ASSERT_FALSE(found);
     EXPECT_EQ(found.error().kind, StoreError::Kind::kCorrupt);
     kill();
-    // This takes what SYNCED knows of the damaged batch.
+    // The power loss erases what the file SYNCED records about the damaged batch.
     files_.lose_power({}, 1);
     const auto before = files_.snapshot().files;
     EXPECT_EQ(exit_code(check()), 3);
@@ -241,7 +242,7 @@ TEST_F(DamagedStore, RemovedTablesAndRecycledLogsAreNoDamage) {
   fill();
   append(40, 1000);
   const sim::FileSystemImage sound = files_.snapshot();
-  // Each step of a round is once the last before all files are replaced.
+  // The loop stops the scrub after each of its steps in turn, and then replaces all files.
   bool is_in_round = true;
   for (int steps = 1; is_in_round; ++steps) {
     reset_to(sound);

@@ -1,4 +1,4 @@
-// The contents of LevelDB's files, also after a power loss.
+// Tests the contents of LevelDB's files, also after a power loss.
 
 #include "storage/files/file_env.h"
 
@@ -34,7 +34,7 @@ class FileEnvTest : public ::testing::Test {
     return std::unique_ptr<leveldb::WritableFile>(file);
   }
 
-  // As LevelDB sees it.
+  // Reads the file as LevelDB sees it.
   std::string read(const std::string& path) {
     std::string bytes;
     EXPECT_TRUE(storage::read_file(*env_, path, bytes).ok());
@@ -46,14 +46,14 @@ class FileEnvTest : public ::testing::Test {
 
   std::size_t log_size() const { return files_.find(kLog)->bytes.size(); }
 
-  // Zeros follow `written`, to the end of the file.
+  // Expects that the log holds `written`, followed by zeros up to its end.
   void expect_log(const std::string& written) {
     const std::string all = read(kLog);
     EXPECT_EQ(all.substr(0, written.size()), written);
     EXPECT_EQ(all.find_first_not_of('\0', written.size()), std::string::npos);
   }
 
-  // As one batch.
+  // Writes and syncs the bytes as one batch.
   void write(leveldb::WritableFile& log, const std::string& bytes) {
     EXPECT_TRUE(log.Append(bytes).ok());
     EXPECT_TRUE(log.Sync().ok());
@@ -63,7 +63,7 @@ class FileEnvTest : public ::testing::Test {
   sim::DiskFaultCounts faults_;
   sim::FileSystem files_{sim::DirectoryModel::kStrictPosix};
   sim::SimFiles port_{files_, 42, faults_};
-  // Each boot needs a new one.
+  // Each boot needs a new FileEnv.
   std::optional<storage::FileEnv> env_{std::in_place, port_};
   std::string written_;
 };
@@ -87,7 +87,8 @@ TEST_F(FileEnvTest, ItGrowsWhereTheZerosEnd) {
     sizes.insert(log_size());
   }
   expect_log(written_);
-  // The zeros behind the first have room for a dozen more, those behind the next for all that come.
+  // The zeros after the first batch have room for a dozen more.  The next zeros have room for the
+  // rest.
   EXPECT_EQ(sizes.size(), 2u);
 }
 
@@ -103,7 +104,7 @@ TEST_F(FileEnvTest, ByLargeWritesItGrowsAsItIs) {
   EXPECT_TRUE(has_zeros()) << "only small ones come now";
 }
 
-// LevelDB hands a batch over in pieces of 32 KiB at most, and asks for each to be written.
+// LevelDB passes a batch on in pieces of at most 32 KiB, and flushes after each piece.
 TEST_F(FileEnvTest, ABatchIsWrittenWhole) {
   const auto log = open(kLog);
   const std::uint64_t before = port_.changes();
@@ -116,8 +117,9 @@ TEST_F(FileEnvTest, ABatchIsWrittenWhole) {
   EXPECT_EQ(port_.changes(), before + 4) << "the batch, zeros, the sync, SYNCED";
 }
 
-// Zeros must begin where the written bytes end, not where the last zeros ended: a large batch among
-// small ones reaches beyond those, and zeros over its end would be a hole in acknowledged bytes.
+// New zeros must begin where the written bytes end, not where the last zeros ended.  A large batch
+// among small ones reaches beyond the old zeros, and zeros over its end would destroy acknowledged
+// bytes.
 RC_GTEST_FIXTURE_PROP(FileEnvTest, NothingWrittenIsEverLost, ()) {
   const auto size = rc::gen::weightedOneOf<std::size_t>({
       {6, rc::gen::inRange<std::size_t>(1, 2000)},
@@ -173,7 +175,7 @@ TEST_F(FileEnvTest, WhereZerosDoNotFitWhatIsWrittenMay) {
   EXPECT_TRUE(read(kLog).starts_with(written_));
 }
 
-// LevelDB begins a log and then removes the one before it.
+// LevelDB begins a new log, and then removes the previous one.
 TEST_F(FileEnvTest, ALogIsWrittenOverAnOlderOne) {
   std::vector<std::string> names;
   write(*open("/000003.log"), std::string(1'500'000, 'x'));

@@ -1,4 +1,4 @@
-// What the simulated disk costs: with LevelDB on it, and alone.
+// Measures the cost of the simulated disk, with LevelDB on it and alone.
 
 #include <memory>
 #include <string>
@@ -62,7 +62,7 @@ void reopen(benchmark::State& state) {
 
 BENCHMARK(reopen);
 
-// `range(0)` bytes per value; a new database every 500 puts, as in short worlds.
+// Each value has `range(0)` bytes.  The database is replaced every 500 puts, as in short runs.
 void synced_put(benchmark::State& state) {
   leveldb::WriteOptions synced;
   synced.sync = true;
@@ -86,7 +86,7 @@ void synced_put(benchmark::State& state) {
 
 BENCHMARK(synced_put)->Arg(100)->Arg(1'000);
 
-// What one synced put asks of the env: header, payload, sync.
+// Makes the calls that one synced put makes to the Env: a header, a payload and a sync.
 void file_operations_of_a_put(benchmark::State& state) {
   const std::string header(7, 'h');
   const std::string payload(132, 'p');

@@ -1,4 +1,4 @@
-// LevelDB on the files of a simulated machine.
+// Tests LevelDB on the files of a simulated machine.
 
 #include <condition_variable>
 #include <memory>
@@ -88,7 +88,8 @@ TEST_F(LevelDbTest, WaitsInsideLevelDbRunTheQueuedWork) {
   Database database(port_, DirectorySyncs::kAdded);
   const sim::RunningFiles running(port_);
   leveldb::WriteOptions options;
-  // No drain: the second memtable switch has to wait for the first flush.
+  // The test does not call drain(), so the second switch of memtables has to wait for the first
+  // flush.
   for (int i = 0; i < 2'000; ++i) {
     ASSERT_TRUE(database.db().Put(options, std::to_string(i), std::string(1'000, 'v')).ok());
   }
@@ -149,7 +150,7 @@ TEST_F(LevelDbTest, ADeadlockIsTold) {
   EXPECT_DEATH(storage::FileEnv(port_).StartThread(nullptr, nullptr), "starts no thread");
 }
 
-// A whole node's life: LevelDB opened, written, compacted and crashed inside jobs.
+// Opens, writes and compacts LevelDB inside disk jobs, and crashes it, over six boots.
 std::uint64_t digest_of_lives(std::uint64_t seed, std::uint32_t turns) {
   sim::TestHost host;
   StackPool stacks;
@@ -170,7 +171,7 @@ std::uint64_t digest_of_lives(std::uint64_t seed, std::uint32_t turns) {
       std::string value;
       EXPECT_TRUE(database->get("key" + std::to_string(i), &value).ok()) << life << " " << i;
     }
-    bool ok = false;  // A job cut by the crash below writes it as well.
+    bool ok = false;  // The job that the crash below interrupts also writes `ok`.
     for (int i = 0; i < 60; ++i) {
       disk.submit(
           Lane::kCommit,

@@ -1,5 +1,5 @@
-// Directories of earlier releases survive a power failure at any change that their first start
-// under this one makes.
+// A directory of an earlier release must survive a power failure at any change that its first start
+// under this release makes.
 
 #include <cstdint>
 #include <cstdlib>
@@ -51,7 +51,7 @@ void expect_equal(const Restored& found, const Restored& stored) {
   EXPECT_EQ(found.unlearned, stored.unlearned);
 }
 
-// False: the first start was over before.
+// Returns false if the first start was over before the change with this number.
 bool fail_at(std::uint64_t change, const Contents& contents, const Restored& stored) {
   constexpr std::uint64_t kKinds = 5;
   StoreMachine machine;

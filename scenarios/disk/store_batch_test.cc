@@ -1,4 +1,4 @@
-// ReplicaStore::write(): a batch survives a power failure as a whole or not at all.
+// A batch of ReplicaStore::write() must survive a power failure as a whole or not at all.
 
 #include <cstdint>
 #include <memory>
@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint64_t kLast = 40;
 
-// Metadata and entries in one batch, as when a member begins to vote.
+// The batch has both metadata and entries, as when a member begins to vote.
 WriteBatch batch(Status status, std::uint64_t from, std::uint64_t to) {
   WriteBatch batch;
   batch.metadata = Metadata{.status = status, .promised = Ballot{to}};
@@ -28,7 +28,7 @@ WriteBatch batch(Status status, std::uint64_t from, std::uint64_t to) {
   return batch;
 }
 
-// False: the whole write was done before.
+// Returns false if the whole write was done before the change with this number.
 bool fail_batch_at(std::uint64_t change, const sim::PowerLoss& loss) {
   StoreMachine machine;
   EXPECT_EQ(machine.files().make_directory(StoreMachine::kDirectory), 0);
