@@ -1,4 +1,4 @@
-// Nodes that hide something from the checker, which must find out.
+// These nodes hide some of their state from the checker, which must detect that.
 
 #include <algorithm>
 #include <functional>
@@ -27,7 +27,7 @@ using explore::Node;
 using explore::Operation;
 using ::testing::HasSubstr;
 
-// A client's operations, 0 and 1, each once; node 1 hears of them from node 0.
+// A client performs the operations 0 and 1 once each, and node 0 reports them to node 1.
 class Toy : public Actor {
  public:
   explicit Toy(const Ports& ports) : ports_(ports) {}
@@ -75,7 +75,7 @@ class Toy : public Actor {
 
  private:
   Ports ports_;
-  // By kind.
+  // The operations that are done, with one bit for each kind.
   std::uint32_t done_ = 0;
   std::string heard_;
 };
@@ -132,7 +132,7 @@ TEST(Audits, HaveNothingAgainstANodeThatHidesNothing) {
   EXPECT_GT(result.progress.states, 10u);
 }
 
-// It keeps something where a new life finds what an old one left.
+// This node keeps state in a global variable, where a later boot finds it.
 class WithGlobal final : public Toy {
  public:
   WithGlobal(const Ports& ports, int& global) : Toy(ports), global_(global) {}
@@ -151,7 +151,7 @@ TEST(Audits, FindAGlobal) {
   EXPECT_THAT(result.violation.text, HasSubstr("node 1 behaved differently"));
 }
 
-// It goes through a set in the order of addresses, which an allocator may hand out in any.
+// This node iterates over a set in the order of addresses, which depends on the allocator.
 class WithAddresses final : public Toy {
  public:
   WithAddresses(const Ports& ports, bool upwards) : Toy(ports), upwards_(upwards) {}
@@ -176,7 +176,8 @@ TEST(Audits, FindAnOrderOfAddresses) {
   EXPECT_THAT(result.violation.text, HasSubstr("node 1 behaved differently"));
 }
 
-// What it tells at an alarm depends on the order in which things were done, and it does not say so.
+// This node's message at an alarm depends on the order of its operations, but its state's hash does
+// not.
 class WithUndeclared final : public Toy {
  public:
   explicit WithUndeclared(const Ports& ports) : Toy(ports), clock_(ports.clock) {}
@@ -200,7 +201,7 @@ TEST(Audits, FindAStateThatIsNotDeclared) {
   EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
-// It says what is on the stacks of its fibers, and forgets what it was asked for.
+// This node hashes the state of its fibers, but leaves out which operation they were given.
 class WithForgottenLocal final : public Toy, private StateWatch {
  public:
   explicit WithForgottenLocal(const Ports& ports) : Toy(ports), scheduler_(ports.clock) {}
@@ -241,7 +242,7 @@ TEST(Audits, FindALocalThatIsNotNoted) {
   EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
-// The log itself, with every merge tried.
+// Audits the log itself, wherever two paths lead to the same state.
 void audit(const Configuration& configuration) {
   ExploreOptions options;
   options.terms.audit = true;
@@ -256,8 +257,9 @@ TEST(Audits, OfTheLog) {
     if (configuration.name == "running" || configuration.name == "boot-2") audit(configuration);
 }
 
-// Of fibers that wait for answers, ballots and time, in elections, reads, catch-ups and recoveries.
-// Ten times as slow there, and what it looks for is the same everywhere.
+// Audits fibers that wait for answers, ballots and timers, in elections, reads, catch-ups and
+// recoveries.  The test is left out under ASan, where it is ten times as slow and would find
+// nothing more.
 #ifndef __SANITIZE_ADDRESS__
 TEST(Audits, OfTheLogWithWhatTakesManyWaits) {
   const auto& all = configurations();

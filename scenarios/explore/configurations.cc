@@ -10,7 +10,7 @@ using explore::Bounds;
 using explore::Command;
 using What = Command::What;
 
-// Members have their numbers less one, as nodes.
+// The checker numbers nodes from 0, so member n is node n - 1.
 Command command(What what, explore::Node node = 0) {
   return {.what = what, .node = node, .operation = 0};
 }
@@ -27,7 +27,8 @@ std::vector<Command> boots(std::uint8_t members) {
   return script;
 }
 
-// Member 1 coordinates, position 0 is filled, and `entries` are appended; everybody knows.
+// After this script member 1 coordinates, position 0 is filled, and `entries` entries are appended.
+// All members know all of that.
 std::vector<Command> running_script(std::uint8_t members, unsigned entries) {
   std::vector<Command> script = boots(members);
   script.push_back(perform_command(LogOperation::kElect, 0));
@@ -53,10 +54,10 @@ Bounds blank_bounds() {
   return all;
 }
 
-// Five members, of which one or two lose their disks while something is undecided: with the rules
-// of incarnations, and without.
+// Adds configurations of five members, of which one or two lose their disks while a position is
+// undecided.  They run with the rules of incarnations, or without them as in Mesos.
 void add_lost_disks(std::vector<Configuration>& all) {
-  // What only member 5 has voted for is lost with its disk.
+  // Member 5's vote, which no other follower shares, is lost with its disk.
   std::vector<Command> lost_vote = running_script(5, 0);
   lost_vote.push_back(perform_command(LogOperation::kAppend, 0));
   lost_vote.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = 4});
@@ -71,7 +72,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .node_factory = {.members = 5},
                  .script = lost_vote,
                  .bounds = lost});
-  // Without the one that knows most there are fewer schedules.
+  // With member 1 down, which knows the most, there are fewer schedules to search.
   std::vector<Command> ghost_vote = lost_vote;
   ghost_vote.push_back(command(What::kCrash, 0));
   Bounds few = bounds(1, 1);
@@ -89,7 +90,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .node_factory = {.members = 5, .compat = {.d2 = true}},
                  .script = std::move(ghost_vote),
                  .bounds = few});
-  // Of those who told member 5 that they know of its new life, one loses its disk as well.
+  // One of the members that confirmed member 5's new incarnation loses its disk as well.
   constexpr std::uint32_t kOthers = 0b11110;
   std::vector<Command> lost_votes = std::move(lost_vote);
   lost_votes.push_back(command(What::kBoot, 4));
@@ -115,7 +116,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .bounds = lost});
 }
 
-// Member 1 has an entry that 2 has forgotten and 3 has never heard of.
+// Member 1 has an entry that member 2 has forgotten, and that member 3 has never received.
 void add_older_copy(std::vector<Configuration>& all) {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kAppend, 0));
@@ -138,12 +139,13 @@ void add_older_copy(std::vector<Configuration>& all) {
   all.push_back(std::move(marked));
 }
 
-// The rival's promises, fills and own append meet the run at each of its positions.
+// A rival's promises, fills and own append meet member 1's run of entries at each of its positions.
 void add_split_runs(std::vector<Configuration>& all) {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kAppend, 0));
   Bounds rival = bounds(1, 1);
-  // The fills of one election can be reordered in too many ways.
+  // The links keep their order, because the fills of one election could be reordered in too many
+  // ways.
   rival.links = explore::Links::kConnections;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b010;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b010;
@@ -160,7 +162,7 @@ void add_split_runs(std::vector<Configuration>& all) {
                  .bounds = rival});
 }
 
-// The gaps of Mesos, each with its repair out, and the same with it in.
+// Adds the gaps of Mesos, each without holdfast's repair, and the last one also with it.
 void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
                  .text = "as 'elected', but a vote does not raise the promise (gap G1; D1)",
@@ -192,7 +194,7 @@ void add_gaps(std::vector<Configuration>& all) {
                  .bounds = bounds(0, 3)});
 }
 
-// What 'running' does not show.
+// Adds configurations for behaviour that 'running' does not reach.
 void add_special(std::vector<Configuration>& all) {
   Bounds given_up = bounds(0, 2);
   given_up.budget.alarms = 8;
@@ -212,7 +214,7 @@ void add_special(std::vector<Configuration>& all) {
                  .node_factory = {.in_pieces = true},
                  .script = running_script(3, 3),
                  .bounds = trimmed});
-  // What is on its way to member 3 stays there.
+  // The frames to member 3 stay in flight.
   const Command settle_1_and_2{
       .what = What::kSettle, .node = 0, .operation = 0, .to = 0, .among = 0b011};
   std::vector<Command> truncated = running_script(3, 1);
@@ -241,8 +243,8 @@ void add_special(std::vector<Configuration>& all) {
                  .bounds = duel});
 }
 
-// Member 1 has made itself and 2 the members of the log, and only its disk has that; all were
-// started again since.
+// Member 1 has changed the member list to itself and member 2, but only its own disk has the new
+// list.  All members have restarted since.
 std::vector<Command> two_lists() {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kChange, 0));
@@ -250,7 +252,8 @@ std::vector<Command> two_lists() {
     script.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = member});
     script.push_back({.what = What::kDeliver, .node = member, .operation = 0, .to = 0});
   };
-  // Who they are, whether they have the whole log, and the list.
+  // Member 1 asks the others who they are, asks member 2 whether it has the whole log, and sends it
+  // the list.
   ask(2);
   for (unsigned i = 0; i < 3; ++i)
     ask(1);
@@ -260,14 +263,13 @@ std::vector<Command> two_lists() {
   return script;
 }
 
-// Elections, appends and changes.
 Bounds changes(std::uint8_t elections, std::uint8_t appends, std::uint8_t changes) {
   Bounds all = bounds(elections, appends);
   all.budget.operations[static_cast<std::size_t>(LogOperation::kChange)] = changes;
   return all;
 }
 
-// The members of the log change.
+// Adds the configurations in which the member list changes.
 void add_changes(std::vector<Configuration>& all) {
   Bounds grow = changes(1, 1, 1);
   grow.budget.crashes = grow.budget.alarms = 1;
@@ -276,8 +278,8 @@ void add_changes(std::vector<Configuration>& all) {
                  .node_factory = {.members = 2, .newcomers = 1, .wanted = 0b11},
                  .script = running_script(2, 0),
                  .bounds = grow});
-  // Alarms are left out: with one at member 1 and a crash, ten minutes are not enough.  Walks with
-  // four of them show what happens when no member confirms in time.
+  // Alarms are left out: with one at member 1 and a crash, the search takes more than ten minutes.
+  // Random walks with four alarms show what happens when no member confirms in time.
   Bounds shrink = changes(1, 0, 1);
   shrink.budget.crashes = 1;
   all.push_back({.name = "shrink",
@@ -290,8 +292,8 @@ void add_changes(std::vector<Configuration>& all) {
                  .node_factory = {.newcomers = 1, .wanted = 0b110},
                  .script = running_script(3, 0),
                  .bounds = changes(1, 0, 2)});
-  // Elections and crashes are left out: with one of either, five minutes are not enough.  Random
-  // walks have them.
+  // Elections and crashes are left out: with one of either, the search takes more than five
+  // minutes.  Random walks include them.
   all.push_back(
       {.name = "replace",
        .text = "three members, of which member 1 coordinates; 4 is to take its place",

@@ -23,7 +23,7 @@ const Configuration& named(const std::string& name) {
   return configurations().front();
 }
 
-// Small ones: the reference takes its time.
+// The cases are small, because the reference engine is slow.
 struct Case {
   const char* name;
   const char* configuration;
@@ -48,14 +48,14 @@ TEST_P(Engines, MeetTheSameStates) {
   EXPECT_EQ(memo.result.terminals_sum, replay.result.terminals_sum);
 }
 
-// Two appends, or the operations of the budget.
+// Uses ordered links.  If `budget` has no operations, it gets two appends.
 void connect(explore::Bounds& bounds, explore::Budget budget) {
   if (budget.operations == explore::Budget().operations) budget.operations[1] = 2;
   bounds.budget = budget;
   bounds.links = explore::Links::kConnections;
 }
 
-// An append, a change of the members and a crash.
+// This budget has an append, a change of the members and a crash.
 constexpr explore::Budget kGrowth{.operations = {0, 1, 0, 0, 0, 0, 0, 0, 1}, .crashes = 1};
 
 const Case kCases[] = {
@@ -157,7 +157,7 @@ const Case kCases[] = {
            connect(bounds, {.operations = {1, 1}});
          }},
 #ifndef __SANITIZE_ADDRESS__
-    // Too large for anything that is ten times as slow.
+    // These cases are too large for ASan, which makes them ten times as slow.
     {.name = "connections_crashes_and_wipes",
      .configuration = "boot-2",
      .change = [](auto& bounds,
@@ -189,7 +189,7 @@ TEST(Configurations, AScriptThatIsNotPossibleIsNamedAndExploresNothing) {
   EXPECT_EQ(explored.result.progress.states, 0u);
 }
 
-// The members that vote where its script, and then `more`, lead to.
+// Returns the members that vote after the configuration's script and then `more` have run.
 std::vector<unsigned> voters_after(const Configuration& configuration,
                                    const std::vector<explore::Command>& more = {}) {
   const LogNodeFactory node_factory(configuration.node_factory);
@@ -212,7 +212,7 @@ std::vector<unsigned> voters_after(const Configuration& configuration,
   return voters;
 }
 
-// Member 5 came back, and then 3 lost its disk.
+// Member 5 has recovered, and then member 3 has lost its disk.
 TEST(Configurations, LostVotesBeginsWithAMemberThatHasRecovered) {
   EXPECT_THAT(voters_after(named("lost-votes")), ElementsAre(1, 2, 4, 5));
 }
@@ -239,7 +239,7 @@ TEST(Configurations, two_lists_are_in_use_until_others_hear_of_the_new_one) {
   EXPECT_THAT(voters_after(named("wiped-in-change")), ElementsAre(1, 3));
 }
 
-// --- what is left out
+// --- The reductions.
 
 struct LeftOut {
   const char* name;
@@ -257,7 +257,8 @@ class Reductions : public testing::TestWithParam<LeftOut> {
     return explore_log(configuration, options, {});
   }
 
-  // Members are in the same states, whatever is left out; and what is left out is something.
+  // The members must reach the same states with and without the reduction, and the reduction must
+  // save some work.
   void audit(void (*take_back)(explore::Reductions&)) {
     ExploreOptions options;
     const Explored without = explored_with(options);
@@ -282,7 +283,7 @@ TEST_P(Reductions, IdleDeliveriesLeadToNoStateOfAMember) {
     reductions.idle_deliveries = false;
   };
   if (GetParam().links == explore::Links::kUnordered) return audit(take_back);
-  // Where links keep their order none is left out.
+  // On ordered links, no delivery is left out.
   ExploreOptions options;
   const Explored without = explored_with(options);
   take_back(options.reductions);
@@ -291,7 +292,7 @@ TEST_P(Reductions, IdleDeliveriesLeadToNoStateOfAMember) {
   EXPECT_EQ(without.result.progress.transitions, with.result.progress.transitions);
 }
 
-// Operations: elections, appends, truncations, catch-ups.
+// The counts in `operations` are elections, appends, truncations and catch-ups, in this order.
 const LeftOut kLeftOut[] = {
     {.name = "duplicate",
      .configuration = "running",
@@ -331,7 +332,7 @@ INSTANTIATE_TEST_SUITE_P(Small, Reductions, testing::ValuesIn(kLeftOut), [](cons
   return std::string(each.param.name);
 });
 
-// --- what is found
+// --- Bugs that the search must find.
 
 TEST(Gaps, APromiseThatAVoteDoesNotRaise) {
   const Explored g1 = explore_log(named("mesos_g1"), {}, {});

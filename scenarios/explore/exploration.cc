@@ -7,7 +7,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Adds what the script uses up.
+// Adds the operations and faults of the script to `budget`.
 explore::Budget with_script(const Configuration& configuration, explore::Budget budget) {
   for (const explore::Command& command : configuration.script) {
     if (command.what == explore::Command::What::kPerform) ++budget.operations[command.operation];
@@ -18,7 +18,7 @@ explore::Budget with_script(const Configuration& configuration, explore::Budget 
   return budget;
 }
 
-// The model borrows the node factory.
+// The model does not own the node factory, which must outlive it.
 explore::Model model_with(const explore::NodeFactory& node_factory,
                           const Configuration& configuration,
                           const ExploreOptions& options) {

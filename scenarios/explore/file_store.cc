@@ -27,8 +27,9 @@ void FileStore::expect(bool same, const char* asked) const {
       fmt::format("{}: LevelDB's contents differ from the checker's model of the disk", asked);
 }
 
-// The power fails, and all that was not synced is gone.  Deletions may be undone by that in the
-// checker's idea of a disk; LevelDB's are synced, so that only one of its images is seen here.
+// Simulates a power failure that loses all unsynced data.  The checker's model of the disk allows
+// that to undo deletions.  LevelDB's deletions are synced, so only one of the model's images occurs
+// here.
 std::vector<explore::Image> FileStore::survivors() const {
   std::vector<explore::Image> all = model_.survivors();
   machine_.port().die();
@@ -60,7 +61,8 @@ StoreResult<Restored> FileStore::open() {
 }
 
 StoreResult<void> FileStore::write(const WriteBatch& batch) {
-  // A refusal is the model's: whether it was made shows in what it holds.
+  // The model decides whether the write fails.  Its contents show whether a failed write took
+  // effect.
   const explore::Image before = model_.disk().bytes();
   auto wanted = model_.write(batch);
   if (!wanted && model_.disk().bytes() == before) return wanted;

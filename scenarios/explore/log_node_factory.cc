@@ -31,10 +31,10 @@ constexpr explore::Kinds kinds_of(LogOperation operation) {
   return explore::kinds_of(static_cast<std::uint8_t>(operation));
 }
 
-// From a boot of a node to its end.
+// Describes one boot of a node.
 struct Life {
   std::uint32_t number;
-  // What was on the disk.
+  // The contents of the disk at the boot.
   const explore::Image& image;
 };
 
@@ -100,7 +100,7 @@ class LogActor final : public explore::Actor {
   }
 
   void perform(Operation operation) override {
-    // Unique in the run.
+    // This operation id is unique within the run.
     const std::uint64_t op = std::uint64_t{operation.kind} << 8 | operation.serial;
     node_.act([&] {
       node_.scheduler().spawn([this, kind = LogOperation{operation.kind}, op] { act(kind, op); });
@@ -156,7 +156,7 @@ class LogActor final : public explore::Actor {
         append(op, 0);
         return;
       case LogOperation::kOverreach:
-        // More than the window can hold, so that nobody was told of it.
+        // The target lies beyond the window, so no client can have been told of that position.
         truncate(op, Position{last_.value + 100});
         return;
       case LogOperation::kTrim:
@@ -179,7 +179,8 @@ class LogActor final : public explore::Actor {
     ports_.tracer.record(
         EventKind::kElectReturned,
         {op, word(result.ok() ? Outcome::kOk : Outcome::kFailed), result.end.value});
-    // Whoever is elected has learned what is below its first write.
+    // The read must succeed, because a new coordinator has learned every position below its first
+    // write.
     if (result.ok() && reader_.beginning() <= result.end) read(op, result.end);
   }
 
@@ -211,7 +212,7 @@ class LogActor final : public explore::Actor {
                          {op, word(result.outcome), result.position.value});
   }
 
-  // Judged by what the members record of it.
+  // The change needs no events of its own: the oracle checks the events that the members record.
   void change_members() {
     const auto anybody = [](NodeId) { return true; };
     maybe(node_
@@ -229,7 +230,7 @@ class LogActor final : public explore::Actor {
     if (!result.ok() && over) has_writer_ = false;
   }
 
-  // Learns as far as `reach` says, and reads what there is.
+  // Calls `reach` to learn the log up to some position, and then reads the log.
   template <typename Reach>
   void read_after(EventKind called, EventKind returned, std::uint64_t op, const Reach& reach) {
     busy_ = true;
@@ -242,7 +243,7 @@ class LogActor final : public explore::Actor {
                           word(end.has_value() ? Outcome::kOk : Outcome::kFailed),
                           last ? last->value : kNoPosition});
     if (last && reader_.beginning() <= *last) read(op, *last);
-    // Also what nobody may have decided yet, which must not be told.
+    // A second read includes positions that may be undecided, whose values the log must not return.
     const std::optional<Position> all = reader_.ending();
     if (all && all != last && reader_.beginning() <= *all) read(op, *all);
   }
@@ -275,7 +276,7 @@ class LogActor final : public explore::Actor {
   Node node_;
   Log::Writer writer_;
   Log::Reader reader_;
-  // An election or a catch-up of the application runs.
+  // True while the application runs an election or a catch-up.
   bool busy_ = false;
   bool has_writer_ = false;
   // The last position that was acknowledged to this application.
@@ -315,18 +316,19 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
   options.self = explore::id_of(node);
   options.membership = Membership(std::move(members));
   options.window = 4;
-  // No time has to pass between what a member fetches.
+  // Without a pause between fetches, a catch-up needs no alarms.
   options.fetch_pause = Duration{};
-  // Its table is the most expensive part of a boot.
+  // The number is small, because the table of keys is the most expensive part of a boot.
   options.key_positions = 64;
   if (options_.in_pieces) options.fetch_bytes_max = 1;
   if (options_.impatient) options.write_deadline = Duration::milliseconds(300);
-  // More than all alarms of a search: the others can be reached.
+  // The deadline is longer than all alarms of a search together, so a member waits for its
+  // witnesses.
   if (options_.older_copies) options.witness_deadline = Duration::seconds(3600);
   options.first_format = options_.format;
   options.mesos_compat = options_.compat;
   options.auto_initialise = options_.blank ? AutoInitialise::kOn : AutoInitialise::kOff;
-  // No two lives may make one ballot.
+  // Two boots of a member must never use the same ballot.
   if (options_.compat.d2 && life > 1) {
     options.mesos_compat.disks_lost = static_cast<std::uint16_t>(life - 1);
   }

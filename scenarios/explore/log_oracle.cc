@@ -46,7 +46,7 @@ class Trial {
         member_(member),
         begin_before_(self().begin) {}
 
-  // What is wrong, or nothing.
+  // Returns the violation that the event reveals, or an empty string.
   std::string take(const Seen& seen) {
     const std::vector<std::uint64_t>& w = seen.words;
     switch (seen.kind) {
@@ -107,7 +107,7 @@ class Trial {
     }
   }
 
-  // At the end of the step.
+  // Runs the checks that are due at the end of the step.
   std::string finish() {
     if (found_ && self().version < self().stored_version) {
       return about("monotonic",
@@ -153,11 +153,11 @@ class Trial {
     self().may_be_copy = self().may_be_copy && says_voting;
     self().voting = says_voting && !self().may_be_copy;
     self().version = 0;
-    // It says in this step what its disk knows.
+    // Later events of this step report the incarnations that the member finds on its disk.
     self().known = self().stored;
     found_.emplace(self().stored.size());
     if (std::string problem = begins(w[2], w[3]); !problem.empty()) return problem;
-    // Who has lost its disk has no number yet.
+    // A member that has lost its disk has no incarnation yet, so there is nothing to compare.
     if (!self().voting) return {};
     if (w[1] >= acceptor().promised) return reserves(w[5]);
     return about(
@@ -166,7 +166,8 @@ class Trial {
             "restarted with promise {}, after it had reported {}", w[1], acceptor().promised));
   }
 
-  // A ballot of this disk that others have heard of is one that it will not make again.
+  // Checks that the member will not use a ballot again that other members have already heard from
+  // it.
   std::string reserves(std::uint64_t rounds) const {
     const Memory::Ballot own = Ballot::of(0, self().incarnation, explore::id_of(member_)).value;
     std::uint64_t used = 0;
@@ -191,7 +192,7 @@ class Trial {
             "restarted with rounds reserved up to {}, after it had used round {}", rounds, used));
   }
 
-  // A TRUNCATE that was stored may not have been said before the restart.
+  // The member may have stored a TRUNCATE, and crashed before it reported that.
   std::string begins(Memory::Position begin, Memory::Position made_at) {
     if (begin < self().begin) {
       return about(
@@ -219,8 +220,9 @@ class Trial {
     return {};
   }
 
-  // Nothing is stored below where the log began before this step; in it, the order of what is said
-  // means nothing.  The record that carries a begin lies right below it.
+  // A member must store nothing below the position at which its log began before this step.  The
+  // events within the step may come in any order.  The tombstone that records a beginning lies just
+  // below that beginning.
   std::string kept(Memory::Position position, std::uint64_t flags) const {
     const bool carrier = (flags & kTombstoneFlag) != 0 && position + 1 == begin_before_;
     if (position >= begin_before_ || carrier) return {};
@@ -229,26 +231,27 @@ class Trial {
         fmt::format("stored position {}, though its log begins at {}", position, begin_before_));
   }
 
-  // A vote that was stored may not have been said before the restart.
+  // The member may have stored a vote, and crashed before it reported the vote.
   std::string restored_action(const std::vector<std::uint64_t>& w) {
     if (w[2] == 0 || !is_in(memory_.lists.at(self().version), member_)) return {};
-    // Of a position where something is chosen it is not remembered which votes were said.
+    // Once a value is chosen at a position, the oracle no longer knows which votes were reported
+    // there.
     const auto chosen = memory_.chosen.find(w[0]);
     if (chosen != memory_.chosen.end() && w[2] < chosen->second.ballot) return {};
-    // One that was said counts under the list of that time.
+    // A vote that was reported before keeps counting under the member list of that time.
     const Memory::Vote* const said = vote_at(spot(w[0]), w[2]);
     if (said != nullptr && said->value == w[4]) return {};
     return accepted(w[0], w[2], w[3], w[4]);
   }
 
-  // Whoever begins to vote can do what it has not promised away, or what an old disk of it had:
-  // what was voted for so far must still be safe.
+  // A member that begins to vote is bound only by the promises on its present disk.  So all votes
+  // cast so far are checked again, and must still be safe.
   std::string became(const std::vector<std::uint64_t>& w) {
     self().incarnation = static_cast<std::uint16_t>(w[1]);
     self().voting = static_cast<Status>(w[0]) == Status::kVoting;
     self().may_be_copy = false;
     acceptor().promised = std::max(acceptor().promised, w[2]);
-    // What it took over from those it asked is on the disk as well.
+    // The incarnations that the member took over from the others are now on its disk too.
     for (std::size_t i = 0; i < self().stored.size(); ++i)
       self().stored[i] = std::max(self().stored[i], self().known[i]);
     if (!self().voting) return {};
@@ -271,7 +274,8 @@ class Trial {
 
   std::string members_changed(const std::vector<std::uint64_t>& w) {
     const Memory::Version version = w[0];
-    // Ids stand in four words, a bit each from 0 on; here they are few.
+    // The event has four words with one bit for each id, from id 0 on.  The first word holds all
+    // ids of a search.
     const Memory::List list{.members = w[2] >> 1, .digest = w[1]};
     self().version = version;
     const auto [known, is_new] = memory_.lists.try_emplace(version, list);
@@ -303,7 +307,8 @@ class Trial {
     return {};
   }
 
-  // A log that is founded in format 3 has its first list before any member promises or votes.
+  // Returns true if no member has promised or voted yet.  A log that is founded in format 3 has its
+  // first list that early.
   bool is_unused() const {
     for (const Memory::Member& member : memory_.members)
       for (const auto& [incarnation, acceptor] : member.acceptors)
@@ -311,7 +316,8 @@ class Trial {
     return memory_.chosen.empty();
   }
 
-  // A quorum of the list confirmed one thing, whatever became of their disks since.
+  // Returns true if a quorum of the list has made the same confirmation, even if some of those
+  // members have lost their disks since.
   bool was_confirmed(Memory::Version version) const {
     const Memory::List& list = memory_.lists.at(version);
     return std::ranges::any_of(memory_.members, [&](const Memory::Member& one) {
@@ -323,8 +329,8 @@ class Trial {
     });
   }
 
-  // To settle is to promise, also of positions of which something was said before.  As long as the
-  // members stay the same nothing depends on that.
+  // Settling is a promise for all positions, including positions with a promise of their own.  That
+  // matters only once the members change.
   void settled(Memory::Ballot ballot, Memory::Position upto, bool whole) {
     if (whole) self().confirmed = {.ballot = ballot, .upto = upto, .version = self().version};
     if (!whole && memory_.lists.size() == 1) return;
@@ -351,7 +357,7 @@ class Trial {
     return {};
   }
 
-  // Of a position of which it has said nothing it has promised what it promised of all.
+  // A position without a promise of its own starts with the member's promise for all positions.
   Memory::PositionState& spot(Memory::Position position) {
     Memory::Acceptor& mine = acceptor();
     return mine.spots
@@ -363,7 +369,8 @@ class Trial {
     Memory::PositionState& mine = spot(position);
     const auto chosen = memory_.chosen.find(position);
     if (chosen != memory_.chosen.end()) {
-      // Above the ballot in which something was chosen promises make no difference.
+      // Promises above the ballot at which the value was chosen make no difference, so they are
+      // capped.
       mine.promised = std::max(mine.promised, std::min(ballot, chosen->second.ballot));
       return {};
     }
@@ -388,8 +395,8 @@ class Trial {
                              shown(promised)));
   }
 
-  // Who has learned what was chosen says its vote for it again, whatever it promised since: nothing
-  // depends on one vote more.
+  // A member that has learned the chosen value repeats its vote for it, whatever it has promised
+  // since.  One more vote for that value changes nothing.
   std::string accepted_chosen(Memory::Position position,
                               Memory::Ballot ballot,
                               Memory::Digest value) {
@@ -446,7 +453,7 @@ class Trial {
     return choose(position, ballot, flags, value);
   }
 
-  // `act` is told the version of the list as well.
+  // Calls `act` with each voter, and with the version of the list under which it voted.
   template <typename Do>
   void for_each_vote(Memory::Position position, Memory::Ballot ballot, Do act) const {
     for (std::uint32_t i = 0; i < memory_.members.size(); ++i) {
@@ -478,8 +485,8 @@ class Trial {
     return problem;
   }
 
-  // NoneOtherChoosableAt for every lower ballot.  Ballots in which nobody voted are alike: the
-  // highest is enough.
+  // Checks Voting's NoneOtherChoosableAt for every lower ballot.  Ballots without votes are all
+  // alike, so only the highest of them is checked.
   bool is_safe(Memory::Position position, Memory::Ballot ballot, Memory::Digest value) const {
     std::set<Memory::Ballot> lower{ballot - 1};
     for (const Memory::Member& member : memory_.members) {
@@ -494,7 +501,7 @@ class Trial {
         lower, [&](Memory::Ballot c) { return another_can_be_chosen(position, c, value); });
   }
 
-  // Under the lists under which somebody voted there, or under any if nobody did.
+  // Checks each member list under which a member voted in ballot `c`, or all lists if none voted.
   bool another_can_be_chosen(Memory::Position position,
                              Memory::Ballot c,
                              Memory::Digest value) const {
@@ -504,7 +511,7 @@ class Trial {
       under.insert(version);
       voted_for_value = voted_for_value || voter.vote->value == value;
     });
-    // One ballot is for one value.
+    // All votes of one ballot are for the same value.
     if (voted_for_value) return false;
     return std::ranges::any_of(memory_.lists, [&](const auto& list) {
       const bool may_be = under.empty() || under.contains(list.first);
@@ -512,8 +519,8 @@ class Trial {
     });
   }
 
-  // By those who voted there, in any life, and those who can still vote: who has a newer list votes
-  // under that only.
+  // Counts the members that voted in this ballot, in any incarnation, and the members that still
+  // can.  A member that has a newer list no longer votes under the older one.
   bool can_be_chosen(const Memory::VoteKey& booth, Memory::Position position) const {
     std::vector<Voter> voters = voters_at(booth, position);
     std::vector<Memory::Vote> votes(memory_.members.size());
@@ -544,14 +551,15 @@ class Trial {
     return spot->second.promised <= c && vote_at(spot->second, c) == nullptr;
   }
 
-  // Under any list; null: none.
+  // Returns the vote in `ballot` under any member list, or null.
   static const Memory::Vote* vote_at(const Memory::PositionState& spot, Memory::Ballot ballot) {
     const auto vote = spot.votes.lower_bound({.ballot = ballot});
     const bool is_there = vote != spot.votes.end() && vote->first.ballot == ballot;
     return is_there ? &vote->second : nullptr;
   }
 
-  // Of so many members, each of whom counted the others' lives when it voted.
+  // The quorum must consist of different members, none of which knew of a newer incarnation of
+  // another when it voted.
   bool has_quorum(Memory::Position position,
                   const Memory::VoteKey& booth,
                   Memory::Digest value) const {
@@ -608,14 +616,14 @@ class Trial {
 
   std::string chosen_once(Memory::Position position, Memory::Digest value) const {
     for (const auto& [other, before] : memory_.chosen) {
-      // Keys of what is truncated are forgotten.
+      // The log forgets the keys of truncated entries, so such an entry may be appended again.
       if (before.value == value && other >= memory_.begin) {
         return about(
             "exactly_once",
             fmt::format("caused one append to be chosen twice, at {} and at {}", other, position));
       }
     }
-    // What failed may happen all the same once it is tried again.
+    // An append that has failed may still be chosen if the client has retried it.
     if (memory_.retried.contains(value)) return {};
     for (const auto& [op, call] : memory_.calls) {
       if (call.failed && call.value == value) {
@@ -648,7 +656,7 @@ class Trial {
     return {};
   }
 
-  // Only what is decided is truncated.
+  // A TRUNCATE may remove only positions that are decided.
   std::string truncated(Memory::Position position, Memory::Position to) {
     for (Memory::Position below = memory_.begin; below < to; ++below) {
       if (below < position && memory_.chosen.contains(below)) continue;
@@ -683,7 +691,7 @@ class Trial {
     return {};
   }
 
-  // Every entry that is chosen there, and nothing else.
+  // A read must return every entry that is chosen in its range, and nothing else.
   std::string read_returned(std::uint64_t op,
                             Outcome outcome,
                             Memory::Position from,
@@ -715,7 +723,7 @@ class Trial {
     return {};
   }
 
-  // Of a linearizable read: whatever was acknowledged to anybody before it was called.
+  // A barrier must cover every position that was acknowledged to any client before its call.
   std::string barrier_returned(std::uint64_t op, Outcome outcome, Memory::Position end) {
     const std::optional<Memory::Position> floor = memory_.calls[op].acknowledged;
     memory_.calls.erase(op);
@@ -741,10 +749,10 @@ class Trial {
 
   Memory& memory_;
   std::uint32_t member_;
-  // Entries of the read that is about to return, which is recorded in one step.
+  // The entries of the read that is about to return.  A read records them all in one step.
   std::map<Memory::Position, Memory::Digest> read_;
   Memory::Position begin_before_;
-  // Of all members' incarnations, on the disk of a member that starts in this step.
+  // If the member starts in this step: the incarnations of all members that it finds on its disk.
   std::optional<Memory::Numbers> found_;
 };
 
@@ -765,7 +773,8 @@ explore::OracleState LogOracle::judge(const std::string& memory, const Observed&
   VotingMemory now = VotingMemory::of(memory);
   std::string problem;
   if (observed.what == Observed::What::kWipe) {
-    // The ghosts of its votes stay.
+    // The member's earlier votes stay in the oracle's memory, because proposers may have counted
+    // them.
     now.members[observed.node].voting = false;
     now.members[observed.node].may_be_copy = true;
     now.members[observed.node].version = now.members[observed.node].stored_version = 0;

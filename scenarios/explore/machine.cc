@@ -16,7 +16,7 @@ Machine::Machine(const ExecutionOptions& terms)
     : terms_(terms),
       files_(sim::DirectoryModel::kStrictPosix),
       port_(files_, 1, faults_) {
-  // What an operator does once.
+  // An operator creates these directories once, before the first start.
   for (const char* const directory : {"/member", kDirectory})
     HOLDFAST_CHECK(files_.make_directory(directory) == sim::FileError::kNone);
   for (const char* const directory : {"/", "/member"})
@@ -95,7 +95,7 @@ std::shared_ptr<ReplicaStore> Machine::make_store() {
   return storage::make_durable_store(
       port_,
       kDirectory,
-      // A summary in about every other batch.
+      // With this size, about every second batch writes a summary.
       {.database = {}, .summary_bytes = 100, .verifies_at_start = true},
       {.log_zeros = terms_.log_padding, .syncs_directories = !terms_.directories_unsynced});
 }

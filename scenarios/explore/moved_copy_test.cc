@@ -1,6 +1,6 @@
 // Exhausts a model of `member move` without a quorum, while the original of the moved member still
 // runs (docs/internals/proofs.md, 13).  The log has one position.  Members B and C each propose a
-// value, and each needs A or its copy for a quorum.  Of the product's code the model runs only
+// value, and each needs A or its copy for a quorum.  The only product code that the model runs is
 // Lineage::descends_from().
 
 #include <array>
@@ -18,10 +18,10 @@ namespace {
 class MovedCopy final : public explore::StateSpace {
  public:
   enum class Rule : std::uint8_t {
-    kAllMarkFirst,     // as in the product
-    kQuorumMarks,      // a member calls the copy as soon as it has marked the copy itself
-    kFollowAnnounced,  // a member calls any address that it hears of
-    kCountsOnly,       // a directory passes if its count has reached that of the mark
+    kAllMarkFirst,     // This is the product's rule.
+    kQuorumMarks,      // A member calls the copy as soon as it has marked the copy itself.
+    kFollowAnnounced,  // A member calls any address that it hears of.
+    kCountsOnly,       // A directory passes if its count has reached the mark's count.
   };
 
   explicit MovedCopy(Rule rule) : rule_(rule) {}
@@ -119,7 +119,7 @@ class MovedCopy final : public explore::StateSpace {
     return true;
   }
 
-  // The next step of the command at one member.
+  // Takes the next step of `member move` at one member.
   bool move(State& state, Proposer& proposer) const {
     if (state.directories[kCopy].boots == 0) return false;
     if (rule_ != Rule::kFollowAnnounced && std::exchange(proposer.has_marked_copy, 1) == 0)
@@ -129,7 +129,8 @@ class MovedCopy final : public explore::StateSpace {
            std::ranges::all_of(state.proposers, &Proposer::has_marked_copy);
   }
 
-  // The next phase of Paxos, whose reply may be lost.  Proposer `i` has the ballot and value i + 1.
+  // Runs the next phase of Paxos, whose reply may be lost.  Proposer `i` has the ballot and value i
+  // + 1.
   static bool ask(State& state, std::uint32_t i, bool is_heard) {
     Proposer& proposer = state.proposers[i];
     Directory& acceptor = state.directories[proposer.calls];

@@ -41,13 +41,13 @@ class OracleTest : public testing::Test {
     tell({.node = member - 1, .life = 1, .what = Observed::What::kWipe, .seen = {}});
   }
 
-  // The member has stored that another one has a new disk.
+  // Reports that `member` has stored the new incarnation of the member `of`.
   void vouch(std::uint32_t member, std::uint32_t of) {
     say(member, EventKind::kKnown, {of, 1, 0});
     say(member, EventKind::kVouched, {of, 1, 0});
   }
 
-  // What is wrong since this.
+  // Passes one event to the oracle, and returns the violation that it reveals, or "".
   std::string say(std::uint32_t member, EventKind kind, std::vector<std::uint64_t> words) {
     return tell({.node = member - 1,
                  .life = 1,
@@ -73,7 +73,7 @@ class OracleTest : public testing::Test {
   std::string memory_ = oracle_.start();
 };
 
-// Op 0x100 appended it first, and op 0x500 once more, at position 3.
+// Returns the id of the first operation of this kind, such as 0x100 for an append.
 std::uint64_t op_of(LogOperation operation) {
   return static_cast<std::uint64_t>(operation) << 8;
 }
@@ -106,7 +106,7 @@ TEST_F(Retried, WhatIsTruncatedMay) {
   EXPECT_THAT(choose_again(), IsEmpty());
 }
 
-// The first call's client was told that it failed, and that is over once it is tried again.
+// The client was told that its first call failed.  That stops holding once the client retries.
 TEST_F(OracleTest, WhatFailedMayHappenOnceItIsTriedAgain) {
   say(1, EventKind::kAppendCalled, {op_of(LogOperation::kAppend), 7, 1, 1});
   const auto failed = static_cast<std::uint64_t>(Outcome::kFailed);
@@ -162,11 +162,11 @@ TEST_F(OracleTest, AVoteThatAnotherQuorumMayHaveChosenBinds) {
   promise(1, 5);
   promise(2, 5);
   EXPECT_THAT(vote(1, 5, 7), IsEmpty());
-  // Member 2 has promised 6 before it voted, so nothing was chosen at 5.
+  // Member 2 promises ballot 6 without having voted, so no value can be chosen at ballot 5.
   promise(2, 6);
   promise(3, 6);
   EXPECT_THAT(vote(3, 6, 8), IsEmpty());
-  // Member 1 alone has voted 7, and 3 has voted 8.
+  // Only member 1 has voted for 7, and member 3 has voted for 8.
   EXPECT_THAT(vote(2, 6, 8), IsEmpty());
 }
 
@@ -253,7 +253,7 @@ TEST_F(OracleTest, ElectionsFindWhatWasAcknowledged) {
               HasSubstr("was elected with end 0, while 1 had been acknowledged"));
 }
 
-// --- lost disks
+// --- Lost disks.
 
 TEST_F(OracleTest, AfterAWipeWhatIsChosenStaysAllTheSame) {
   promise(1, 5);
@@ -264,7 +264,7 @@ TEST_F(OracleTest, AfterAWipeWhatIsChosenStaysAllTheSame) {
   EXPECT_THAT(vote(3, 6, 8), HasSubstr("after another one was chosen at 5"));
 }
 
-// As gap G2(a) of Mesos has it.
+// This is gap G2(a) of Mesos.
 TEST_F(OracleTest, ANewDiskKeepsWhatTheOldOneHadPromised) {
   promise(1, 5);
   promise(3, 5);
@@ -278,7 +278,7 @@ TEST_F(OracleTest, ANewDiskKeepsWhatTheOldOneHadPromised) {
   EXPECT_THAT(become_voting(3, 1, 4), HasSubstr("could overwrite the value accepted for"));
 }
 
-// As gap G2(b) has it: member 1 may still count the vote of member 3 that is lost.
+// This is gap G2(b) of Mesos: member 1 may still count the lost vote of member 3.
 TEST_F(OracleTest, ALostVoteCountsWithThoseWhoDoNotKnow) {
   promise(1, 5);
   promise(3, 5);
@@ -295,9 +295,9 @@ TEST_F(OracleTest, ALostVoteCountsWithThoseWhoDoNotKnow) {
   EXPECT_THAT(vote(2, 6, 8), IsEmpty());
 }
 
-// --- the members change
+// --- Changes of the members.
 
-// Members 1, 2 and 3 found the log, and 4 may join.
+// Members 1, 2 and 3 are the founders, and machine 4 may join.
 class Changing : public OracleTest {
  protected:
   static constexpr std::uint64_t kOneAndTwo = 0b0011;
@@ -309,7 +309,7 @@ class Changing : public OracleTest {
     EXPECT_THAT(say(member, EventKind::kSettled, {ballot, 0, 1}), IsEmpty());
   }
 
-  // As they stand in events, where id 1 is bit 1.
+  // `members` is shifted by one, because in events id 1 is bit 1.
   std::string have_list(std::uint32_t member,
                         std::uint64_t version,
                         std::uint64_t members,
@@ -359,7 +359,7 @@ TEST_F(Changing, who_has_a_newer_list_votes_under_that_only) {
   const std::string before = memory_;
   EXPECT_THAT(vote(1, 5, 7), HasSubstr("could still be, chosen in a lower one"));
   memory_ = before;
-  // Member 3 alone is no quorum of the founders, nor 2 of the others.
+  // Member 3 alone is no quorum of the founders, and member 2 alone is no quorum of the new list.
   change(kOneAndTwo, {1, 2});
   EXPECT_THAT(vote(1, 5, 7), IsEmpty());
 }
@@ -369,13 +369,13 @@ TEST_F(Changing, a_list_takes_effect_after_a_quorum_has_confirmed) {
   const std::string before = memory_;
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), HasSubstr("written before a quorum confirmed"));
   memory_ = before;
-  // Another coordinator asked.
+  // This confirmation is for another coordinator's ballot.
   confirm(2, 6);
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), HasSubstr("written before a quorum confirmed"));
   memory_ = before;
   confirm(2, 5);
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), IsEmpty());
-  // That was for one list.
+  // The confirmations were valid for only one list.
   EXPECT_THAT(have_list(1, 2, 0b0111), HasSubstr("written before a quorum confirmed"));
 }
 
@@ -413,7 +413,7 @@ TEST_F(Changing, who_confirms_votes_in_no_lower_ballot_wherever_it_voted_before)
   const std::string before = memory_;
   EXPECT_THAT(vote(1, 7, 8), HasSubstr("could still be, chosen in a lower one"));
   memory_ = before;
-  // At ballot 3, 3 could still make a quorum with 2.
+  // At ballot 3, member 3 could still form a quorum with member 2.
   promise(3, 4);
   const std::string promised = memory_;
   EXPECT_THAT(vote(1, 7, 8), HasSubstr("could still be, chosen in a lower one"));
@@ -448,7 +448,7 @@ TEST_F(Changing, a_list_that_was_stored_is_there_after_a_restart) {
   EXPECT_THAT(tell(start), HasSubstr("restarted with member list 0, after it had stored 1"));
 }
 
-// --- truncation
+// --- Truncation.
 
 class Truncated : public OracleTest {
  protected:
@@ -497,7 +497,7 @@ TEST_F(Truncated, BeginStaysOverRestarts) {
   EXPECT_THAT(restart(1, 0, kNoPosition), IsEmpty());
 }
 
-// The power failed before the member could say that it had learned it.
+// The power failed before the member could report that it had learned the TRUNCATE.
 TEST_F(Truncated, WhatARestartBringsOfAChosenTruncateHolds) {
   choose(2, kTruncate, 9);
   EXPECT_THAT(restart(1, 2, 2), IsEmpty());
@@ -515,7 +515,7 @@ TEST_F(Truncated, NothingIsStoredBelowBegin) {
   EXPECT_THAT(say(1, EventKind::kLearned, {0, kTombstone, 0, 0}), HasSubstr("stored position 0"));
 }
 
-// --- what was vouched for
+// --- Incarnations that a member has confirmed.
 
 TEST_F(OracleTest, WhatWasVouchedForIsThereAfterARestart) {
   vouch(1, 3);
@@ -540,13 +540,13 @@ TEST_F(OracleTest, RoundsThatOthersHaveHeardOfStayReserved) {
   EXPECT_THAT(restart(16, 0), IsEmpty());
   EXPECT_THAT(restart(3, 0), IsEmpty());
   EXPECT_THAT(restart(2, 0), HasSubstr("rounds reserved up to 2, after it had used round 3"));
-  // What another disk of it, or another member, has used is not its own.
+  // Rounds that an earlier incarnation or another member has used do not count.
   EXPECT_THAT(restart(2, 1), IsEmpty());
   promise(3, Ballot::of(7, 0, NodeId{2}).value);
   EXPECT_THAT(restart(3, 0), IsEmpty());
 }
 
-// --- reads
+// --- Reads.
 
 class Reads : public OracleTest {
  protected:

@@ -38,7 +38,8 @@ Explored walked(const char* name, Engine engine, std::uint32_t bug_depth) {
 }
 
 #ifndef __SANITIZE_ADDRESS__
-// Ten: a search breadth first finds none that is shorter (certificates/, mesos_g1).
+// A breadth-first search finds no counterexample with fewer than ten events (see the certificate of
+// mesos_g1).
 TEST(Shorten, AWalkBecomesAsShortAsTheShortest) {
   const Explored found = walked("mesos_g1", Engine::kReplay, 4);
   ASSERT_EQ(found.result.ending, Ending::kViolation);

@@ -18,12 +18,12 @@
 namespace holdfast::scenarios {
 namespace {
 
-// How the power failed in a change.
+// Describes a power failure during one change of the store.
 struct Loss {
-  std::uint64_t changes = 0;  // of files, that the device had done
-  std::size_t left = 0;       // so many units of bytes that were not synced
+  std::uint64_t changes = 0;  // The number of file changes that the device had completed.
+  std::size_t left = 0;       // The number of units of unsynced bytes that survive.
   sim::UnsyncedEntries entries = sim::UnsyncedEntries::kLost;
-  std::uint64_t key = 0;  // of a subset
+  std::uint64_t key = 0;  // The seed that selects the surviving directory changes.
 };
 
 StateName name_of_files(const sim::FileSystemImage& image) {
@@ -35,11 +35,11 @@ StateName name_of_files(const sim::FileSystemImage& image) {
   return hash.name();
 }
 
-// What may be there afterwards.
+// The contents that the store may have after the power failure.
 struct Allowed {
   DiskImage before;
   DiskImage after;
-  bool partly = false;  // deletions: any of the records between
+  bool partly = false;  // True for a deletion, which may remove only some of its records.
 
   bool is_before(const DiskImage& found) const {
     return found.bytes_as_opened() == before.bytes_as_opened();
@@ -85,7 +85,7 @@ class Check {
  private:
   static constexpr std::uint64_t kSubsets = 4;
 
-  // Up to the last change but this one.
+  // Returns a machine on which all changes before `place` have been made.
   std::unique_ptr<Machine> machine_before(StoreTrace::Place place) const {
     auto machine = std::make_unique<Machine>(
         Machine::ExecutionOptions{.log_padding = options_.log_padding,
@@ -97,7 +97,7 @@ class Check {
     return machine;
   }
 
-  // By the model of the disk.
+  // Computes the allowed contents with the checker's model of the disk.
   Allowed allowed(StoreTrace::Place place) const {
     const std::vector<StoreTrace::Place> way = trace_.way_to(place);
     CheckedStore model(trace_.step(way.front()).change.image);
@@ -127,7 +127,8 @@ class Check {
     }
   }
 
-  // Nothing fails: the store and the model of it must agree.  Returns how many changes it took.
+  // Makes the change without a failure, after which the store and the model must agree.  Returns
+  // the number of file changes that it took.
   std::uint64_t check_whole(StoreTrace::Place place, const Allowed& wanted) {
     const std::unique_ptr<Machine> machine = machine_before(place);
     const std::uint64_t before = machine->port().changes();
@@ -142,7 +143,8 @@ class Check {
     return changes;
   }
 
-  // With every fate of directories.  False: there is not so much that was not synced.
+  // Tries `loss` with every outcome for unsynced directory changes.  Returns false if no more
+  // unsynced bytes are left to try.
   bool lose(StoreTrace::Place place, const Allowed& wanted, Loss loss, std::set<StateName>& known) {
     using Entries = sim::UnsyncedEntries;
     bool more = true;
@@ -154,7 +156,7 @@ class Check {
         if (!checked_.problem.empty()) return false;
         more = lose_once(place, wanted, loss, known) && more;
       }
-      // Without changes of directories all fates are one.
+      // If no directory change is pending, all outcomes are the same.
       if (entries == Entries::kKept && !directories_matter_) break;
     }
     return more;

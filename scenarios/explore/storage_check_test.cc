@@ -8,7 +8,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// All that the stores of a small exploration were asked for.
+// Runs a small search, and records all changes that its stores make.
 Explored explored_with_stores(const char* name, std::uint8_t appends, std::uint8_t truncations) {
   for (Configuration configuration : configurations()) {
     if (configuration.name != name) continue;
@@ -54,7 +54,7 @@ TEST(StorageCheck, EveryWriteIsThereWholeOrNotAtAll) {
   EXPECT_GT(checked.kept, 0u);
 }
 
-// The check finds what is wrong with LevelDB as it comes.
+// The check must find the missing directory syncs of stock LevelDB.
 TEST(StorageCheck, FindsThatNamesOfFilesAreLost) {
   const Explored explored = explored_with_stores("elected", 1, 0);
   const StorageChecked checked =

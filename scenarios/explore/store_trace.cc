@@ -8,7 +8,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Equal changes have equal names.
+// Returns a string that is equal for equal changes.
 std::string name_of(const StoreChange& change) {
   std::string name(1, static_cast<char>(change.kind));
   switch (change.kind) {

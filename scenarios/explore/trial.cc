@@ -23,19 +23,19 @@ properties::Members members_of(const LogNodeFactoryOptions& node_factory) {
   return members;
 }
 
-// `progress` and `steady` are of clusters that are left in peace.
+// The properties `progress` and `steady` apply only to a cluster without faults.
 bool is_tried(std::string_view property) {
   return property != "progress" && property != "steady";
 }
 
-// More disks may be lost than the log survives: then less is promised.
+// If the search may lose more disks than the log survives, fewer properties are promised.
 properties::Profile profile_of(const Configuration& configuration) {
   const unsigned survives = (configuration.node_factory.members - 1u) / 2;
   return configuration.bounds.budget.wipes > survives ? properties::Profile::kBeyond
                                                       : properties::Profile::kBudget;
 }
 
-// Hands the judges what happened, event by event.
+// Passes the events of a replay to the judges.
 class JudgedReplay {
  public:
   JudgedReplay(const LogNodeFactoryOptions& node_factory, properties::Profile profile)
@@ -45,7 +45,7 @@ class JudgedReplay {
     const NodeId node = explore::id_of(happened.observed.node);
     const Kind kind = happened.event.kind;
     if (kind == Kind::kBoot) {
-      // It may have stopped by itself.
+      // The previous process may have stopped by itself, of which the judges have not been told.
       end(node);
       alive_.insert(node);
       judge_set_.on_boot(node);
@@ -71,7 +71,7 @@ class JudgedReplay {
     return all;
   }
 
-  // Nothing else happens.
+  // Call this after the last event.
   void finish() { judge_set_.finish(); }
 
   const properties::JudgeSet& judge_set() const { return judge_set_; }

@@ -1,4 +1,4 @@
-// What the simulator says of schedules of the checker.
+// Tests the replay of the checker's schedules with LevelDB and the simulator's judges.
 
 #include "scenarios/explore/trial.h"
 
@@ -22,7 +22,7 @@ Configuration booting(const std::string& name) {
   return from_boot(*found);
 }
 
-// Any events that are possible, one after the other.
+// Returns a random sequence of possible events.
 std::vector<SystemEvent> walk(const Configuration& configuration,
                               const ExploreOptions& options,
                               std::uint64_t seed) {
@@ -50,7 +50,8 @@ struct Budgeted {
 
 class Walks : public testing::TestWithParam<Budgeted> {};
 
-// LevelDB does what the checker's disks do, and no judge objects to what no oracle objects to.
+// LevelDB must behave like the checker's disks, and no judge may object to a schedule that the
+// oracle accepts.
 TEST_P(Walks, AreInOrder) {
   constexpr std::uint64_t kWalks = 60;
   Configuration configuration = booting(GetParam().configuration);
@@ -72,7 +73,8 @@ TEST_P(Walks, AreInOrder) {
   }
 }
 
-// Elections, appends, truncations, catch-ups and reads; the last kind are changes of the members.
+// The counts in `operations` are elections, appends, truncations, catch-ups and reads.  The last
+// count is for changes of the members.
 const Budgeted kBudgets[] = {
     {.name = "appends", .budget = {.operations = {2, 3, 0, 0, 1}, .duplicates = 1}},
     {.name = "crashes", .budget = {.operations = {2, 3}, .crashes = 3}},
@@ -91,7 +93,7 @@ INSTANTIATE_TEST_SUITE_P(Short, Walks, testing::ValuesIn(kBudgets), [](const aut
   return std::string(each.param.name);
 });
 
-// Judges are awake: what the search finds of Mesos' rules they see as well.
+// The judges must also see a violation that the search finds under the rules of Mesos.
 TEST(Trial, SeesAGap) {
   const auto& all = configurations();
   const auto found = std::ranges::find(all, std::string("mesos_g3"), &Configuration::name);
@@ -109,12 +111,12 @@ TEST(Trial, SeesAGap) {
   EXPECT_EQ(tried.wrong_after, events.size());
   EXPECT_EQ(tried.problem, "");
 
-  // Without its end nothing is wrong.
+  // Without its last event, the schedule violates nothing.
   events.pop_back();
   EXPECT_TRUE(try_events(configuration, options, events).violations.empty());
 }
 
-// What a life that wrote this leaves.
+// Returns the disk image that a process leaves after it has written its metadata.
 explore::Image left_by_a_life(KeptFiles& kept) {
   FileStore store({}, kept);
   EXPECT_TRUE(store.open());
@@ -125,7 +127,7 @@ explore::Image left_by_a_life(KeptFiles& kept) {
   return left.front();
 }
 
-// LevelDB that finds another log than it left.
+// LevelDB's write-ahead log is removed between two boots, so its contents differ from the model.
 TEST(FileStore, SaysWhereLevelDbIsAnotherDisk) {
   KeptFiles kept;
   const explore::Image left = left_by_a_life(kept);

@@ -7,7 +7,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Both go through the same fields in the same order.
+// Writer and Reader must go through the same fields in the same order.
 class Writer {
  public:
   void number(std::uint64_t x) { bytes_.append(reinterpret_cast<const char*>(&x), sizeof x); }
