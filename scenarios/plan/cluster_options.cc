@@ -109,12 +109,12 @@ void visit_clients(Options& o, Visit& visit) {
              o.backlog_max);
 }
 
-// The catalogue of members (protocol/replica/options.cc).
+// Visits the settings of members, which protocol/replica/options.cc lists.
 template <typename Options, typename Visit>
 void visit_members(Options& o, Visit& visit) {
   for (const Setting& setting : NodeOptions::settings()) {
     if (!setting.is_in(Setting::Place::kSimulator)) continue;
-    // Decision files have these in between.
+    // Plan files list these two settings at this place, before `heartbeat_interval`.
     if (setting.name == "heartbeat_interval") {
       visit(count("log.comparisons", 0, 1, "1: members compare what they have learned"),
             o.comparisons);
@@ -128,8 +128,8 @@ void visit_members(Options& o, Visit& visit) {
   }
 }
 
-// Calls visit(const Knob&, field&) for every setting, always in the same order.  The knob ends with
-// the call.
+// Calls visit(const Knob&, field&) for every setting, always in the same order.  The Knob is valid
+// only during the call.
 template <typename Options, typename Visit>
 void visit_options(Options& o, Visit&& visit) {
   visit(Knob{"store", KnobUnit::kName, 0, 1, "where members keep their records", kStoreNames},
@@ -189,7 +189,8 @@ std::vector<std::int64_t> values_of(const ClusterOptions& options) {
 }
 
 std::uint64_t draw_first_position(const sim::KeyedRandom& key) {
-  // Shortly before the numbers at which keys change their form, so that a run crosses them.
+  // The log starts just below a number at which storage keys change their form, so that the run
+  // crosses that number.
   constexpr std::array<std::uint64_t, 3> kEdges{
       std::uint64_t{1} << 31, std::uint64_t{1} << 32, 10'000'000'000};
   const std::uint64_t pick = sim::below(key.draw(0), 6);
@@ -197,7 +198,7 @@ std::uint64_t draw_first_position(const sim::KeyedRandom& key) {
   return kEdges[pick] - 2 - sim::below(key.draw(1), 30);
 }
 
-// In a share of seeds members elect by themselves.
+// In a share of the seeds, the members hold elections by themselves.
 void draw_elector(const sim::KeyedRandom& key, ClusterOptions& o) {
   using D = Duration;
   if (!sim::chance(key.at("elector").draw(), 400'000)) return;
@@ -237,14 +238,14 @@ ClusterOptions draw_cluster_options(std::uint64_t seed) {
   o.first_position = draw_first_position(key.at("first_position"));
   if (sim::chance(key.at("auto_initialise").draw(), 120'000)) {
     o.auto_initialise = AutoInitialise::kOn;
-    // A log that starts elsewhere was initialised to do so.
+    // Members that initialise a log by themselves always start it at position 0.
     o.first_position = 0;
   }
   o.window = number("window", 1, 64);
   o.resend_min = span("resend_min", D::milliseconds(2), D::milliseconds(1000));
   o.resend_max = std::max(o.resend_min, span("resend_max", D::milliseconds(50), D::seconds(5)));
-  // An election or a write that is given up before a healthy cluster can answer would only say that
-  // the setting is wrong.
+  // The deadlines are long enough for a healthy cluster to answer.  A run with shorter ones would
+  // only show that the setting is wrong.
   o.election_deadline = span("election_deadline", D::seconds(2), D::seconds(30));
   o.write_deadline = span("write_deadline", D::milliseconds(700), D::seconds(30));
   o.backoff = span("backoff", D::milliseconds(5), D::milliseconds(500));

@@ -47,7 +47,8 @@ struct ClientSettings {
   std::int64_t clocks_ahead = 0;
   Duration clock_error;
   Duration clocks_wrong_from;
-  // If not 0, the founders begin with directories restored from a backup of so many entries.
+  // If not 0, the founders begin with directories restored from a backup with this number of
+  // entries.
   std::int64_t restored_entries = 0;
   // How long the cluster may take to settle after a fault begins or ends.  After that time, the
   // simulator checks that appends succeed and that status reports are correct.  The clients'

@@ -88,7 +88,7 @@ std::optional<OperationKind> kind_named(std::string_view name) {
   return std::nullopt;
 }
 
-// One field of a line; false, and `error` set, when it does not read.
+// Parses one field of a line.  If the field is invalid, sets `error` and returns false.
 bool parse_field(std::string_view field, Operation& operation, std::string& error) {
   const std::size_t equals = field.find('=');
   const std::string_view name = field.substr(0, equals);
@@ -132,7 +132,7 @@ bool parse_field(std::string_view field, Operation& operation, std::string& erro
   return wrong("no such field; an operation has at=, node= and arg= or members=");
 }
 
-// Appends operations of one kind at keyed times, a mean of `every` apart.
+// Appends operations of one kind at random times, which are `every` apart on average.
 template <typename Make>
 void draw_kind(const sim::WorldOptions& world,
                OperationKind kind,
@@ -157,7 +157,7 @@ NodeId any_node(const sim::WorldOptions& world, std::uint64_t draw) {
   return NodeId{static_cast<std::uint8_t>(sim::uniform(draw, 1, world.nodes))};
 }
 
-// Who acts, how much is asked for: what a kind's operations have besides their times.
+// Draws the node that performs an operation.
 class Drawer {
  public:
   Drawer(const sim::WorldOptions& world, const WorkloadOptions& workload)
@@ -174,7 +174,8 @@ class Drawer {
   }
 
  private:
-  // Whoever acts most changes a few times in a run.
+  // Returns the node that performs most operations at the time `at`.  It changes a few times in a
+  // run.
   NodeId favourite(Duration at) const {
     const std::int64_t reign = std::max<std::int64_t>(world_.length.ns() / 4, 1);
     const KeyedRandom key = KeyedRandom(world_.seed).at("favourite");
@@ -296,7 +297,8 @@ std::optional<Operation> parse_operation(std::string_view line, std::string& err
 
 WorkloadOptions draw_workload(std::uint64_t seed, Duration length) {
   const KeyedRandom key = KeyedRandom(seed).at("workload");
-  // Appends set the size of a run; the rest is drawn against its length, or left out.
+  // The number of appends sets the size of a run.  Each other kind of operation gets a rate
+  // relative to the run's length, or is left out.
   const auto every = [&](std::string_view name, std::int64_t rarest, std::int64_t off_ppm) {
     const KeyedRandom one = key.at(name);
     if (sim::chance(one.draw(0), off_ppm)) return Duration();

@@ -26,11 +26,11 @@ constexpr std::string_view kPlan = "recorded.plan";
 constexpr std::string_view kProperty = "recorded.property";
 constexpr std::string_view kEvent = "recorded.event";
 constexpr std::string_view kTrail = "recorded.trail.";
-// Events of a trail on one line.
+// Each line of a trail holds this number of events.
 constexpr std::size_t kTrailPerLine = 48;
 
-// Comments, so that earlier releases read the file: the first announces the second, which is
-// missing in half a file.
+// The first marker announces the second, which a truncated file lacks.  Both are comments, so that
+// earlier releases can read the file.
 constexpr std::string_view kAnnounced = "# A whole file also has the line: # end";
 constexpr std::string_view kEnd = "\n# end";
 
@@ -52,7 +52,7 @@ std::string hexadecimal(std::string_view bytes) {
   return text;
 }
 
-// None: some character is no digit, or the last byte is half.
+// Returns nullopt if a character is not a hexadecimal digit, or if the number of digits is odd.
 std::optional<std::string> bytes_of(std::string_view hex) {
   if (hex.size() % 2 != 0) return std::nullopt;
   std::string bytes;
@@ -86,12 +86,12 @@ sim::Plan to_sim_plan(const RunPlan& plan) {
   return out;
 }
 
-// Names a plan exactly.
+// Returns a hash that changes with every change of the plan.
 std::uint64_t digest_of(const RunPlan& plan) {
   return hash_bytes(sim::save_plan(to_sim_plan(plan)));
 }
 
-// The numbers of the lines that begin with `word`, in order.
+// Returns the numbers of the lines that begin with `word`, in order.
 std::vector<std::size_t> lines_of(std::string_view text, std::string_view word) {
   std::vector<std::size_t> numbers;
   for (std::size_t number = 1; !text.empty(); ++number) {
@@ -118,7 +118,7 @@ std::vector<std::string> split_lines(std::string_view text) {
   return lines;
 }
 
-// The N of an error "line N: ...".
+// Returns the N of an error message that begins with "line N:".
 std::optional<std::size_t> line_named_in(std::string_view error) {
   constexpr std::string_view kLine = "line ";
   if (!error.starts_with(kLine)) return std::nullopt;
@@ -142,12 +142,12 @@ std::string as_call(const std::string& operation) {
   return operation.find("call=") == std::string::npos ? "ask call=" + operation : operation;
 }
 
-// What the scenario lines say, as they come.
+// Reads the `scenario` lines of a plan file, one at a time.
 class ScenarioLines {
  public:
   explicit ScenarioLines(RunPlan& plan) : plan_(plan) {}
 
-  // What is wrong with the line, or nothing.
+  // Returns an error message, or an empty string if the line is valid.
   std::string take(const std::string& key, const std::string& value) {
     if (key == kWith) return take_switches(value);
     if (key == kName || key == kProtocol) {
@@ -169,7 +169,7 @@ class ScenarioLines {
     return problem.empty() ? "" : "scenario '" + key + "': " + problem;
   }
 
-  // What is missing, or nothing.
+  // Returns an error message if a required line is missing, and otherwise an empty string.
   std::string finish(PlanFile& file) const {
     const bool outcome = !outcome_.property.empty() || !outcome_.trail.empty();
     if (!core_ && !fingerprint_ && !digest_ && !outcome) return "";
@@ -195,7 +195,7 @@ class ScenarioLines {
     return "";
   }
 
-  // Lines come in order: one that is missing would shift all that follow.
+  // The lines of a trail must be in order, because a missing line would shift all later events.
   std::string take_trail(const std::string& key, const std::string& value) {
     const std::string expected = std::string(kTrail) + std::to_string(trail_lines_);
     if (key != expected) {
@@ -321,7 +321,7 @@ tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view tex
       return file;
     }
     const auto number = line_named_in(file.error());
-    // The first line says which format it is: without it nothing can be read.
+    // The first line cannot be skipped, because it names the file's format.
     if (!number || *number <= 1 || *number > lines.size() || lines[*number - 1].empty())
       return file;
     skipped.push_back(file.error());

@@ -12,7 +12,7 @@ NodeId moved(NodeId node, NodeId member) {
   return {static_cast<std::uint8_t>(node.value - (node.value > member.value ? 1 : 0))};
 }
 
-// Those above the member move down.
+// The nodes above `member` move down by one.
 sim::NodeSet without(const sim::NodeSet& nodes, NodeId member) {
   sim::NodeSet fewer;
   for_each_node(nodes - sim::NodeSet::of(member),
@@ -29,7 +29,7 @@ sim::LinkSet without(const sim::LinkSet& links, NodeId member) {
   return fewer;
 }
 
-// None: it was about `member` alone.
+// Returns nullopt if the fault concerned only `member`.
 std::optional<sim::Fault> without(sim::Fault fault, NodeId member) {
   if (NodeId* target = std::get_if<NodeId>(&fault.target)) {
     if (*target == member) return std::nullopt;
@@ -38,7 +38,7 @@ std::optional<sim::Fault> without(sim::Fault fault, NodeId member) {
   const bool was_empty = fault.group.empty();
   fault.group.nodes = without(fault.group.nodes, member);
   fault.group.links = without(fault.group.links, member);
-  // An empty group means everybody, which is something else.
+  // The fault is dropped, because an empty group would mean all nodes.
   if (!was_empty && fault.group.empty()) return std::nullopt;
   return fault;
 }

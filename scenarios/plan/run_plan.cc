@@ -51,7 +51,8 @@ std::string validate(const RunPlan& plan) {
   }
   for (const Operation& operation : plan.operations) {
     if (operation.at.ns() < 0) return to_string(operation) + ": at= is before the run begins";
-    // Only with newcomers does the runner follow the lists; else it may wait for one that has left.
+    // A run tracks the member lists only if it has newcomers.  Otherwise it might wait for a member
+    // that has left.
     const bool is_command = operation.kind >= OperationKind::kMemberAdd &&
                             operation.kind <= OperationKind::kMemberRemove;
     if ((operation.kind == OperationKind::kChange || is_command) && plan.cluster.newcomers == 0) {

@@ -17,9 +17,9 @@ namespace {
 using Edit = std::function<void(RunPlan&)>;
 using Edits = std::vector<Edit>;
 
-// With more items than this there are too many pairs.
+// With more items than this, there are too many pairs to try.
 constexpr std::size_t kItemsForPairs = 24;
-// What is long is made this short, or what is apart brought this near, if it can be.
+// The shrinker tries to cut durations, and the gaps between items, down to these lengths.
 constexpr std::array kLengths{Duration::microseconds(100),
                               Duration::milliseconds(1),
                               Duration::milliseconds(10),
@@ -28,14 +28,14 @@ constexpr std::array kLengths{Duration::microseconds(100),
 constexpr std::array kGrids{
     Duration::milliseconds(100), Duration::milliseconds(10), Duration::milliseconds(1)};
 
-// A setting of the world or the cluster.
+// The name and value of one setting of the world or the cluster.
 struct SettingText {
   std::string name;
   std::string value;
 };
 
-// All but what the run is keyed by, how large and long it is, and where members store: memory is
-// simpler than the default.
+// Returns the settings that may be reset to their defaults.  The seed, the size and the length of
+// the run are left out.  So is the store, because the in-memory store is simpler than the default.
 std::vector<SettingText> settings_of(const sim::WorldOptions& world,
                                      const ClusterOptions& cluster) {
   constexpr std::array<std::string_view, 5> kFixed{"seed", "nodes", "quorum", "profile", "length"};
@@ -61,7 +61,8 @@ Edit reset(std::vector<SettingText> settings) {
   };
 }
 
-// What is left out of a set in one attempt: one element, or several of a large set.
+// Splits a set into the parts that the shrinker removes in one attempt: single elements, or groups
+// of elements if the set is large.
 template <typename Set>
 class Parts {
  public:
@@ -94,7 +95,7 @@ std::vector<sim::LinkSet> parts_of(const sim::LinkSet& links) {
   return parts.take();
 }
 
-// An empty set means everybody, and stays away.
+// The set never becomes empty, because an empty set would mean all nodes or links.
 template <typename Set>
 void take_out(Set& set, const Set& some) {
   Set rest = set - some;
@@ -130,11 +131,11 @@ class Shrinker {
   }
 
  private:
-  // Whether an edit may make the story longer.
+  // Says whether an edit may increase the number of events before the failure.
   enum class Story : std::uint8_t { kAny, kNoLonger };
 
-  // Tries `edits` in their order on the plan as it is by then; those with which it still fails
-  // stay.
+  // Tries the edits in order, each on the plan that the earlier ones have left.  An edit is kept if
+  // the plan still fails.
   void try_each(std::string_view pass, const Edits& edits, Story story = Story::kAny) {
     std::size_t next = 0;
     while (next < edits.size() && !hooks_.stopped()) {
@@ -163,7 +164,8 @@ class Shrinker {
     return plan;
   }
 
-  // Settings that only a draw reads say nothing about a plan.
+  // Resets the settings that are used only for drawing faults.  They have no effect on a finished
+  // plan.
   void forget_the_draw() {
     for (const SettingText& setting : settings_of({}, {}))
       if (group_of(setting) == "schedule") set(plan_, setting);
@@ -224,7 +226,7 @@ class Shrinker {
     try_each("classes", edits);
   }
 
-  // From the end, so that what goes leaves the numbers of what is still to be tried as they were.
+  // Items are removed from the end, so that the indexes of the items still to be tried stay valid.
   void items() {
     for (std::size_t chunk = std::max<std::size_t>(item_count(plan_) / 2, 1);; chunk /= 2) {
       Edits edits;
@@ -245,7 +247,8 @@ class Shrinker {
     for (std::size_t later = count; later-- > 1;) {
       for (std::size_t earlier = later; earlier-- > 0;) {
         edits.push_back([earlier, later, count](RunPlan& plan) {
-          // After a pair went, the numbers mean something else: another round will tell.
+          // Once a pair is removed, the indexes are out of date.  The next round tries the other
+          // pairs.
           if (item_count(plan) != count) return;
           erase_items(plan, later, later + 1);
           erase_items(plan, earlier, earlier + 1);
@@ -275,7 +278,7 @@ class Shrinker {
 
   void members() {
     const auto fewer = [this](const std::vector<NodeId>& gone) {
-      // From the highest, so that the numbers of the others stay.
+      // `gone` lists the highest id first, so that removing one member does not renumber the next.
       return [gone, nodes = plan_.world.nodes](RunPlan& plan) {
         if (plan.world.nodes != nodes) return;
         for (const NodeId id : gone)
@@ -292,7 +295,7 @@ class Shrinker {
     try_each("members", edits);
   }
 
-  // From the end: what a phase becomes leaves those before it where they are.
+  // The last phase is replaced first, so that the indexes of the earlier faults stay valid.
   void phases() {
     Edits edits;
     for (std::size_t i = plan_.faults.size(); i-- > 0;) {
@@ -350,7 +353,7 @@ class Shrinker {
         [i, least = sim::info(fault.kind).arg_min](RunPlan& plan) { plan.faults[i].arg = least; });
   }
 
-  // All at once first; then one by one.
+  // Tries to round all times at once, and then each time alone.
   void round_times() {
     const auto rounded = [](Duration at, Duration grid) {
       return Duration::nanoseconds(at.ns() / grid.ns() * grid.ns());
@@ -373,12 +376,12 @@ class Shrinker {
     try_each("values", edits, Story::kNoLonger);
   }
 
-  // What comes after a silence comes sooner, with all that follows.
+  // Shortens each gap between two items, by moving all later items to earlier times.
   void close_gaps() {
     std::set<std::int64_t> times{0};
     for_each_time(plan_, [&](Duration& at) { times.insert(at.ns()); });
     Edits edits;
-    // From the last gap: closing it leaves those before it where they are.
+    // The last gap is closed first, so that the times of the earlier items stay valid.
     for (auto later = times.rbegin(); std::next(later) != times.rend(); ++later) {
       const std::int64_t before = *std::next(later);
       const std::int64_t gap = *later - before;

@@ -52,8 +52,8 @@ struct Scenario {
 struct EventText {
   std::string name;
   std::string details;
-  // False for a line that is only a remark for human readers.  The judges (the checkers of
-  // properties) do not see it, and it has no event number.
+  // False for a line that is only a remark for human readers.  The judges do not see it, and it has
+  // no event number.
   bool is_numbered = true;
 };
 
