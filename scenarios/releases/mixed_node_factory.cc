@@ -69,7 +69,7 @@ class EarlierActor final : public explore::Actor {
   const std::unique_ptr<plug::Actor> actor_;
 };
 
-// A member of either release, which an operator may replace by the other.
+// A member that runs either release, and that an operator may restart with the other.
 class ReplaceableActor final : public explore::Actor {
  public:
   ReplaceableActor(char release, explore::Links links, std::unique_ptr<explore::Actor> actor)
@@ -92,8 +92,8 @@ class ReplaceableActor final : public explore::Actor {
     return chained({.low = release_ == kToday ? 1u : 0u}, actor_->state_name());
   }
 
-  // Without connections a frame may reach the next life, which a change of the release begins even
-  // if the budget has no crash left.
+  // On unordered links a frame may reach a later boot of its receiver.  A change of the release
+  // causes such a boot even if the budget has no crash left.
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
     if (links_ == explore::Links::kUnordered) losses = std::max(losses, explore::Losses::kMemories);
     return actor_->deaf_to(frame, losses);

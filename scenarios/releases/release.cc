@@ -181,7 +181,8 @@ class PluggedMember final : public EarlierMember {
     ports_.note("runs release " + release_.version());
   }
 
-  // Here and not at the sender, because a simulated frame may reach a later life of its receiver.
+  // The receiver filters the frames, not the sender, because a simulated frame may reach a later
+  // boot of its receiver, which may run another release.
   void on_frame(const Frame& frame) override {
     if (release_.is_sent(frame)) member_->on_frame(frame);
   }

@@ -25,8 +25,8 @@ using sim::KeyedRandom;
 
 constexpr std::int64_t kChangesMax = 40;
 
-// Beside a release without lists, a change of the members ends the time in which a cluster can go
-// back.  Beside the others the members change in half of the runs.
+// If the earlier release has no member lists, a change of the members would make a downgrade
+// impossible.  With other releases the members change in half of the runs.
 RunPlan draw_members(const Release& release, std::uint64_t seed, sim::Profile profile) {
   const bool changes =
       release.has_member_lists() && sim::chance(KeyedRandom(seed).at("lists").draw(), 500'000);
@@ -37,7 +37,8 @@ RunPlan draw_members(const Release& release, std::uint64_t seed, sim::Profile pr
   return plan;
 }
 
-// What came with format 3: its logs, the settings for long logs, and further operations.
+// Adds the features that came with format 3: logs in that format, the settings for long logs, and
+// further operations.
 void use_format3_features(RunPlan& plan, const KeyedRandom& key) {
   constexpr Share kShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
                                {OperationKind::kFollow, 30, 4, 32},
@@ -91,8 +92,8 @@ RunPlan draw_upgrades(const Release& release, std::uint64_t seed, sim::Profile p
     plan.operations.back().arg = 0;
   }
 
-  // In turns, as the manual says, or in any order.  The last change leaves most clusters mixed, and
-  // so they must make progress when they are healed.
+  // The members change in turn, as the manual says, or in any order.  The last change leaves most
+  // clusters mixed, so mixed clusters must make progress when they are healed.
   const bool in_turns = sim::chance(key.at("turns").draw(), 500'000);
   const std::uint64_t first = sim::below(key.at("first").draw(), nodes);
   const std::int64_t changes = sim::log_uniform(key.at("changes").draw(), 2, kChangesMax);
