@@ -25,7 +25,7 @@ std::string told(const WriteResult& result) {
   HOLDFAST_UNREACHABLE("outcome");
 }
 
-// Of every member named.
+// Returns the members that the command names.  Throws ScriptError if one of them is down.
 std::vector<NodeId> live_nodes_of(ScriptCluster& stage, const Command& command) {
   std::vector<NodeId> nodes = nodes_of(stage, command);
   for (const std::string& each : command.words())
@@ -56,7 +56,7 @@ std::string elect(const ScriptCluster::Call& call) {
                      : fmt::format("failed: {}", failure_text(result.failure));
 }
 
-// Clients that choose a key themselves are one client: members have smaller ids.
+// All appends with the option `key` use this client number, which is above every member's id.
 constexpr std::uint64_t kKeyedClient = 1000;
 
 std::string append(const ScriptCluster::Call& call,
@@ -101,7 +101,7 @@ std::string read(const ScriptCluster::Call& call, Position from, Position to) {
   return text;
 }
 
-// What a call that says how far a read may go was told.
+// Formats the result of a call that returns how far a read may go.
 std::string end_text(const ScriptCluster::Call& call,
                      const ReadResult<std::optional<Position>>& end) {
   if (!end) return refused(call, end.error());
@@ -138,7 +138,7 @@ std::string await(const ScriptCluster::Call& call, Position to, Duration patienc
   return text;
 }
 
-// A call of one member's client that takes nothing but `patience` (1s).
+// Runs a call of one member's client whose only argument is `patience` (default 1s).
 void run_with_patience(ScriptContext& script_context,
                        const Command& command,
                        const char* what,
@@ -153,8 +153,8 @@ void run_with_patience(ScriptContext& script_context,
 
 }  // namespace
 
-// Clients of all members named start their writers, at the same time.  Waits until they know the
-// outcome, for at most `for` (90ms).
+// The clients of all named members start their writers at the same time.  The command waits for the
+// outcomes, for at most `for` (default 90ms).
 // Example: elect n1
 void run_elect(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -164,8 +164,8 @@ void run_elect(ScriptContext& script_context, const Command& command) {
   settle(stage, command);
 }
 
-// A client of the member appends all the entries at once; with `key`, one entry under that key.
-// Waits for the outcomes, for at most `for` (90ms).
+// The member's client appends all the entries at once, or one entry with the given `key`.  The
+// command waits for the outcomes, for at most `for` (default 90ms).
 // Example: append n1 a b c for=0ms
 void run_append(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -188,7 +188,7 @@ void run_append(ScriptContext& script_context, const Command& command) {
   settle(stage, command);
 }
 
-// A client of the member has every position below `to` forgotten.
+// The member's client truncates all positions below `to`.
 // Example: truncate n1 to=4
 void run_truncate(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -201,7 +201,7 @@ void run_truncate(ScriptContext& script_context, const Command& command) {
   settle(stage, command);
 }
 
-// A client of the member reads what that member has learned.
+// The member's client reads entries that the member has learned.
 // Example: read n2 from=1 to=3
 void run_read(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -215,21 +215,22 @@ void run_read(ScriptContext& script_context, const Command& command) {
   settle(stage, command);
 }
 
-// A client of the member has it learn what the others know; it gives up after `patience` (1s).
+// The member's client makes the member learn the entries that the other members know.  The client
+// gives up after `patience` (default 1s).
 // Example: catchup n3 patience=50ms
 void run_catchup(ScriptContext& script_context, const Command& command) {
   run_with_patience(script_context, command, "catch up", &catch_up);
 }
 
-// A client of the member has it learn everything that was acknowledged so far; it gives up after
-// `patience` (1s).
+// The member's client makes the member learn every entry that was acknowledged so far.  The client
+// gives up after `patience` (default 1s).
 // Example: barrier n3 patience=50ms
 void run_barrier(ScriptContext& script_context, const Command& command) {
   run_with_patience(script_context, command, "barrier", &barrier);
 }
 
-// A client of the member waits until that member has learned everything up to `to`; it gives up
-// after `patience` (1s).
+// The member's client waits until the member has learned all positions up to `to`.  The client
+// gives up after `patience` (default 1s).
 // Example: await n2 to=4
 void run_await(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);

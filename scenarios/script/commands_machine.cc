@@ -7,7 +7,7 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-// A directory is opened in that time.
+// A member opens its directory within this time.
 constexpr Duration kBootTime = Duration::milliseconds(5);
 
 bool is_up(ScriptCluster& stage, NodeId node) {
@@ -16,7 +16,7 @@ bool is_up(ScriptCluster& stage, NodeId node) {
 
 }  // namespace
 
-// The members lose power: what is not durable is gone, and their clients are told nothing.
+// The members lose power.  Their unsynced data is lost, and their clients get no answers.
 // Example: crash n1
 void run_crash(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -39,7 +39,7 @@ void run_restart(ScriptContext& script_context, const Command& command) {
   stage.run(kBootTime);
 }
 
-// The members lose power and everything on their disks, and start again.
+// The members lose power and the contents of their disks, and start again.
 // Example: wipe n3
 void run_wipe(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -64,7 +64,7 @@ void run_wipe(ScriptContext& script_context, const Command& command) {
   }
 }
 
-// The disks of the members take their work and do not finish it, until `resume`.
+// The members' disks accept jobs but finish none, until `resume`.
 // Example: stall n2
 void run_stall(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -73,7 +73,7 @@ void run_stall(ScriptContext& script_context, const Command& command) {
     stage.world().disk(node).set_stalled();
 }
 
-// Stalled disks go on.
+// The members' stalled disks continue.
 // Example: resume n2
 void run_resume(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);

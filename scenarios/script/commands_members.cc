@@ -12,7 +12,7 @@ namespace {
 
 std::string change(const ScriptCluster::Call& call, const sim::NodeSet& wanted, Duration patience) {
   const MemberList now = call.node.members().describe();
-  // A machine that is no newcomer after all is refused by the member.
+  // The script need not check for newcomers, because the member refuses a machine that is none.
   const auto anybody = [](NodeId) { return true; };
   const ChangeResult result =
       call.node.change_members(wanted_members(now, wanted, anybody), now.version, patience);
@@ -23,8 +23,9 @@ std::string change(const ScriptCluster::Call& call, const sim::NodeSet& wanted, 
 
 }  // namespace
 
-// A client of the first member has the others become the members of the log; it gives up after
-// `patience` (1s).  `cluster nodes=4 newcomers=1` has a machine, n4, that is no member at first.
+// The first member's client changes the member list to the members that follow.  The client gives
+// up after `patience` (default 1s).  With `cluster nodes=4 newcomers=1`, n4 is not a member at
+// first.
 // Example: members n1 n1 n2 n4
 void run_members(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);

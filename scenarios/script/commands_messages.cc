@@ -8,14 +8,14 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-// What was released is delivered, made durable and answered.
+// Within this time a released message arrives, is made durable, and is answered.
 constexpr Duration kDeliveryTime = Duration::milliseconds(5);
 
 NodeId end_of(const ScriptCluster& stage, const std::string& word) {
   return word == "*" ? NodeId{0} : node_of(stage, word);
 }
 
-// "n1 -> n3 write learned"; no words at all: every message of every link.
+// Parses words such as "n1 -> n3 write learned".  Without words, the route matches all messages.
 Route route_of(const ScriptCluster& stage, const Command& command) {
   const std::vector<std::string>& words = command.words();
   Route route{NodeId{0}, NodeId{0}, {}};
@@ -45,8 +45,8 @@ Route link_of(const ScriptCluster& stage, const Command& command) {
 
 }  // namespace
 
-// What is sent on the link from now on is kept until `release`; only these kinds, if any is named.
-// `*` stands for every member.  Of several rules the newest counts.
+// Messages sent on the link from now on are held until `release`.  If kinds are named, only those
+// are held.  `*` stands for every member.  If several rules match, the newest one applies.
 // Example: hold n1 -> n3 write learned
 void run_hold(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -54,7 +54,7 @@ void run_hold(ScriptContext& script_context, const Command& command) {
   stage.mail().hold(link_of(stage, command));
 }
 
-// What is sent on the link from now on is lost, until `heal`.
+// Messages sent on the link from now on are lost, until `heal`.
 // Example: drop n1 -> * chosen
 void run_drop(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -62,8 +62,8 @@ void run_drop(ScriptContext& script_context, const Command& command) {
   stage.mail().drop(link_of(stage, command));
 }
 
-// An exception: what is sent on the link from now on is delivered, whatever was held or dropped
-// there so far, until `release` or `heal`.
+// Messages sent on the link from now on are delivered in spite of earlier `hold` and `drop` rules,
+// until `release` or `heal`.
 // Example: pass n1 -> n3 written
 void run_pass(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -71,7 +71,7 @@ void run_pass(ScriptContext& script_context, const Command& command) {
   stage.mail().pass(link_of(stage, command));
 }
 
-// What the member sends and what it is sent is lost, until `heal`.
+// All messages from and to the member are lost, until `heal`.
 // Example: isolate n1
 void run_isolate(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -82,7 +82,8 @@ void run_isolate(ScriptContext& script_context, const Command& command) {
   }
 }
 
-// Ends every hold; the messages kept, of a link or kinds only if these are named, arrive.
+// Ends every hold, and delivers the held messages.  If a link or kinds are named, only the matching
+// messages are delivered.
 // Example: release n1 -> n3 write count=1
 void run_release(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);
@@ -94,7 +95,7 @@ void run_release(ScriptContext& script_context, const Command& command) {
   stage.run(kDeliveryTime);
 }
 
-// Ends every hold; the messages kept are lost.
+// Ends every hold, and drops the held messages.
 // Example: discard
 void run_discard(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);

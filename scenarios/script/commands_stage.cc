@@ -10,7 +10,7 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-// Short names for the settings that stories are about.
+// Scripts may use short names for the members' settings.  Returns the full name.
 std::string setting_of(const std::string& name, const ClusterOptions& members) {
   if (name == "first") return "log.first_position";
   for (const auto& [full_name, value] : list_options(members))
@@ -50,8 +50,9 @@ std::string state_of(ScriptCluster& stage, NodeId id) {
 
 }  // namespace
 
-// A new cluster, every member VOTING and its log empty.  The one before, if any, is gone.  Options
-// are settings of the members (`holdfast-sim list`; "log." may be left out) or of the world.
+// Replaces the cluster by a new one, in which every member is VOTING and has an empty log.  The
+// options are settings of the members (`holdfast-sim list`; "log." may be left out) or of the
+// world.
 // Example: cluster nodes=5 window=4 store=leveldb first=100 write_deadline=300ms
 void run_cluster(ScriptContext& script_context, const Command& command) {
   sim::WorldOptions world = ScriptCluster::quiet_world();
@@ -71,7 +72,8 @@ void run_cluster(ScriptContext& script_context, const Command& command) {
   script_context.stage = std::make_unique<ScriptCluster>(world, members, script_context.shown);
 }
 
-// Whether messages and what members do are shown, or only what clients are told.
+// With `on`, the output shows messages and the members' actions.  With `off`, it shows only the
+// clients' results.
 // Example: trace on
 void run_trace(ScriptContext& script_context, const Command& command) {
   if (command.words().size() != 1 || (command.words()[0] != "on" && command.words()[0] != "off")) {
@@ -81,7 +83,7 @@ void run_trace(ScriptContext& script_context, const Command& command) {
   if (script_context.stage != nullptr) script_context.stage->trace().show(script_context.shown);
 }
 
-// Time passes.
+// Lets the given time pass.
 // Example: run 500ms
 void run_run(ScriptContext& script_context, const Command& command) {
   command.allow_options({});
@@ -91,8 +93,8 @@ void run_run(ScriptContext& script_context, const Command& command) {
   cluster_of(script_context).run(*length);
 }
 
-// What members hold in memory: what they promised, learned, and voted for without knowing the
-// outcome.  All members if none is named.
+// Shows each member's state in memory: its promise, its learned positions, and its votes whose
+// outcome it does not know.  Without names, all members are shown.
 // Example: show n1 n2
 void run_show(ScriptContext& script_context, const Command& command) {
   ScriptCluster& stage = cluster_of(script_context);

@@ -13,7 +13,7 @@ namespace {
 using NonVoterNetwork = std::vector<std::string>;
 
 constexpr std::string_view kDivider = "----";
-// What a block puts out that has nothing to say.
+// A block without any output prints this line instead.
 constexpr std::string_view kNothingToSay = "ok";
 
 struct CommandLine {
@@ -22,7 +22,7 @@ struct CommandLine {
 };
 
 struct Block {
-  // Comments and empty lines before and between the commands, and the commands, as they stand.
+  // The block's lines above "----", unchanged: commands, comments and empty lines.
   NonVoterNetwork lead;
   std::vector<CommandLine> commands;
   int divider_line = 0;
@@ -39,7 +39,7 @@ NonVoterNetwork lines_of(std::string_view text) {
   return lines;
 }
 
-// The blocks, and the comments after the last one.
+// A parsed file consists of its blocks, and the comments after the last block.
 struct File {
   std::vector<Block> blocks;
   NonVoterNetwork tail;
@@ -74,7 +74,7 @@ tl::expected<File, std::string> parse(std::string_view text) {
   return file;
 }
 
-// Lines common to both stay, in the longest common order.
+// The diff keeps the longest common subsequence of the lines.
 std::string diff_of(const NonVoterNetwork& expected, const NonVoterNetwork& actual) {
   const std::size_t rows = expected.size();
   const std::size_t columns = actual.size();
@@ -107,7 +107,8 @@ class Player {
     for (const Block& block : file.blocks) {
       const auto actual = output_of(block);
       if (!actual) return tl::unexpected(actual.error());
-      // After a block without output there may be no empty line yet.
+      // Blocks must be separated by an empty line, which may be missing after a block without
+      // output.
       if (!play_.text.empty() && (block.lead.empty() || !block.lead[0].empty())) play_.text += "\n";
       write(block.lead);
       write({std::string(kDivider)});

@@ -35,14 +35,14 @@ std::string at(const std::optional<Position>& position) {
   return position ? fmt::format(" position={}", position->value) : std::string();
 }
 
-// Nothing for a log that was never truncated.
+// Returns an empty string for a log that was never truncated.
 std::string begin_text(const Begin& begin) {
   if (begin.position == Position{0} && !begin.made_at) return {};
   const std::string text = fmt::format(" begin={}", begin.position.value);
   return begin.made_at ? text + fmt::format(" begin_at={}", begin.made_at->value) : text;
 }
 
-// A learned action says what is chosen; who performed it under which ballot matters no more.
+// A learned action is shown without its ballots, because only the chosen value still matters.
 std::string outcome(const Action& action) {
   return fmt::format("position={} is {}", action.position.value, to_text(*action.value));
 }

@@ -10,8 +10,8 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-// Members with higher ids hear everything a little later, so that a broadcast arrives in the order
-// in which it is written down.
+// Members with higher ids get each message a little later, so that a broadcast arrives in the order
+// in which the trace lists it.
 Duration travel_time(NodeId to) {
   return Duration::milliseconds(1) + Duration::microseconds(10) * to.value;
 }
@@ -52,7 +52,7 @@ void MessageQueue::show(const QueuedMessage& letter, std::string_view mark) {
 std::optional<Duration> MessageQueue::take(NodeId from, NodeId to, const Frame& frame) {
   QueuedMessage letter = open(from, to, frame);
   std::string kind = letter.kind;
-  // The newest rule counts.
+  // If several rules match, the newest one applies.
   const auto rule = std::find_if(rules_.rbegin(), rules_.rend(), [&](const Rule& each) {
     return each.route.takes(from, to, kind);
   });
@@ -76,7 +76,7 @@ void MessageQueue::transmit(const QueuedMessage& letter, std::string_view mark) 
   world_.transmit(letter.from, letter.to, letter.frame, travel_time(letter.to));
 }
 
-// And the exceptions from it.
+// Removes the rules with this fate, and also the exceptions that pass() has added.
 void MessageQueue::end(Fate fate) {
   std::erase_if(rules_, [fate](const Rule& rule) {
     return rule.fate == fate || rule.fate == Fate::kDelivered;

@@ -1,4 +1,4 @@
-// Every golden trace, and what a script may get wrong.
+// Tests every golden trace, and the errors in scripts.
 
 #include <algorithm>
 #include <filesystem>
@@ -52,7 +52,7 @@ TEST_P(GoldenTest, GoesAsWritten) {
   EXPECT_EQ(played->text, text) << "holdfast-sim script --rewrite " << GetParam();
 }
 
-// What members say does not depend on where they store, but on when it is durable only.
+// The members' messages depend only on when their writes are durable, not on the kind of store.
 TEST_P(GoldenTest, GoesTheSameOnBothStores) {
   std::istringstream lines(content_of(GetParam()));
   std::string on_leveldb;
@@ -123,7 +123,7 @@ TEST(ScriptTest, WhatMakesNoSenseIsRefusedByLine) {
   EXPECT_THAT(error_of("cluster\n"), StartsWith("line 1: a command without ----"));
 }
 
-// The judges watch scripts too: answering before the sync loses what was acknowledged.
+// The judges watch scripts too: a reply before the sync loses an acknowledged entry.
 TEST(ScriptTest, TheJudgesObjectWhateverIsExpected) {
   const auto played = play(
       "cluster canary=1 disk.commit.base=20ms\nrun 100ms\nelect n1\nappend n1 a\n"

@@ -9,7 +9,7 @@ namespace holdfast::scenarios::script {
 namespace {
 
 constexpr Duration kSlice = Duration::microseconds(500);
-// What an operation sent at its end arrives, is made durable and is answered.
+// Within this time an operation's last messages arrive, are made durable, and are answered.
 constexpr Duration kAftermath = Duration::milliseconds(5);
 
 }  // namespace
@@ -85,7 +85,7 @@ void ScriptCluster::begin(NodeId node,
   trace_.end_step();
 }
 
-// The operations of a member that died are over: nobody is left to be told.
+// The operations of a member that has died count as over, because their client is gone too.
 bool ScriptCluster::over() {
   std::erase_if(waiting_, [&](const auto& each) {
     const Life& life = each.second.life;

@@ -16,7 +16,7 @@ namespace holdfast::scenarios::script {
 namespace {
 
 constexpr int kWhoWidth = 18;
-// Shorter pauses are what messages and disks take.
+// The trace shows only pauses of at least this length.  Messages and disks cause the shorter ones.
 constexpr Duration kPauseShown = Duration::milliseconds(10);
 
 std::uint64_t word(const sim::TraceEvent& event, std::string_view name) {
@@ -33,11 +33,12 @@ std::string word_text(WordType type, std::uint64_t value) {
   return std::to_string(value);
 }
 
-// What a member did.  {ballot} is the event's word of that name, {value} is `append "a"`, {at} is
-// " position=3" or nothing, and {text} is what the event has besides its words.
+// The template of a line that describes a member's action. {ballot} stands for the event's word of
+// that name, {value} for text such as `append "a"`, {at} for " position=3" or nothing, and {text}
+// for the event's bytes.
 struct Sentence {
   std::string_view text;
-  // A message of the same step that says this as well makes the line superfluous.
+  // The line is left out if a message of the same step contains this text.
   std::string_view covered_by = "";
 };
 
@@ -93,12 +94,13 @@ Sentence sentence_of(const sim::TraceEvent& event) {
     case EventKind::kRegistered:
       return {"is registered incarnation={incarnation} begin={begin} end={end}"};
     default:
-      // Said by the messages, by show, or by what the client is told.
+      // The other events already show in the messages, in `show`, or in the client's result.
       return {};
   }
 }
 
-// As "position=3", but not as a part of "position=31".
+// Returns true if `text` contains `needle` without a digit after it, so that "position=3" does not
+// match "position=31".
 bool says(std::string_view text, std::string_view needle) {
   const std::size_t found = text.find(needle);
   if (found == std::string_view::npos) return false;
@@ -179,7 +181,7 @@ std::string Trace::fill(std::string_view text, const sim::TraceEvent& event) con
   return fmt::vformat(text, named);
 }
 
-// --- what members do
+// --- The members' actions.
 
 void Trace::on_event(const sim::TraceEvent& event) {
   if (shown_ == Shown::kNo) return;
@@ -226,7 +228,7 @@ void Trace::on_life(const sim::LifeNote& note) {
   }
 }
 
-// --- lines
+// --- Building the lines.
 
 bool Trace::covered(std::string_view text) {
   if (text.empty()) return false;
@@ -247,7 +249,7 @@ void Trace::end_step() {
     ChosenUpto& told = chosen_[each.from];
     if (each.chosen != told) {
       told = each.chosen;
-      // A pair of ballot 0 says nothing: the member has restarted.
+      // Ballot 0 only means that the member has restarted, so it is not shown.
       if (told.ballot != Ballot{})
         text += fmt::format(" chosen=({}, {})", to_text(told.ballot), told.upto.value);
     }
