@@ -1,6 +1,7 @@
-// What catching up costs, in simulated time, against the rule of Mesos (D8: one ballot round per
-// position, one after the other).  Prints both times.  The comparison favours Mesos: its rule also
-// syncs a promise and a learned mark per position, and ours waits for no sync here.
+// Measures the simulated time of a catch-up, and compares it with the rule of Mesos (D8: one ballot
+// round per position, one after the other).  The test prints both times.  The comparison favours
+// Mesos: its rule also syncs a promise and a learned mark per position, and ours waits for no sync
+// here.
 
 #include <cstdint>
 #include <iostream>
@@ -17,13 +18,13 @@ constexpr std::uint64_t kPositions = 100'000;
 constexpr std::size_t kSmallEntryBytes = 32;
 constexpr NodeId kSleeper{3};
 
-// Three members whose settings are those a member has by itself (protocol/replica/options.h).
+// The three members use the default settings of protocol/replica/options.h.
 ClusterOptions catchup_members(std::int64_t compat_d8) {
   const NodeOptions usual;
   ClusterOptions options = usual_members();
   options.window = 512;
   options.rounds_per_reservation = usual.rounds_per_reservation;
-  // A reader's patience too.
+  // This deadline is also the time that a reader waits for its catch-up.
   options.election_deadline = Duration::seconds(3600);
   options.mesos_compat.d8 = compat_d8 != 0;
   return options;
@@ -31,7 +32,8 @@ ClusterOptions catchup_members(std::int64_t compat_d8) {
 
 class CatchUpCost : public testing::Test {
  protected:
-  // How long a member that missed kPositions needs to learn them all, from its reader's catchup().
+  // Returns how long a member that has missed kPositions takes to learn them, from its call of
+  // catchup().
   static Duration measure(std::int64_t compat_d8) {
     StackPool stacks;
     Cluster cluster(world_of_three(), catchup_members(compat_d8), stacks);

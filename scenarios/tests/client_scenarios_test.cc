@@ -1,4 +1,5 @@
-// Simulated clients against the service of production, and older copies in the default profile.
+// Tests the production server with simulated clients, and older copies of disks in the default
+// profile.
 
 #include "scenarios/catalog/client_scenarios.h"
 
@@ -23,7 +24,7 @@ constexpr Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// What the clients were told, and how terms ended, until the faults are healed.
+// Counts the events and the outcomes of the clients' appends, until the faults are healed.
 class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
@@ -63,7 +64,7 @@ class Tally final : public sim::Observer {
 
 class ClientScenarios : public testing::Test {
  protected:
-  // Three members, of which 1 coordinates; nothing goes wrong.
+  // The plan has three members, of which member 1 coordinates, and no faults.
   ClientScenarios() {
     plan.cluster = draw_clients(1, sim::Profile::kDefault).cluster;
     plan.cluster.clients = {.on = 1, .connections_max = 16};
@@ -96,7 +97,7 @@ class ClientScenarios : public testing::Test {
   Tally tally;
 };
 
-// Reaches a member that refuses its first three connections as full, and the next for good.
+// This dialer reaches a member that refuses three connections as full, and the fourth for good.
 class CrowdedDialer final : public protocol_client::Dialer, private Random {
  public:
   Instant now() const override { return now_; }
@@ -147,7 +148,7 @@ TEST_F(ClientScenarios, ACoordinatorWithALowDiskHandsOver) {
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
 }
 
-// Its next write finds no space before its gauge has looked.
+// The coordinator's next write finds the disk full before its check of free space has noticed.
 TEST_F(ClientScenarios, ACoordinatorWhoseDiskIsFilledLivesOnItsBallast) {
   plan.cluster.store = StoreKind::kLevelDb;
   suffer(sim::FaultKind::kDiskFull, 1, 0);
@@ -159,7 +160,7 @@ TEST_F(ClientScenarios, ACoordinatorWhoseDiskIsFilledLivesOnItsBallast) {
   EXPECT_EQ(tally.events[EventKind::kHandedOver], 1);
 }
 
-// The judge `truthful` hears what the status says meanwhile.
+// Meanwhile the judge `truthful` checks what the status says.
 TEST_F(ClientScenarios, AppendsAreRefusedWhenEveryDiskIsLow) {
   for (const std::uint8_t node : {1, 2, 3})
     suffer(sim::FaultKind::kDiskFull, node, 1'000'000);

@@ -1,4 +1,4 @@
-// Each story comes as close as it is meant to, and nothing breaks there.
+// Each scenario must reach the situation that it is written for, and must pass.
 
 #include "scenarios/catalog/close_calls.h"
 
@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::uint64_t kCloseCallSeeds = 100;
 
-// All must pass.  Returns in how many it `happened`.
+// Runs the scenario's seeds, which must all pass.  Returns the number of runs for which `happened`
+// is true.
 std::uint64_t seeds_in_which(RunPlan (*draw)(std::uint64_t, sim::Profile),
                              const std::function<bool(const RunResult&)>& happened) {
   StackPool stacks;

@@ -1,6 +1,6 @@
-// What the repairs of the Mesos log are for (docs/operate/mesos.md, 3): with a rule of Mesos
-// switched back entries are lost, and with ours the same run passes.  scenarios/compat/*.plan tell
-// each story.
+// Shows why the Mesos log needs its repairs (docs/operate/mesos.md, 3): with a rule of Mesos
+// switched back on, entries are lost, and with our rule the same run passes.  The files
+// scenarios/compat/*.plan describe each case.
 
 #include <algorithm>
 #include <filesystem>
@@ -42,7 +42,7 @@ std::set<std::string> broken(const RunResult& result) {
   return names;
 }
 
-// Not merely a rule of the acceptor: an entry that a client was told is in the log is not there.
+// It is not enough that a rule of the acceptor is broken: an acknowledged entry must be lost.
 void expect_entries_lost(const RunPlan& plan, std::string_view which) {
   const RunResult result = run_plan(plan);
   EXPECT_EQ(result.exit_code, kSafety) << which;
@@ -58,7 +58,7 @@ void expect_clean(const RunPlan& plan, std::string_view which) {
   EXPECT_EQ(result.outcome, RunOutcome::kPassed) << which << ": " << result.note;
 }
 
-// ---- The shrunk plans
+// ---- The shrunk plans.
 
 std::vector<std::filesystem::path> plan_files() {
   std::vector<std::filesystem::path> files;
@@ -112,7 +112,7 @@ INSTANTIATE_TEST_SUITE_P(Gaps, ShrunkPlan, testing::ValuesIn(plan_files()), [](c
   return test.param.stem().string();
 });
 
-// ---- The scenarios
+// ---- The scenarios.
 
 class Story : public testing::TestWithParam<const char*> {};
 
@@ -132,15 +132,15 @@ INSTANTIATE_TEST_SUITE_P(Gaps,
                          testing::Values("mesos_g1", "mesos_g2a", "mesos_g2b", "mesos_g3"),
                          [](const auto& test) { return std::string(test.param); });
 
-// ---- Random runs, which follow no script
+// ---- Random runs, which follow no script.
 
 constexpr Duration millis(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// A second of elections and appends on a network that loses a quarter of the frames.  Replicas
-// fetch late, so a position stays open for the next coordinator.  Such runs lose entries by G1 and
-// G2 far more often than those of the swarm, and take a few milliseconds.
+// The plan has one second of elections and appends, on a network that loses a quarter of the
+// frames.  Members fetch late, so a position stays open for the next coordinator.  Such runs lose
+// entries by G1 and G2 far more often than those of the swarm, and take a few milliseconds.
 RunPlan lossy_plan(std::uint64_t seed, int members, Duration appends_every) {
   RunPlan plan;
   plan.world.seed = seed;
@@ -196,11 +196,12 @@ struct Search {
   const char* gap;
   // Draws a plan with the rule of Mesos.
   RunPlan (*draw)(std::uint64_t seed);
-  // Several times as many as it takes on average; the seeds change with every change of the core.
+  // The limit is several times the average need, because every change of the protocol's code
+  // changes which seeds fail.
   std::uint64_t seeds_max;
 };
 
-// For test names.
+// GoogleTest uses this function in the names of the tests.
 void PrintTo(const Search& search, std::ostream* out) {
   *out << search.gap;
 }
@@ -230,9 +231,9 @@ INSTANTIATE_TEST_SUITE_P(Gaps,
                                          Search{"g3", draw_g3, 1'000}),
                          [](const auto& test) { return std::string(test.param.gap); });
 
-// ---- What is slow only
+// ---- A rule that is only slow.
 
-// D8 is no gap: with it back everything takes longer, and stays right.
+// D8 is no gap: with the rule of Mesos, catching up takes longer but stays correct.
 TEST(Swarm, WithD8SwitchedBackNothingIsLost) {
   for (std::uint64_t seed = 1; seed <= 25; ++seed) {
     RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);

@@ -1,5 +1,5 @@
-// What the stories of the elector show, that the judge of steadiness is awake, and how long a
-// cluster is without a coordinator after a crash (printed).
+// Runs the elector's scenarios, checks that the judge `steady` can fail, and prints how long a
+// cluster is without a coordinator after a crash.
 
 #include "scenarios/catalog/elector_scenarios.h"
 
@@ -29,7 +29,7 @@ bool objects(const RunResult& result) {
   });
 }
 
-// Everything but a steady coordinator is somebody else's complaint.
+// Returns the first violation of any property other than `steady`, or "".
 std::string others(const RunResult& result) {
   for (const auto& violation : result.violations)
     if (violation.property != "steady") return violation.describe();
@@ -65,7 +65,7 @@ TEST(ElectorScenarios, APauseLongerThanTheTimeoutIsAnElectionAndIsObjectedTo) {
   EXPECT_EQ(churned.exit_code, 11);
 }
 
-// How often members ask, run and are elected, until a core is healed.
+// Counts canvasses, attempts at elections and won elections, until a quorum is healed.
 class Elections : public Watcher {
  public:
   void on_event(const sim::TraceEvent& event) override {
@@ -113,7 +113,7 @@ TEST(ElectorScenarios, InAThousandSecondsNobodyIsElectedButTheFirst) {
   }
 }
 
-// What a member without a canvass does: whoever is cut off runs at once.
+// The forced elections imitate members without a canvass, which run as soon as they are cut off.
 TEST(ElectorScenarios, RunningWithoutACanvassIsChurnAndIsObjectedTo) {
   StackPool stacks;
   RunPlan plan = draw_elector_partial_partition(1, Profile::kDefault);
@@ -160,7 +160,7 @@ TEST(ElectorScenarios, ThePreferredMemberIsHandedTheLogAfterEachOfItsFailures) {
   }
 }
 
-// From the loss of the coordinator's machine to the next append that a client is told of.
+// Measures the time from the loss of the coordinator's machine to the next acknowledged append.
 class FailoverTimes : public Watcher {
  public:
   void on_event(const sim::TraceEvent& event) override {
@@ -191,7 +191,7 @@ class FailoverTimes : public Watcher {
   bool healed_ = false;
 };
 
-// The story of a seed with another timeout, and clocks that agree.
+// Returns the seed's plan with another timeout, and with clocks that do not drift.
 RunPlan failover(std::uint64_t seed, Duration timeout) {
   RunPlan plan = draw_elector_failover(seed, Profile::kDefault);
   const Duration apart = Duration::seconds(12);

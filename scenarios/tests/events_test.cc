@@ -1,4 +1,5 @@
-// What protocol/model/events.h says of the words of events is what members and clients record.
+// Members and clients must record the words of each event as protocol/model/events.h describes
+// them.
 
 #include "protocol/model/events.h"
 
@@ -18,7 +19,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Positions of a short run that starts at 0 are below every ballot that it uses.
+// In a short run that starts at 0, all positions are below this number, and all ballots above it.
 constexpr std::uint64_t kBallots = std::uint64_t{1} << Ballot::kRoundShift;
 
 template <typename Enum>
@@ -113,13 +114,13 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
   for (const Scenario& scenario : scenarios()) {
     if (!scenario.planted) play(scenario.draw(1, sim::Profile::kDefault));
   }
-  // That seed of the swarm may be one with clients.
+  // Seed 1 of the swarm may be a run with clients, so a run without clients is added.
   play(draw_members_only(1, sim::Profile::kDefault));
   RunPlan noticed = find_scenario("restored_backup")->draw(1, sim::Profile::kDefault);
   noticed.cluster.witness_deadline = Duration::milliseconds(200);
   play(noticed);
   for (const EventInfo& event : all_events()) {
-    // Those of users' state machines: tools/testing/machines.
+    // The tests in tools/testing/machines cover the events of users' state machines.
     if (event.kind >= EventKind::kAsked) continue;
     EXPECT_TRUE(comparison.seen().contains(event.name)) << event.name << " was never recorded";
   }

@@ -1,4 +1,4 @@
-// What may keep a run from passing without making it fail.
+// Tests the conditions under which a run is undecided instead of failed.
 
 #include <gtest/gtest.h>
 

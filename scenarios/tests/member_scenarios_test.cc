@@ -1,5 +1,5 @@
-// Members change in every way while everything else goes wrong, too; a million seeds are run by
-// `holdfast-sim run change_members`.
+// The members change in every way while all other faults occur too.  `holdfast-sim run
+// change_members` runs this scenario with many more seeds.
 
 #include "scenarios/catalog/member_scenarios.h"
 
@@ -30,7 +30,7 @@ TEST(MemberScenarios, any_members_become_any_others) {
         << " --scenario change_members: " << result.violations.front().text;
     decided += result.outcome == RunOutcome::kPassed ? 1 : 0;
   }
-  // Else the runs show nothing.
+  // Without enough changes and enough passed runs, the test would show nothing.
   EXPECT_GT(lists, kSeeds);
   EXPECT_GT(decided, kSeeds * 9 / 10);
 }

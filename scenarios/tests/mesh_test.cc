@@ -1,5 +1,6 @@
-// The connections of production between real nodes, where runs with clients do not take them: the
-// members change, an id is given again, machines learn over lines, and one member has a clone.
+// Tests the production connections between real nodes, in cases that runs with clients do not
+// reach: the members change, an id is used again, machines without a vote learn the log, and one
+// member has a clone.
 
 #include "protocol/link/mesh.h"
 
@@ -28,10 +29,10 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Machines 1 to 3 found the log.  The third is removed, and its id goes to the fourth.
+// Machines 1 to 3 are the founders.  The third is removed, and its id goes to the fourth.
 constexpr NodeId kRemoved{3};
 constexpr NodeId kNewcomer{4};
-// Calls as member 1, and has no node.
+// This machine calls the others as member 1, and runs no Node.
 constexpr NodeId kClone{5};
 constexpr Duration kTurn = Duration::milliseconds(100);
 
@@ -39,7 +40,7 @@ std::string address_of(NodeId machine) {
   return member_address_of(machine).text();
 }
 
-// What outlives the processes of a machine.
+// The state of a machine that outlives its processes.
 struct Site final : protocol_link::Journal {
   void say(protocol_link::Level, std::string_view event, const Fields& fields) override {
     if (event == "member_runs_twice") twice.insert(fields.front().value);
@@ -48,9 +49,9 @@ struct Site final : protocol_link::Journal {
   NodeOptions options;
   storage::MemoryImage image;
   Instant name_hangs_from;
-  // Ids of which it said that two processes use them.
+  // The ids for which this machine has logged that two processes use them.
   std::set<std::string> twice;
-  // Null while it is down.
+  // These pointers are null while the machine is down.
   Node* node = nullptr;
   const protocol_link::Mesh* mesh = nullptr;
 };
@@ -164,7 +165,7 @@ class MeshStory final : private sim::NodeFactory, private sim::Observer {
 
   Site& site(NodeId machine) { return sites_[sim::index_of(machine)]; }
 
-  // The coordinator takes the next step of the change, and appends.
+  // In each turn, the coordinator takes the next step of the change, and appends.
   void run_for(Duration time) {
     for (const Instant end = world_->now() + time; world_->now() < end;) {
       for_each_node(sim::NodeSet::first(4), [&](NodeId id) {
@@ -239,7 +240,7 @@ class MeshStory final : private sim::NodeFactory, private sim::Observer {
 
   void on_heal(Instant, sim::NodeSet) override {}
 
-  // Or they leave it to the configuration.
+  // If false, the lists leave the founders' addresses to the configuration.
   const bool lists_name_founders_;
   std::array<Site, 5> sites_;
   int lives_ = 0;

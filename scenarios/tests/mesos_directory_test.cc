@@ -1,5 +1,5 @@
-// Directories as each release of Mesos leaves them, made by hand with LevelDB and without our
-// codec: three members open theirs, elect, append, truncate, and open them again.
+// Builds directories as each release of Mesos leaves them, by hand with LevelDB and without our
+// codec.  Three members then open these directories, elect, append, truncate, and open them again.
 
 #include <map>
 #include <string>
@@ -29,7 +29,7 @@ using testing::HasSubstr;
 
 constexpr const char* kDirectory = "log";
 
-// ---- What Mesos writes, byte by byte
+// ---- The bytes that Mesos writes.
 
 std::string varint(std::uint64_t n) {
   std::string bytes;
@@ -107,20 +107,20 @@ Entry learned(std::uint64_t position, std::uint64_t proposal, const std::string&
   return record(position, number(2, proposal) + number(3, proposal) + number(4, 1) + value);
 }
 
-// ---- The directories
+// ---- The directories.
 
 struct Fixture {
   const char* name;
-  // Of the members 1 to 3.
+  // The records in the directories of the members 1 to 3.
   std::vector<std::vector<Entry>> directories;
-  // What the log holds once somebody is elected.
+  // The expected contents of the log once a coordinator is elected.
   std::uint64_t begin;
   std::uint64_t end;
   std::vector<std::string> entries;
 };
 
-// Before 0.17: a PROMISE record, and no status.  Position 3 is written by a quorum, learned by
-// none.
+// Before 0.17, a directory has a PROMISE record and no status.  A quorum has written position 3,
+// and no member has learned it.
 Fixture before_0_17() {
   const std::vector<Entry> common{promise_record(9),
                                   learned(0, 2, nop()),
@@ -131,7 +131,8 @@ Fixture before_0_17() {
   return {"before_0_17", {voted, voted, common}, 0, 3, {"one", "two", "three"}};
 }
 
-// 0.17 to 1.4: holes, promises without a value, and a vote above its promise (gap G1).
+// From 0.17 to 1.4, a directory may have holes, promises without a value, and a vote above its
+// promise (gap G1).
 Fixture of_0_17() {
   return {"of_0_17",
           {{metadata(kVoting, 300),
@@ -146,7 +147,8 @@ Fixture of_0_17() {
           {"one", "two"}};
 }
 
-// Killed in the middle of its recovery: it has no number, which it needs before it may vote here.
+// Member 3 was killed during its recovery.  It has no incarnation, which it needs before it may
+// vote in holdfast.
 Fixture recovering() {
   const std::vector<Entry> whole{metadata(kVoting, 4),
                                  learned(0, 1, nop()),
@@ -159,7 +161,7 @@ Fixture recovering() {
           {"one", "two"}};
 }
 
-// A member of a cluster that initialised itself (since 0.19), killed between its two phases.
+// Since 0.19 a cluster can initialise itself.  Member 3 was killed between the two phases of that.
 Fixture of_0_19() {
   return {"of_0_19",
           {{metadata(kVoting, 1), learned(0, 1, nop()), learned(1, 1, append("one"))},
@@ -170,8 +172,8 @@ Fixture of_0_19() {
           {"one"}};
 }
 
-// Since 1.5: tombstones.  The promise of a recovered replica is 0, and so are its tombstone's
-// ballots.  Its deletions (never synced up to 1.11.0) were lost.
+// Since 1.5, Mesos writes tombstones.  A recovered replica has the promise 0, and so are its
+// tombstone's ballots.  Its deletions were lost, because Mesos up to 1.11.0 never syncs them.
 Fixture of_1_5() {
   return {"of_1_5",
           {{metadata(kVoting, 0),
@@ -195,8 +197,8 @@ Fixture of_1_5() {
           {"four", "five"}};
 }
 
-// TRUNCATE past its own position, which Mesos does not refuse: it deletes the record that says so,
-// and after a restart the truncation is forgotten.  Member 1 was killed before the deletion.
+// Mesos does not refuse a TRUNCATE past its own position.  It then deletes the TRUNCATE's own
+// record, and forgets the truncation at a restart.  Member 1 was killed before the deletion.
 Fixture truncate_past_itself() {
   return {"truncate_past_itself",
           {{metadata(kVoting, 2), learned(5, 2, append("five")), learned(6, 2, truncation_to(9))},
@@ -207,7 +209,7 @@ Fixture truncate_past_itself() {
           {}};
 }
 
-// Up to 1.11.0 the last position whose key is right is 2147483646.
+// Up to 1.11.0, the last position for which Mesos writes a correct key is 2147483646.
 Fixture of_1_11_at_its_last_key() {
   constexpr std::uint64_t kLast = 2'147'483'646;
   const std::vector<Entry> all{metadata(kVoting, 5),
@@ -217,9 +219,10 @@ Fixture of_1_11_at_its_last_key() {
   return {"of_1_11_at_its_last_key", {all, all, all}, kLast - 3, kLast, {"last but one", "last"}};
 }
 
-// Mesos master since 2021: keys of both widths in one log.
+// Since 2021, the master branch of Mesos has keys of both widths in one log.
 Fixture of_master_at_the_wide_keys() {
-  constexpr std::uint64_t kWide = 9'999'999'999;  // the first position whose key has 21 letters
+  // This is the first position whose key has 21 characters.
+  constexpr std::uint64_t kWide = 9'999'999'999;
   const std::vector<Entry> all{metadata(kVoting, 5),
                                learned(kWide - 2, 5, truncation_to(kWide - 2)),
                                learned(kWide - 1, 5, append("narrow")),
@@ -249,7 +252,7 @@ std::optional<std::string> nobody(const std::string&) {
   return std::nullopt;
 }
 
-// ---- Every one of them is used like a log of ours
+// ---- Each of these directories is used like one of ours.
 
 class MesosDirectory : public testing::TestWithParam<Fixture> {
  protected:
@@ -274,7 +277,7 @@ class MesosDirectory : public testing::TestWithParam<Fixture> {
     cluster.run_for(Duration::milliseconds(20));
   }
 
-  // What `holdfast check` and `holdfast dump` say of each.
+  // Checks what `holdfast check` and `holdfast dump` say about each directory.
   void expect_sound(const char* when) {
     for (OverlayEnv& env : envs) {
       const auto before = env.files();
@@ -319,7 +322,7 @@ TEST_P(MesosDirectory, IsALogLikeAnyOther) {
     ASSERT_EQ(cluster.truncate(2, first.position).outcome, Outcome::kOk);
     ASSERT_EQ(cluster.append(2, "after").outcome, Outcome::kOk);
     cluster.run_for(Duration::seconds(5));
-    // Also those that Mesos left on their way to it.
+    // Even the members that Mesos left STARTING or RECOVERING must vote by now.
     for (const std::uint8_t id : {1, 2, 3})
       EXPECT_EQ(cluster.image(id).metadata().status, Status::kVoting) << int{id};
     restart_all(cluster);
@@ -370,11 +373,11 @@ INSTANTIATE_TEST_SUITE_P(Releases,
                                          of_master_at_the_wide_keys()),
                          [](const auto& test) { return std::string(test.param.name); });
 
-// ---- What no release can read
+// ---- Directories that no release can read.
 
 struct Wrapped {
   const char* name;
-  // As "%.10d" prints the low 32 bits of position + 1.
+  // Mesos prints the low 32 bits of position + 1 with "%.10d".
   const char* key;
   std::uint64_t position;
 };
@@ -410,9 +413,9 @@ INSTANTIATE_TEST_SUITE_P(
     WrappedKeys,
     testing::Values(Wrapped{"the_first", "-2147483648", 2'147'483'647},
                     Wrapped{"minus_one", "-0000000001", 4'294'967'294},
-                    // Over the metadata record: what the replica promised is gone too.
+                    // This key overwrites the metadata record, so the promise is lost too.
                     Wrapped{"over_the_metadata", "0000000000", 4'294'967'295},
-                    // Over the record of position 4.
+                    // This key overwrites the record of position 4.
                     Wrapped{"over_another_position", "0000000005", 4'294'967'300}),
     [](const auto& test) { return std::string(test.param.name); });
 
@@ -427,7 +430,7 @@ TEST(OldMesos, RecordsWithoutAStatusAreThoseOfAnEmptyReplica) {
   EXPECT_EQ(restored->end, Position{1});
 }
 
-// LevelDB called its tables .sst up to 1.13, which Mesos bundled before 1.3.
+// Up to 1.13, LevelDB gave its tables the suffix .sst.  Mesos before 1.3 bundled such a version.
 TEST(OldLevelDb, TablesOfItsNameAreRead) {
   OverlayEnv env;
   put_all(env, {metadata(kVoting, 3), learned(0, 1, nop()), learned(1, 1, append("one"))});

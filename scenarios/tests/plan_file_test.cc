@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// The plan of any scenario, with any part of its lists taken away.
+// Returns the plan of a random scenario, with a random part of its faults and operations removed.
 RunPlan pick_plan() {
   const auto all = scenarios();
   const auto& scenario = all[*rc::gen::inRange<std::size_t>(0, all.size())];
@@ -139,7 +139,7 @@ TEST(PlanFile, HalfAFileIsNone) {
   EXPECT_TRUE(parse_plan_file("\xef\xbb\xbf" + text).has_value());
   const std::string half = text.substr(0, text.rfind("\noperation") + 1);
   EXPECT_THAT(plan_error_of(half), HasSubstr("is truncated"));
-  // Earlier releases wrote no end.
+  // Earlier releases wrote no end marker, so their files must be accepted without one.
   EXPECT_TRUE(parse_plan_file(replaced(half, "# A whole file", "# ")).has_value());
 }
 
@@ -149,7 +149,7 @@ TEST(PlanFile, RefusesWhatIsNoPlan) {
   const std::string text = save_plan_file(small_plan(), Recording{.core = 1, .fingerprint = 2});
   EXPECT_THAT(plan_error_of(replaced(text, "scenario recorded.core", "# ")),
               HasSubstr("recorded.core"));
-  // A node that the world does not have.
+  // The world has no node 6.
   EXPECT_THAT(plan_error_of(replaced(text, "target=2", "target=6")), HasSubstr("wipe"));
 }
 

@@ -1,4 +1,4 @@
-// Each story takes the path it is there for, and nothing breaks there.
+// Each scenario must reach the code path that it is written for, and must pass.
 
 #include "scenarios/catalog/rare_scenarios.h"
 

@@ -1,6 +1,7 @@
-// What it costs to bring back a member that lost its disk: time, messages, bytes and syncs from its
-// boot until it votes, for logs of several sizes, with and without a truncated prefix.
-// Prints a table.  Simulated links have no bandwidth: a real one adds its own time per byte.
+// Measures the cost of recovering a member that lost its disk: the time, messages, bytes and syncs
+// from its boot until it votes.  The logs have several sizes, with and without a truncated prefix,
+// and the test prints a table.  Simulated links have no limit on bandwidth; a real link adds its
+// own time per byte.
 
 #include <algorithm>
 #include <array>
@@ -20,11 +21,12 @@ namespace {
 constexpr std::size_t kEntryBytes = 16 << 10;
 constexpr std::size_t kWindow = 64;
 constexpr std::uint64_t kPrefix = 1'000'000;
-// Of the prefix, appended and truncated in the run; the rest is where the log starts.
+// The run appends and truncates only this many positions of the prefix.  The log starts after the
+// others.
 constexpr std::uint64_t kTruncated = 512;
 constexpr NodeId kVictim{3};
 
-// Three members whose settings are those a member has by itself (protocol/replica/options.h).
+// The three members use the default settings of protocol/replica/options.h.
 ClusterOptions members(std::uint64_t first_position) {
   const NodeOptions usual;
   ClusterOptions options = usual_members();
@@ -41,13 +43,13 @@ ClusterOptions members(std::uint64_t first_position) {
   return options;
 }
 
-// Counts what concerns the victim.
+// Counts the victim's messages, bytes and syncs.
 class Meter final : public sim::Observer, public sim::EventSink {
  public:
   bool running = false;
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
-  // Jobs of its disk: the opening, and synced batches; it reads nothing.
+  // The victim reads nothing, so its disk jobs are the opening of the store and its synced batches.
   std::uint64_t syncs = 0;
 
   void on_event(const sim::TraceEvent&) override {}
@@ -99,7 +101,7 @@ std::ostream& operator<<(std::ostream& out, const Cost& cost) {
 
 class RecoveryCost : public testing::Test {
  protected:
-  // For `kilobytes` of entries between `begin` and the end of the log.
+  // Measures a recovery with `kilobytes` of entries between `begin` and the end of the log.
   static Cost measure(std::uint64_t kilobytes, std::uint64_t begin) {
     StackPool stacks;
     Meter meter;
@@ -137,7 +139,7 @@ class RecoveryCost : public testing::Test {
             .syncs = meter.syncs};
   }
 
-  // Each size without a prefix and with one.
+  // Measures each size without a truncated prefix, and with one.
   static std::vector<Cost> measure_all(std::span<const std::uint64_t> kilobytes) {
     std::vector<Cost> costs;
     std::cout << "          KB       begin          ms    messages   KB moved       syncs\n";
@@ -159,7 +161,7 @@ class RecoveryCost : public testing::Test {
     }
   }
 
-  // What a megabyte more costs is the same between any two sizes.
+  // A further megabyte must cost the same between any two sizes.
   static void expect_linear(const std::vector<Cost>& costs) {
     const Cost& smallest = costs.front();
     const Cost& largest = costs[costs.size() - 2];
@@ -202,11 +204,11 @@ class RecoveryCost : public testing::Test {
     }
   }
 
-  // Appends up to `begin`, and cuts off everything below it.
+  // Appends up to `begin`, and truncates all positions below it.
   static void truncate(Cluster& cluster, std::uint64_t begin) {
     const LogImage& image = cluster.node(kWriter)->image();
     write(cluster, begin - image.first_missing(Position{}).value);
-    // It keeps the end, which is begin - 1, and the place of its own.
+    // With `arg` 1 the truncation's target is its own position, which is `begin`.
     cluster.perform({.at = {}, .node = kWriter, .kind = OperationKind::kTruncate, .arg = 1});
     run(cluster, [&] { return image.begin().position >= Position{begin}; });
   }
@@ -217,7 +219,7 @@ TEST_F(RecoveryCost, GrowsWithTheBytesOfTheLogAndNotWithItsPrefix) {
   const std::vector<Cost> costs = measure_all(kKilobytes);
   expect_independent_of_the_prefix(costs);
   expect_linear(costs);
-  // Nothing is sent twice.
+  // The limit leaves no room for entries that are sent twice.
   for (const Cost& cost : costs)
     EXPECT_LE(cost.bytes, cost.kilobytes * 1024 * 105 / 100) << cost;
 }

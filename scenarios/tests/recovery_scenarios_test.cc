@@ -1,5 +1,5 @@
-// Whatever happened in one story of recovery, or in several one after the other, the log works
-// afterwards: an append is acknowledged, and of the members that are healed everybody votes.
+// After one recovery scenario, or several in a row, the log must work: an append is acknowledged,
+// and all healed members vote.
 
 #include "scenarios/catalog/recovery_scenarios.h"
 
@@ -17,7 +17,7 @@ namespace holdfast::scenarios {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-// Eight times as slow; what it looks for is the same everywhere.
+// ASan makes these tests eight times as slow, and fewer seeds find the same memory errors.
 constexpr std::uint64_t kThinning = 6;
 #else
 constexpr std::uint64_t kThinning = 1;
@@ -32,7 +32,7 @@ std::string name_of(const Chain& chain) {
   return name;
 }
 
-// What all runs of a test reached together.
+// The coverage points that all runs of a test have reached together.
 struct Account {
   std::uint64_t runs = 0;
   PointCounts points{};
@@ -52,13 +52,13 @@ void expect_passes(const RunPlan& plan, std::string_view which, Account& account
     account.points[i] += result.points[i];
 }
 
-// Of which every part has its place: five members.
+// The cluster has five members, because some of the scenarios need that many.
 void expect_works_after(const Chain& chain, std::uint64_t seed, Account& account) {
   constexpr int kMembers = 5;
   expect_passes(draw_recovery_chain(chain, seed, kMembers), name_of(chain), account);
 }
 
-// ---- One story
+// ---- One scenario.
 
 TEST(RecoveryScenarios, TheLogWorksAfterEach) {
   Account account;
@@ -70,7 +70,7 @@ TEST(RecoveryScenarios, TheLogWorksAfterEach) {
   EXPECT_EQ(account.runs, 8 * kSeeds);
 }
 
-// A story that does not reach its path is no test of it.
+// A scenario that does not reach its code path does not test that path.
 TEST(RecoveryScenarios, ReachWhatTheyAreAbout) {
   struct Case {
     RunPlan (*draw)(std::uint64_t, sim::Profile);
@@ -106,7 +106,7 @@ TEST(RecoveryScenarios, ReachWhatTheyAreAbout) {
   }
 }
 
-// A crash at the K-th step of a recovery, for every K, by every kind of crash.
+// The seeds cover every kind of crash at every step of a recovery.
 TEST(RecoveryScenarios, TheLogWorksAfterACrashAtEveryStepOfARecovery) {
   Account account;
   constexpr std::uint64_t kRuns = 4 * 48;
@@ -114,11 +114,11 @@ TEST(RecoveryScenarios, TheLogWorksAfterACrashAtEveryStepOfARecovery) {
     expect_passes(
         draw_recovery_crash_steps(seed, sim::Profile::kDefault), "recovery_crash_steps", account);
   EXPECT_TRUE(account.reached(Point::kRecoveryResumed));
-  // Now and then the member is not among those that are healed at the end.
+  // The bound is lower than kRuns, because some runs do not heal the recovering member.
   EXPECT_GE(account.points[static_cast<std::size_t>(Point::kRecoveryDone)], kRuns - 10);
 }
 
-// ---- Several
+// ---- Several scenarios in a row.
 
 std::vector<Chain> chains_of_two() {
   std::vector<Chain> chains;
@@ -140,7 +140,7 @@ TEST(RecoveryScenarios, TheLogWorksAfterEveryOrderedPair) {
   EXPECT_EQ(account.runs, kSeeds * 8 * 7);
 }
 
-// The triple of a seed.
+// Draws a chain of three scenarios from the seed.
 Chain draw_triple(std::uint64_t seed) {
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("triple");
   const auto stories = recovery_scenarios();
@@ -172,19 +172,19 @@ TEST(RecoveryScenariosLong, TheLogWorksAfterTenThousandTriples) {
   expect_works_after_triples(1000, 10'000 / kThinning);
 }
 
-// ---- The others
+// ---- Scenarios that cannot be chained.
 
 TEST(RecoveryScenarios, AMemberPerMinuteForAnHour) {
   Account account;
   constexpr std::uint64_t kHours = kThinning == 1 ? 6 : 1;
   for (std::uint64_t seed = 1; seed <= kHours; ++seed)
     expect_passes(draw_recovery_hour(seed, sim::Profile::kDefault), "wipe_hour", account);
-  // Each life that was lost has come back.
+  // Nearly all of the 60 disks that are lost in each hour must have been recovered.
   EXPECT_GE(account.points[static_cast<std::size_t>(Point::kRecoveryDone)], kHours * 55);
 }
 
-// Nothing is left that could say what was in the log, so nobody says anything: they stay EMPTY, and
-// tell the operator what it takes.
+// No disk is left that knows the log's contents, so no member may vote.  They stay EMPTY, and tell
+// the operator that the log must be initialised.
 TEST(RecoveryScenarios, AfterTheLossOfEveryDiskNobodyMakesUpALog) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RunHooks hooks;

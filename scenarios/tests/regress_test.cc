@@ -1,5 +1,5 @@
-// Every bug that the testbed found in our own code stays fixed: each decision file of
-// scenarios/regress/, whose first lines tell the story, plays without a violation.
+// Every bug that the simulator has found in our own code must stay fixed: each plan file in
+// scenarios/regress/ must play without a violation.  A file's first lines describe its bug.
 
 #include <algorithm>
 #include <filesystem>

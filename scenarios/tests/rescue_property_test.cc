@@ -1,5 +1,5 @@
-// Random runs are cut short, and some of the disks are merged as after the loss of all others: what
-// the rescue says must agree with what was chosen.
+// Random runs are cut short, and some of the disks are merged as if all others were lost.  The
+// rescue's report must agree with the chosen values.
 
 #include <set>
 
@@ -20,17 +20,17 @@ constexpr std::uint64_t kRescueSeeds = 100;
 #else
 constexpr std::uint64_t kRescueSeeds = 800;
 #endif
-// Sets of disks that are tried after each run.
+// This number of sets of disks is tried after each run.
 constexpr std::uint64_t kSets = 12;
 
-// What was seen over all runs: a test of nothing would pass as well.
+// Counts the cases over all runs, because a test that never reached them would pass as well.
 struct Seen {
   std::uint64_t merged = 0;
   std::uint64_t quorums = 0;
-  // Of fewer than a quorum.
+  // Rescues that were complete with fewer disks than a quorum.
   std::uint64_t complete = 0;
   std::uint64_t of_changed_members = 0;
-  // Something chosen was missing or wrong, and the report had said that this may be.
+  // Rescues that lacked or replaced a chosen value, and whose report had warned of that.
   std::uint64_t missed = 0;
 };
 

@@ -19,7 +19,7 @@ using sim::FaultKind;
 
 using Fails = std::function<bool(const RunPlan&)>;
 
-// Shrinks by a rule instead of by runs.
+// Shrinks with the predicate `fails` instead of with simulated runs.
 RunPlan shrink_by(
     const RunPlan& plan, const Fails& fails, const std::function<bool()>& stopped = [] {
       return false;
@@ -42,7 +42,7 @@ bool has(const RunPlan& plan, OperationKind kind) {
   return std::ranges::any_of(plan.operations, [&](const Operation& o) { return o.kind == kind; });
 }
 
-// One that has both kinds.
+// Returns the first drawn plan that has many faults, and includes both given kinds.
 RunPlan drawn_with(FaultKind fault, OperationKind operation) {
   for (std::uint64_t seed = 1;; ++seed) {
     RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);
@@ -74,14 +74,14 @@ TEST(Shrink, KeepsTheOneSettingThatMatters) {
   EXPECT_EQ(item_count(small), 0u);
 }
 
-// Two that are of use only together are found out as well, when few are left.
+// When few items are left, the shrinker also finds two items that can only be removed together.
 TEST(Shrink, TakesOutPairs) {
   RunPlan plan;
   for (int i = 1; i <= 6; ++i) {
     plan.operations.push_back(
         {.at = Duration::milliseconds(i), .node = NodeId{1}, .kind = OperationKind::kAppend});
   }
-  // An even number fails, none does not.
+  // The plan fails with an even number of operations other than zero.
   const RunPlan small = shrink_by(
       plan, [](const RunPlan& p) { return !p.operations.empty() && p.operations.size() % 2 == 0; });
   EXPECT_EQ(small.operations.size(), 2u);
@@ -104,7 +104,8 @@ TEST(Shrink, EndsWhenItIsToldToWithWhatThereIs) {
 RC_GTEST_PROP(Shrink, WhatComesOutFailsAndIsNoLargerWhateverTheRule, ()) {
   const RunPlan plan =
       draw_members_only(*rc::gen::inRange<std::uint64_t>(1, 200), sim::Profile::kDefault);
-  // Fails if some items are there, told by their times' low bits, which rounding changes.
+  // The predicate looks at the low bits of the faults' times, which the shrinker's rounding
+  // changes.
   const auto mask = *rc::gen::inRange<std::int64_t>(1, 64);
   const auto fails = [mask](const RunPlan& p) {
     return std::ranges::count_if(
@@ -135,7 +136,7 @@ TEST(Shrink, TheCanaryOfARealRunBecomesAShortStory) {
   EXPECT_TRUE(play_to_violation(repaired).violations.empty()) << "it needs what was planted";
 }
 
-// --- the items of a plan
+// --- The items of a plan.
 
 TEST(PlanItems, AreTakenOutByTime) {
   RunPlan plan;
@@ -143,7 +144,7 @@ TEST(PlanItems, AreTakenOutByTime) {
                  {.kind = FaultKind::kSlow, .at = Duration::milliseconds(1)}};
   plan.operations = {{.at = Duration::milliseconds(1), .kind = OperationKind::kAppend},
                      {.at = Duration::milliseconds(9), .kind = OperationKind::kRead}};
-  // slow, append, pause, read
+  // In the order of time, the items are slow, append, pause and read.
   RunPlan less = plan;
   erase_items(less, 1, 3);
   ASSERT_EQ(less.faults.size(), 1u);

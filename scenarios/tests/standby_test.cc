@@ -1,4 +1,4 @@
-// A standby that reads under constant truncation.
+// Tests a standby that reads while the log is truncated all the time.
 
 #include <array>
 
@@ -29,7 +29,7 @@ TEST(Standby, ReadsNoHoleAndIsRefusedForAReason) {
     for (std::size_t i = 0; i < reached.size(); ++i)
       reached[i] += result.points[i];
   }
-  // It would notice nothing if truncation did not race with what it reads.
+  // The test would notice nothing if the truncations did not race with the standby's reads.
   for (const Point point : {Point::kCopyRetried, Point::kBarrierWaits, Point::kTombstoneStored}) {
     EXPECT_GT(reached[static_cast<std::size_t>(point)], 0)
         << points()[static_cast<std::size_t>(point)].name;

@@ -1,6 +1,6 @@
-// RapidCheck over whole runs: it generates the list of what goes wrong and what applications do,
-// and shrinks that list.  The world's own draws (delays, losses) are keyed by the seed and the
-// decision, so that taking one fault out leaves the rest of the run as it was.
+// Runs RapidCheck on whole runs: it generates the lists of faults and operations, and shrinks them.
+// The world's own draws (delays, losses) are keyed by the seed and the decision, so that removing
+// one fault leaves the rest of the run as it was.
 
 #include <algorithm>
 #include <array>
@@ -29,7 +29,8 @@ using sim::FaultInfo;
 constexpr int kNodes = 3;
 constexpr std::int64_t kLengthMs = 2000;
 
-// Uniform whatever RapidCheck's size is: a small size must not mean "only the first kinds".
+// The distribution ignores RapidCheck's size, because a small size would produce only the first
+// kinds.
 template <typename T>
 rc::Gen<T> uniform(T from, T to_exclusive) {
   return rc::gen::resize(rc::kNominalSize, rc::gen::inRange<T>(from, to_exclusive));
@@ -93,7 +94,7 @@ RunPlan plan_of(std::uint64_t seed, std::vector<Fault> faults, std::vector<Opera
   plan.world.nodes = kNodes;
   plan.world.quorum = 2;
   plan.world.length = Duration::milliseconds(kLengthMs);
-  // Slow enough that a crash often finds a commit in flight.
+  // Commits are slow, so that a crash often finds one in flight.
   plan.world.disk.commit.base = Duration::milliseconds(2);
   plan.cluster.store = seed % 2 == 0 ? StoreKind::kLevelDb : StoreKind::kMemory;
   std::erase_if(faults, [](const Fault& fault) { return !sim::validate(fault, kNodes).empty(); });
@@ -133,8 +134,8 @@ RC_GTEST_PROP(SwarmProperty, ARunIsAFunctionOfItsPlan, ()) {
   RC_ASSERT(run(plan, first).fingerprint == run(plan, second).fingerprint);
 }
 
-// What the first plan that fails with the bug planted is shrunk to, by RapidCheck and then by the
-// passes of scenarios/plan/shrink.h, which know what a plan means; none: it finds none.
+// Finds a plan that fails with the planted bug, or returns nullopt.  The plan is shrunk by
+// RapidCheck, and then by the passes of scenarios/plan/shrink.h, which know what a plan means.
 std::optional<RunPlan> find_and_shrink(const std::function<void(RunPlan&)>& plant) {
   std::optional<RunPlan> smallest;
   rc::detail::TestParams params;
@@ -158,8 +159,7 @@ std::optional<RunPlan> find_and_shrink(const std::function<void(RunPlan&)>& plan
   return shrink_here(*smallest);
 }
 
-// It is found, what is left of the plan is little more than what shows it, and nothing fails
-// without.
+// The bug must be found, its shrunk plan must be small, and that plan must pass without the bug.
 void expect_found(const std::function<void(RunPlan&)>& plant,
                   const std::function<void(RunPlan&)>& repair,
                   std::size_t at_most) {
@@ -173,14 +173,16 @@ void expect_found(const std::function<void(RunPlan&)>& plant,
   EXPECT_EQ(run(repaired, stacks).exit_code, 0) << "and only because of what was planted";
 }
 
-// A reply before its sync: little more than the crash that shows it.
+// The canary replies before its sync.  Its shrunk plan has little more than the crash that shows
+// it.
 TEST(SwarmProperty, FindsAndShrinksTheCanary) {
   expect_found([](RunPlan& plan) { plan.cluster.canary = 1; },
                [](RunPlan& plan) { plan.cluster.canary = 0; },
                6);
 }
 
-// Gap G3 of the Mesos log: two coordinators and a client that goes on, no fault.
+// Gap G3 of the Mesos log needs no fault, only two coordinators and a client that ignores a
+// refusal.
 TEST(SwarmProperty, FindsAndShrinksBallotTheft) {
   expect_found(
       [](RunPlan& plan) {

@@ -1,4 +1,4 @@
-// The scenario `wipes`, made for runs of a million seeds: as many as fit a few seconds.
+// Runs as many seeds of the scenario `wipes` as fit into a few seconds.
 
 #include "scenarios/catalog/wipes.h"
 
@@ -13,13 +13,13 @@ namespace holdfast::scenarios {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-// Ten times as slow; what it looks for is the same everywhere.
+// ASan makes this test ten times as slow, and fewer seeds find the same memory errors.
 constexpr std::uint64_t kWipeSeeds = 400;
 #else
 constexpr std::uint64_t kWipeSeeds = 5000;
 #endif
 
-// Points must be reached within so many seeds.
+// The coverage points must be reached within this number of seeds.
 constexpr std::uint64_t kSeedsToReach = 2000;
 
 TEST(Wipes, PassAndReachEveryPathOfARecovery) {
@@ -57,7 +57,7 @@ TEST(Wipes, PassAndReachEveryPathOfARecovery) {
   }
 }
 
-// Whether it would notice: with Mesos' rule for lost disks (D2) entries are lost.
+// Shows that the scenario can fail: with the rule of Mesos for lost disks (D2), entries are lost.
 TEST(Wipes, FindTheGapOfMesosWithinAHundredSeeds) {
   StackPool stacks;
   std::uint64_t disagree = 0;
