@@ -48,7 +48,7 @@ RunPlan LogSubject::draw(const Scenario& scenario, std::uint64_t seed, sim::Prof
   return scenario.draw(seed, profile);
 }
 
-// A scenario that lists its faults or operations by hand keeps them.
+// Faults and operations that a scenario lists by hand are kept; only drawn ones are drawn again.
 void LogSubject::redraw(const RunPlan& drawn, RunPlan& plan) const {
   if (plan.faults == drawn_faults(drawn)) plan.faults = drawn_faults(plan);
   if (plan.operations == drawn_operations(drawn)) plan.operations = drawn_operations(plan);

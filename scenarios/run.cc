@@ -23,22 +23,25 @@ namespace {
 using sim::KeyedRandom;
 using sim::NodeSet;
 
-// Events between two looks at the clock of whoever may want to interrupt.
+// The run polls RunHooks::interrupted at least once in this number of events.
 constexpr std::uint64_t kEventsPerLook = 20'000;
-// In large worlds whether a run has come so far is asked after so many events.
+// The condition that a run waits for looks at every node, which is slow.  So a world with more than
+// kNodesAtOnce nodes evaluates it only once in kEventsPerRound events.
 constexpr std::int64_t kNodesAtOnce = 8;
 constexpr std::uint64_t kEventsPerRound = 64;
-// An idle cluster is watched for so many periods of its most frequent timer.
+// An idle cluster is watched for this number of periods of its most frequent timer.
 constexpr std::int64_t kIdlePeriods = 8;
-// The frames that it may send for each machine and period: a question and an answer each for
-// heartbeats, for notices, for a listener's request, and for a change of members that has to wait.
+// An idle cluster may send this number of frames per machine and period: a question and an answer
+// each for heartbeats, for notices, for a listener's request, and for a change of members that has
+// to wait.
 constexpr std::uint64_t kIdleFrames = 8;
-// The steady load skips an append while the application has so many fibers.
+// The steady load skips an append while the application has this number of fibers running.
 constexpr std::size_t kLoadInFlight = 8;
-// Events in which what was truncated leaves the disks.
+// Truncated entries must leave the disks within this number of events.
 constexpr std::uint64_t kRoomEvents = 50'000;
 
-// Members must compare their logs, and all must be back for long enough to do so.
+// Members notice a conflict only if they compare their logs, and if all faults end early enough to
+// leave them time for the comparison.
 bool can_notice_conflicts(const RunPlan& plan) {
   const Duration calm_from = plan.world.length - plan.cluster.resend_max * 3;
   return plan.cluster.comparisons == Comparisons::kOn &&
@@ -109,7 +112,7 @@ class Run {
       std::optional<NodeId> writer;
       for_each_node(cluster_.lists_in_use().front().members & cluster_.voting(), [&](NodeId id) {
         if (!is_ready(id) || is_earlier(id)) return;
-        // An append may start an election, which must not compete with that of phase 2.
+        // An append may start an election, which must not compete with the election of phase 2.
         if ((!writer && appended_) || cluster_.node(id)->coordinating()) writer = id;
       });
       if (!writer) return;
@@ -119,8 +122,9 @@ class Run {
     });
   }
 
-  // An older copy of a disk is put back only if another member remembers more, so members that
-  // remember nothing would be spared that fault.  A lost notice is repeated only after a new vote.
+  // Checks that the members remember each other's watermarks.  The simulator puts back an older
+  // copy of a disk only if another member remembers more, so members that remember nothing would be
+  // spared that fault.  The check appends, because a lost notice is repeated only after a new vote.
   void check_witnesses() {
     if (plan_.cluster.witness_deadline == Duration() || rollout_ || is_cut_short()) return;
     const Position end = cluster_.judge_set().whole_log()->end();
@@ -147,7 +151,7 @@ class Run {
             " has position " + std::to_string(end.value) + " on its disk");
   }
 
-  // After another machine has stood in for member 1, its votes must come to count again.
+  // After another machine has stood in for member 1, the original's votes must count again.
   void check_original() {
     if (plan_.cluster.stand_in_at == Duration() || rollout_) return;
     const NodeId id{1};
@@ -195,7 +199,8 @@ class Run {
     if (!run_until(over, plan_.events_max)) end_at_limit("during its final calls");
   }
 
-  // A long run is undecided, but one whose time stands still fails, in every profile.
+  // Ends a run that has reached its limit on events.  A long run is only undecided, but a run whose
+  // virtual time stands still fails, in every profile.
   bool end_at_limit(const std::string& when) {
     if (const std::string text = time_watch_.standstill(); !text.empty() && !is_cut_short()) {
       const properties::JudgeContext judges = cluster_.judge_set().context();
@@ -209,11 +214,13 @@ class Run {
     return undecided("the run reached the limit on events " + when);
   }
 
-  // Runs events until `done` or so many more; false: they ran out, or somebody ended the run.
+  // Runs at most `events` events, until `reached` returns true.  Returns false if the events ran
+  // out, or if the run has to end.
   template <typename Done>
   bool run_until(Done reached, std::uint64_t events) {
     const auto violated = [&] { return is_beyond() || (objected() && hooks_.until_violation); };
-    // Asked after every event, so violated() comes first; the rest looks at every node.
+    // done() is called after every event.  It skips most calls of `reached` in a large world,
+    // because `reached` looks at every node.
     const std::uint64_t every = plan_.world.nodes > kNodesAtOnce ? kEventsPerRound : 1;
     std::uint64_t asked = 0;
     const auto done = [&] {
@@ -238,7 +245,7 @@ class Run {
     return !violated();
   }
 
-  // Whether a judge has objected; whoever wants to know is told.
+  // Returns true if a judge has reported a violation.  Calls RunHooks::at_violation the first time.
   bool objected() {
     const properties::Verdict& verdict = cluster_.judge_set().verdict();
     if (verdict.clean()) return false;
@@ -258,10 +265,10 @@ class Run {
     return false;
   }
 
-  // True if a wait may have ended before its events ran out, so that it proves nothing.
+  // Returns true if a wait may have ended before its events ran out.  Such a wait proves nothing.
   bool is_cut_short() { return undecided_ || (objected() && hooks_.until_violation); }
 
-  // Only for a run that has missed a goal.  Lost disks are the only excuse for that.
+  // Call this only after the run has missed a goal.  Lost disks are the only excuse for a miss.
   void excuse_if_disks_were_lost() {
     if (!cluster_.has_quorums(all_members()))
       undecided("more disks were lost than a quorum can tolerate");
@@ -280,7 +287,7 @@ class Run {
     world_.heal(core_);
   }
 
-  // Phase 1.
+  // Phase 1: the applications use the log while faults are injected.
   bool suffer() {
     const Instant end = Instant() + plan_.world.length;
     bool over = false;
@@ -289,7 +296,8 @@ class Run {
     return end_at_limit("in its first phase");
   }
 
-  // A random set of members, a quorum of which vote; all members if too few vote.
+  // Draws the members that phase 2 heals.  They include a quorum of voters; if too few members
+  // vote, all members are healed.
   NodeSet draw_core() const {
     const KeyedRandom key = KeyedRandom(plan_.world.seed).at("core");
     if (plan_.cluster.newcomers != 0 || plan_.cluster.clients.on != 0)
@@ -317,7 +325,8 @@ class Run {
     return core;
   }
 
-  // The same where members change: a quorum of every list that somebody may still go by.
+  // Draws the healed members for a run in which the members change.  They include a quorum of every
+  // member list that is still in use.
   NodeSet draw_core_of_lists(const KeyedRandom& key) const {
     const auto lists = cluster_.lists_in_use();
     const auto decides = [&](NodeSet core) {
@@ -336,9 +345,10 @@ class Run {
     return core;
   }
 
-  // Phase 2.
+  // Phase 2: a quorum of members is healed, and must get an append acknowledged.
   bool recover() {
-    // A member that has missed a renumbering cannot call the moved member, and needs the others.
+    // A member that has missed another member's change of address cannot connect to that member.
+    // It needs the help of the others, so all members are healed.
     const ClusterClients* const clients = cluster_.clients();
     const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
     const NodeSet core = was_renumbered ? all_members() : draw_core();
@@ -350,14 +360,16 @@ class Run {
     must_vote_ = core & cluster_.lists_in_use().front().members;
     const NodeSet lost = must_vote_ - cluster_.voting();
     heal(core);
-    // Where members elect by themselves, or change, whoever is elected is as good as any other.
+    // If the members hold elections by themselves, or the member list changes, the append may
+    // succeed on any member.
     const bool automatic =
         plan_.cluster.elections == Elections::kByElector || plan_.cluster.newcomers != 0;
     const std::uint64_t pick =
         sim::below(KeyedRandom(plan_.world.seed).at("leader").draw(), ids.size());
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
     properties::Progress& progress = *cluster_.judge_set().progress();
-    // The log of a state machine takes no entry of ours; its last calls append.
+    // The run must not add its own entry to the log of a user's state machine.  The state machine's
+    // last calls append instead.
     appended_ = state_machines_ != nullptr;
     if (!appended_)
       progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});
@@ -381,25 +393,26 @@ class Run {
     return rollout_ && rollout_->member(id) != nullptr && rollout_->member(id)->standing().ready;
   }
 
-  // As Cluster::with_application(), where the node runs the earlier release.
+  // Does what Cluster::with_application() does, for a member that runs the earlier release.
   void with_earlier(NodeId id, const std::function<void(EarlierMember&)>& action) {
     if (!rollout_ || rollout_->member(id) == nullptr || world_.paused(id)) return;
     world_.step(id, [&] { action(*rollout_->member(id)); });
   }
 
-  // True: a member of `candidates` was told that its append is there, and all of the core vote.
+  // Returns true once one of `candidates` has had an append acknowledged, and all healed members
+  // vote.
   bool wait_for(const std::vector<NodeId>& candidates) {
     const auto met = [&] {
-      // A change that goes on may leave some of them out.
+      // A change of the members that is still in progress may remove some of `must_vote_`.
       const NodeSet members = must_vote_ & cluster_.lists_in_use().front().members;
       return appended_ && (members - cluster_.voting()).size() == 0;
     };
-    // A member that died of its disk boots again, perhaps more than once; each life is asked.
+    // A member may stop after a disk error and boot again, so each boot is asked to append.
     std::vector<std::uint64_t> asked_life(candidates.size());
     const auto to_ask = [&](std::size_t i) {
       return !appended_ && is_ready(candidates[i]) && cluster_.life(candidates[i]) != asked_life[i];
     };
-    // A change that goes on may lead to a list of which too few members are healed.
+    // A change in progress may lead to a member list of which too few members are healed.
     const auto needs_others = [&] {
       return core_ != all_members() && !cluster_.has_quorums(core_);
     };
@@ -428,7 +441,8 @@ class Run {
     return met();
   }
 
-  // A change of the members that is under way ends, or its coordinator says what it waits for.
+  // A change of the members that is in progress must end, or the coordinator must say what the
+  // change waits for.
   void end_changes() {
     if (plan_.cluster.newcomers == 0) return;
     std::optional<NodeId> silent;
@@ -447,7 +461,7 @@ class Run {
         *silent, "a membership change makes no progress, and does not report what it waits for");
   }
 
-  // Every machine of the core without a vote gets what the others have now.
+  // Every healed listener must get the entries that the healed members have now.
   void feed_listeners() {
     if (plan_.cluster.newcomers == 0) return;
     Position end;
@@ -477,18 +491,18 @@ class Run {
             std::to_string(end.value) + "; " + behind->listener().refused_for());
   }
 
-  // True if the machine runs an earlier release, or would boot one.
+  // Returns true if the machine runs an earlier release, or would boot one.
   bool is_earlier(NodeId id) const {
     return rollout_ && (rollout_->has_earlier(id) || rollout_->member(id) != nullptr);
   }
 
-  // Phase 3.  With no fault left, nothing but lost disks can keep a machine from the log.
+  // Phase 3: with no fault left, every machine must read the log, unless too many disks were lost.
   bool read_everything() {
     if (is_cut_short()) return false;
     heal(all_members());
     properties::WholeLog& judge = *cluster_.judge_set().whole_log();
     const std::vector<NodeId> ids = everybody();
-    // The application of an earlier release only catches up.
+    // The application of an earlier release only catches up, so the judge requires no read of it.
     for (const NodeId id : ids) {
       if (!is_earlier(id)) judge.require_read(id);
       with_earlier(id, [&](EarlierMember& member) {
@@ -499,7 +513,7 @@ class Run {
     if (!catching_up_.empty())
       world_.at(world_.now() + Duration::seconds(5), [this] { catching_up_ = NodeSet(); });
     keep_a_coordinator();
-    // A machine that died of its disk boots again; each boot is asked.
+    // A machine may stop after a disk error and boot again, so each boot is asked to read.
     std::vector<std::uint64_t> asked_life(ids.size());
     const auto to_ask = [&](NodeId id) {
       return cluster_.life(id) != asked_life[sim::index_of(id)] && judge.awaits(id) && is_ready(id);
@@ -528,12 +542,13 @@ class Run {
     constexpr std::array kLevels{Level::kLocal, Level::kAwait, Level::kCatchUp, Level::kBarrier};
     const std::uint64_t draw = KeyedRandom(plan_.world.seed).at("read level").draw(id.value);
     const Level level = kLevels[sim::below(draw, kLevels.size())];
-    // Nobody writes to a member that was removed while it was away.  It finds out when it asks.
+    // A member that was removed while it was away gets no more messages.  It finds out about its
+    // removal only by asking, which a local read does not do.
     return level == Level::kLocal && plan_.cluster.newcomers != 0 ? Level::kAwait : level;
   }
 
-  // Only a coordinator announces what is chosen, and decides the writes that a barrier waits for.
-  // Where the application elects, it must therefore replace one that was deposed.
+  // Only a coordinator announces chosen entries, and decides the writes that a barrier waits for.
+  // So if the application holds the elections, it must replace a deposed coordinator.
   void keep_a_coordinator() {
     if (plan_.cluster.elections == Elections::kByElector) return;
     world_.at(world_.now() + plan_.cluster.election_deadline, [this] {
@@ -556,7 +571,8 @@ class Run {
   // frames, so the cluster fails only if it does not come to rest.
   void check_idle_frames() {
     const ClusterOptions& options = plan_.cluster;
-    // Earlier releases never finish a comparison of entries that do not fit into one answer.
+    // The check is skipped beside an earlier release, which never finishes a comparison of entries
+    // that do not fit into one answer.
     const auto earlier = [&](NodeId id) { return is_earlier(id); };
     if (options.comparisons == Comparisons::kOn && std::ranges::any_of(everybody(), earlier))
       return;
@@ -572,7 +588,7 @@ class Run {
     while (world_.events() < limit && !is_cut_short()) {
       const std::uint64_t before = world_.counters().network.sent;
       const Instant end = world_.now() + span;
-      // The run looks at the time after each event, so there has to be one.
+      // run_until() looks at the time only after an event, so an empty event marks the end.
       world_.at(end, [] {});
       const bool is_over = run_until([&] { return world_.now() >= end; }, limit - world_.events());
       const std::uint64_t sent = world_.counters().network.sent - before;
@@ -587,7 +603,7 @@ class Run {
             std::to_string(allowed));
   }
 
-  // The machines that have adopted the latest list, and are not in it.
+  // Returns the machines that have adopted the latest member list, and are not in it.
   std::vector<NodeId> listeners() {
     const properties::Facts& facts = cluster_.judge_set().facts();
     const auto& latest = *facts.chosen().lists().rbegin();
@@ -600,8 +616,9 @@ class Run {
     return ids;
   }
 
-  // No listener may stay below another one while a member that does not coordinate has a place.
-  // Runs with clients are left out, because their operator keeps listeners away from members.
+  // No listener may keep another listener as its upstream while a member that does not coordinate
+  // has room for it.  Runs with clients are left out, because their operator keeps listeners away
+  // from members.
   void check_depths() {
     if (plan_.cluster.newcomers == 0 || cluster_.clients() != nullptr || rollout_) return;
     const auto has_place = [&](NodeId id) {
@@ -621,8 +638,9 @@ class Run {
         deep, "this listener stays below another one, although a member has a free place");
   }
 
-  // A listener may be all that is left of the log one day, so it must write what it learns without
-  // further appends.  The listeners only say when to cut the power; their disks give the result.
+  // A listener may hold the last copy of the log one day, so it must store the entries that it
+  // learns without waiting for further appends.  The listeners' own reports only decide when the
+  // power is cut; the judge checks what their disks then hold.
   void check_listeners_disks() {
     if (plan_.cluster.newcomers == 0) return;
     properties::WholeLog& judge = *cluster_.judge_set().whole_log();
@@ -652,9 +670,9 @@ class Run {
       is_open(id) ? judge.check_stored(id) : judge.object(id, "this listener cannot open its disk");
   }
 
-  // What the files of a member may take, if every entry is as large as it may be: its log; what the
-  // store may leave of erased records; and logs and tables of LevelDB, some of which wait to be
-  // replaced, each with a whole window at its end.
+  // Returns the disk space that a member may use if every entry has the largest size.  The sum
+  // covers its log, the erased records that the store may keep, and LevelDB's logs and tables.
+  // Some of those files wait to be replaced, and each may end with a whole window of entries.
   std::uint64_t room_for(const Node& node) const {
     const ClusterOptions& options = plan_.cluster;
     const LogImage& image = node.image();
@@ -665,7 +683,7 @@ class Run {
            static_cast<std::uint64_t>(2 * options.compact_after_bytes + 8 * buffers);
   }
 
-  // What is left on a disk follows what is left of the log, without further writes.
+  // After a truncation, the disks must free their space without waiting for further writes.
   void check_room() {
     if (plan_.cluster.judges_disks == 0) return;
     std::string too_much;
@@ -719,7 +737,7 @@ class Run {
   sim::World& world_;
   sim::TimeWatch time_watch_;
   NodeSet core_;
-  // Of the core: the members.
+  // The healed machines that are in the member list, and so must come to vote.
   NodeSet must_vote_;
   // The members of an earlier release that are catching up in phase 3.
   NodeSet catching_up_;
