@@ -72,7 +72,7 @@ class Run {
     world_.schedule(plan_.faults);
     cluster_.schedule(plan_.operations);
     if (plan_.cluster.steady_load != Duration()) keep_appending(plan_.cluster.steady_load);
-    if (suffer() && plan_.world.profile == sim::Profile::kDefault && recover()) {
+    if (run_with_faults() && plan_.world.profile == sim::Profile::kDefault && recover()) {
       state_machines_ ? make_last_calls() : settle();
     }
     if (undecided_ && cluster_.judge_set().progress()) cluster_.judge_set().progress()->withdraw();
@@ -161,7 +161,7 @@ class Run {
                  cluster_.node(id)->image().metadata().incarnation;
     };
     const auto is_back = [&] {
-      return cluster_.voting().contains(id) && std::ranges::all_of(everybody(), counts_it);
+      return cluster_.voting().contains(id) && std::ranges::all_of(member_ids(), counts_it);
     };
     if (run_until(is_back, plan_.liveness_events_max) || is_cut_short()) return;
     cluster_.judge_set().progress()->object(
@@ -288,7 +288,7 @@ class Run {
   }
 
   // Phase 1: the applications use the log while faults are injected.
-  bool suffer() {
+  bool run_with_faults() {
     const Instant end = Instant() + plan_.world.length;
     bool over = false;
     world_.at(end, [&] { over = true; });
@@ -334,7 +334,7 @@ class Run {
         return (core & list.members & cluster_.voting()).size() >= list.quorum;
       });
     };
-    std::vector<NodeId> all = everybody();
+    std::vector<NodeId> all = member_ids();
     std::ranges::sort(all, {}, [&](NodeId id) { return key.at(id.value).draw(); });
     NodeSet core;
     for (const NodeId id : all) {
@@ -375,13 +375,13 @@ class Run {
       progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});
     for (const NodeId id : ids)
       if (lost.contains(id)) progress.require({.goal = properties::Goal::kVote, .by = id});
-    const bool met = wait_for(automatic ? everybody() : std::vector<NodeId>{*by});
+    const bool met = wait_for(automatic ? member_ids() : std::vector<NodeId>{*by});
     if (!met) excuse_if_disks_were_lost();
     if (!met && !undecided_) liveness_failed_ = true;
     return met;
   }
 
-  std::vector<NodeId> everybody() const {
+  std::vector<NodeId> member_ids() const {
     std::vector<NodeId> ids;
     for (int i = 0; i < cluster_.members(); ++i)
       ids.push_back(sim::node_at(static_cast<unsigned>(i)));
@@ -501,7 +501,7 @@ class Run {
     if (is_cut_short()) return false;
     heal(all_members());
     properties::WholeLog& judge = *cluster_.judge_set().whole_log();
-    const std::vector<NodeId> ids = everybody();
+    const std::vector<NodeId> ids = member_ids();
     // The application of an earlier release only catches up, so the judge requires no read of it.
     for (const NodeId id : ids) {
       if (!is_earlier(id)) judge.require_read(id);
@@ -558,7 +558,7 @@ class Run {
         const properties::ReplicaView& view = cluster_.judge_set().facts().replica(id);
         return view.elected && view.truncated_or_learned(judge.end());
       };
-      const std::vector<NodeId> ids = everybody();
+      const std::vector<NodeId> ids = member_ids();
       const NodeSet voters = cluster_.lists_in_use().front().members & cluster_.voting();
       const auto voter = std::ranges::find_if(ids, [&](NodeId id) { return voters.contains(id); });
       if (voter != ids.end() && std::ranges::none_of(ids, coordinates))
@@ -574,7 +574,7 @@ class Run {
     // The check is skipped beside an earlier release, which never finishes a comparison of entries
     // that do not fit into one answer.
     const auto earlier = [&](NodeId id) { return is_earlier(id); };
-    if (options.comparisons == Comparisons::kOn && std::ranges::any_of(everybody(), earlier))
+    if (options.comparisons == Comparisons::kOn && std::ranges::any_of(member_ids(), earlier))
       return;
     Duration period = options.chosen_interval;
     if (options.elections == Elections::kByElector)
@@ -607,7 +607,7 @@ class Run {
   std::vector<NodeId> listeners() {
     const properties::Facts& facts = cluster_.judge_set().facts();
     const auto& latest = *facts.chosen().lists().rbegin();
-    std::vector<NodeId> ids = everybody();
+    std::vector<NodeId> ids = member_ids();
     std::erase_if(ids, [&](NodeId id) {
       return cluster_.node(id) == nullptr || is_earlier(id) ||
              facts.replica(id).version != latest.first ||
@@ -631,7 +631,7 @@ class Run {
       deep = {};
       for (const NodeId id : listeners())
         if (!cluster_.node(id)->listener().path().empty()) deep = id;
-      return deep == NodeId{} || std::ranges::none_of(everybody(), has_place);
+      return deep == NodeId{} || std::ranges::none_of(member_ids(), has_place);
     };
     if (run_until(is_flat, plan_.liveness_events_max) || is_cut_short()) return;
     cluster_.judge_set().feeds()->object(

@@ -11,7 +11,7 @@ namespace {
 
 // Reports look up the impact of a built-in property in impacts.h.  The impact of any other property
 // is added to the text of its violation.
-std::string with_stake(std::string text, const PropertyInfo& info) {
+std::string with_impact(std::string text, const PropertyInfo& info) {
   if (info.impact.empty()) return text;
   return fmt::format("{}; impact: {}", text, info.impact);
 }
@@ -41,7 +41,7 @@ void Judge::violated(const Event& e, std::string text, CheckSite where) {
                         .event_kind = event_name(e.kind),
                         .time_ns = e.time_ns,
                         .node = e.node,
-                        .text = with_stake(std::move(text), info_),
+                        .text = with_impact(std::move(text), info_),
                         .where = where});
 }
 
@@ -51,7 +51,7 @@ void Judge::violated(NodeId node, std::string text, CheckSite where) {
                         .seq = facts().seq(),
                         .time_ns = facts().time_ns(),
                         .node = node,
-                        .text = with_stake(std::move(text), info_),
+                        .text = with_impact(std::move(text), info_),
                         .where = where});
 }
 

@@ -132,11 +132,11 @@ class Shrinker {
 
  private:
   // Says whether an edit may increase the number of events before the failure.
-  enum class Story : std::uint8_t { kAny, kNoLonger };
+  enum class RunLength : std::uint8_t { kAny, kNoLonger };
 
   // Tries the edits in order, each on the plan that the earlier ones have left.  An edit is kept if
   // the plan still fails.
-  void try_each(std::string_view pass, const Edits& edits, Story story = Story::kAny) {
+  void try_each(std::string_view pass, const Edits& edits, RunLength run_length = RunLength::kAny) {
     std::size_t next = 0;
     while (next < edits.size() && !hooks_.stopped()) {
       std::vector<std::size_t> worth;
@@ -147,7 +147,7 @@ class Shrinker {
       if (worth.empty()) return;
       ShrinkCandidates candidates{
           worth.size(), [&](std::size_t index) { return with(edits[worth[index]]); }, {}};
-      if (story == Story::kNoLonger && point_) candidates.events_max = point_->event;
+      if (run_length == RunLength::kNoLonger && point_) candidates.events_max = point_->event;
       const auto hit = hooks_.first_failing(candidates);
       if (!hit) return;
       plan_ = with(edits[worth[hit->index]]);
@@ -273,7 +273,7 @@ class Shrinker {
     }
     for (const SettingText& setting : all)
       edits.push_back(reset({setting}));
-    try_each("settings", edits, Story::kNoLonger);
+    try_each("settings", edits, RunLength::kNoLonger);
   }
 
   void members() {
@@ -308,7 +308,7 @@ class Shrinker {
         plan.operations.push_back(operation);
       });
     }
-    try_each("phases", edits, Story::kNoLonger);
+    try_each("phases", edits, RunLength::kNoLonger);
   }
 
   void values() {
@@ -327,7 +327,7 @@ class Shrinker {
         });
       }
     }
-    try_each("values", edits, Story::kNoLonger);
+    try_each("values", edits, RunLength::kNoLonger);
     close_gaps();
   }
 
@@ -373,7 +373,7 @@ class Shrinker {
         });
       });
     }
-    try_each("values", edits, Story::kNoLonger);
+    try_each("values", edits, RunLength::kNoLonger);
   }
 
   // Shortens each gap between two items, by moving all later items to earlier times.
@@ -399,7 +399,7 @@ class Shrinker {
         });
       }
     }
-    try_each("values", edits, Story::kNoLonger);
+    try_each("values", edits, RunLength::kNoLonger);
   }
 
   RunPlan plan_;

@@ -10,7 +10,7 @@
 namespace holdfast::scenarios::script {
 namespace {
 
-using NonVoterNetwork = std::vector<std::string>;
+using TextLines = std::vector<std::string>;
 
 constexpr std::string_view kDivider = "----";
 // A block without any output prints this line instead.
@@ -23,14 +23,14 @@ struct CommandLine {
 
 struct Block {
   // The block's lines above "----", unchanged: commands, comments and empty lines.
-  NonVoterNetwork lead;
+  TextLines lead;
   std::vector<CommandLine> commands;
   int divider_line = 0;
-  NonVoterNetwork expected;
+  TextLines expected;
 };
 
-NonVoterNetwork lines_of(std::string_view text) {
-  NonVoterNetwork lines;
+TextLines lines_of(std::string_view text) {
+  TextLines lines;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     lines.emplace_back(text.substr(0, end));
@@ -42,13 +42,13 @@ NonVoterNetwork lines_of(std::string_view text) {
 // A parsed file consists of its blocks, and the comments after the last block.
 struct File {
   std::vector<Block> blocks;
-  NonVoterNetwork tail;
+  TextLines tail;
 };
 
 tl::expected<File, std::string> parse(std::string_view text) {
   File file;
   Block block;
-  const NonVoterNetwork lines = lines_of(text);
+  const TextLines lines = lines_of(text);
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const std::string& line = lines[i];
     const int number = static_cast<int>(i) + 1;
@@ -75,7 +75,7 @@ tl::expected<File, std::string> parse(std::string_view text) {
 }
 
 // The diff keeps the longest common subsequence of the lines.
-std::string diff_of(const NonVoterNetwork& expected, const NonVoterNetwork& actual) {
+std::string diff_of(const TextLines& expected, const TextLines& actual) {
   const std::size_t rows = expected.size();
   const std::size_t columns = actual.size();
   std::vector<std::vector<std::size_t>> common(rows + 1, std::vector<std::size_t>(columns + 1));
@@ -130,8 +130,8 @@ class Player {
   }
 
  private:
-  tl::expected<NonVoterNetwork, std::string> output_of(const Block& block) {
-    NonVoterNetwork output;
+  tl::expected<TextLines, std::string> output_of(const Block& block) {
+    TextLines output;
     for (const CommandLine& command : block.commands) {
       try {
         run_command(script_context_, command.text);
@@ -155,7 +155,7 @@ class Player {
       play_.violations.push_back(std::move(violation));
   }
 
-  void write(const NonVoterNetwork& lines) {
+  void write(const TextLines& lines) {
     for (const std::string& line : lines)
       play_.text += line + "\n";
   }

@@ -54,7 +54,7 @@ class Priorities final : public Chooser {
     for (const bool faults_wait : {true, false}) {
       for (std::size_t i = 0; i < moves.size(); ++i) {
         const Move& move = moves[i];
-        if (faults_wait && move.fault && step < befalls(thread_of(move))) continue;
+        if (faults_wait && move.fault && step < fault_step(thread_of(move))) continue;
         if (best == moves.size() || priority(move) > priority(moves[best])) best = i;
       }
       if (best != moves.size()) return best;
@@ -68,7 +68,7 @@ class Priorities final : public Chooser {
     return (mix(key_, kAlone) & 1) != 0 ? move.event : move.thread;
   }
 
-  std::uint64_t befalls(std::uint32_t thread) const {
+  std::uint64_t fault_step(std::uint32_t thread) const {
     return 1 + draw_below(mix(key_, kFaults), thread, steps_);
   }
 
