@@ -24,7 +24,7 @@ inline constexpr PropertyInfo kSettings{
         "members, addresses, limits and holds change only as a command has asked; a command that "
         "succeeds has had its effect, one that is refused has none, and no truncation passes a "
         "hold that was confirmed",
-    .reference = "docs/test/simulator.md, The operator",
+    .reference = "docs/internals/default-run.md, The operator",
 };
 
 // The reference model is a map from the name of a setting to its value.  Each member list is one

@@ -20,7 +20,7 @@ inline constexpr PropertyInfo kTruthful{
     .statement =
         "the status and the coordinator's readiness report correctly whether appends work, except "
         "for a bounded time",
-    .reference = "docs/test/simulator.md, Clients",
+    .reference = "docs/internals/default-run.md, Clients",
 };
 
 // In the simulation, one client alternates between appending and asking for the status.  The result

@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kAvailable{
     .statement =
         "while a quorum of members has working disks with free space and links to each other, and "
         "a client reaches them, an append is acknowledged within a bound",
-    .reference = "docs/test/simulator.md, Clients",
+    .reference = "docs/internals/default-run.md, Clients",
 };
 
 // In the simulation, one client appends continuously.  At short intervals the simulation calls

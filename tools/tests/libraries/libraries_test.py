@@ -71,7 +71,7 @@ def sqlite(folder):
         cells = re.search(rf"^\| `{journal}` \| (.*) \|$", PAGE, re.M)[1].split(" | ")
         for mode, cell in zip(("off", "normal", "full", "extra"), cells, strict=True):
             done = call("run", f"{journal}_{mode}", "--seeds", 50, "--no-shrink", cwd=folder)
-            codes = (0,) if cell == "0" else (10, 12) if mode == "off" else (12,)
+            codes = {"keeps": (0,), "loses": (10, 12) if mode == "off" else (12,)}[cell]
             check(done.returncode in codes, f"{journal}_{mode} is as on the page", done)
 
 

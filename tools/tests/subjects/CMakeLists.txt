@@ -1,6 +1,6 @@
 holdfast_schedule_tests()
 
-# The table of subjects and commands in docs/test/simulator.md.
+# The list of commands that all subjects have, in docs/test/simulator.md.
 set(table python3 ${CMAKE_CURRENT_SOURCE_DIR}/subjects_test.py ${PROJECT_SOURCE_DIR}/docs/test/simulator.md)
 add_test(NAME subjects COMMAND ${table} log=$<TARGET_FILE:holdfast-sim> state_machine=$<TARGET_FILE:users_program>
   protocol=$<TARGET_FILE:users_program>)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Plays every command and report format with each of the four subjects, and compares the result
-with the table in the manual: subjects_test.py PAGE SUBJECT=PROGRAM..."""
+"""Plays every command and report format with each subject except POSIX code, and compares the
+result with the list in the manual: subjects_test.py PAGE SUBJECT=PROGRAM..."""
 
 import dataclasses
 import json
@@ -13,9 +13,6 @@ import tempfile
 from xml.etree import ElementTree
 
 from sim_testing import check, expect_exit
-
-COLUMNS = ("log", "release", "state_machine", "protocol")
-NO_USER_CODE = "no: it has no user's code"
 
 
 @dataclasses.dataclass
@@ -205,11 +202,11 @@ def page(s):
 # The first of three seeds, one of which is among those that are played twice.
 TWICE = 10
 
-# Each row: its title, what plays it, and the cells that are not "yes".  A row may read the files of
+# Each row: its title, what plays it, and the subjects that lack it.  A row may read the files of
 # the rows above it.
 TABLE = (
     ("`run`", run, {}),
-    ("`run` shrinks its first failure", first_failure, {}),
+    ("the shrinking of its first failure", first_failure, {}),
     ("`replay`", replay, {}),
     ("`shrink`", shrink, {}),
     ("`explore`, and `replay` of its schedule", explore, {}),
@@ -219,13 +216,13 @@ TABLE = (
     ("`describe`", describe, {}),
     ("`diff`", diff, {}),
     ("`export`", export, {}),
-    ("workers: `--jobs`", workers, {}),
+    ("`--jobs`", workers, {}),
     ("seeds played twice", double_runs, {}),
-    ("the guard: hangs, the real clock", guard, {"log": NO_USER_CODE, "release": NO_USER_CODE}),
+    ("the guard", guard, {"log", "release"}),
     ("`--json` of `run`, `merge`, `explore`", json_reports, {}),
-    ("`--junit` of `run`, `merge`, `explore`", junit, {}),
+    ("`--junit` of the same", junit, {}),
     ("`--summary-markdown`", markdown, {}),
-    ("the page: `--html` of `run`, `explore`", page, {}),
+    ("`--html` of `run`, `explore`", page, {}),
 )
 
 
@@ -246,16 +243,16 @@ def subject_of(name, program, folder):
 
 
 def main():
-    rows = [f"| {title} | {' | '.join(cells.get(column, 'yes') for column in COLUMNS)} |"
-            for title, _, cells in TABLE]
-    manual = pathlib.Path(sys.argv[1]).read_text()
-    check("|---|\n" + "\n".join(rows) + "\n\n" in manual,
-          "the manual has these rows:\n" + "\n".join(rows))
+    common = "; ".join(title for title, _, lacking in TABLE if not lacking)
+    own = "; ".join(title for title, _, lacking in TABLE if lacking)
+    said = f"All subjects have: {common}. Only your own subjects have {own},"
+    check(said in " ".join(pathlib.Path(sys.argv[1]).read_text().split()),
+          f"the manual says: {said}")
     for name, program in (argument.split("=", 1) for argument in sys.argv[2:]):
         with tempfile.TemporaryDirectory() as folder:
             subject = subject_of(name, os.path.abspath(program), pathlib.Path(folder))
-            for title, play_row, cells in TABLE:
-                if name not in cells:
+            for title, play_row, lacking in TABLE:
+                if name not in lacking:
                     print(f"{name}: {title}", flush=True)
                     play_row(subject)
     print("passed")
