@@ -35,7 +35,7 @@ using ::testing::Not;
 
 constexpr Duration kPatience = Duration::milliseconds(400);
 
-// One list for all keys, rebuilt from the log in every life.
+// This state machine has one list for all keys, and rebuilds it from the log at every boot.
 class List final : public StateMachine {
  public:
   explicit List(Host& host) : host_(host), changed_(host.scheduler()) {}
@@ -95,13 +95,13 @@ Simulation<List> simulation(Body write = append, Body read = get) {
 
 const std::string kAppend = "operation ask at=600ms node=1 call=append key=a";
 
-// What happens when a call does that.
+// Returns the report of a run in which one call performs `deed`.
 std::string text_after(const std::function<void(List&)>& deed) {
   const auto list = simulation().call("act", To::kAnyMember, [deed](List& on, Call&) { deed(on); });
   return play_lines(list, {"operation ask at=600ms node=1 call=act"}).text;
 }
 
-// Failures are written below the present folder.
+// Each test runs in a temporary folder, because failures are written below the working directory.
 class Plays : public ::testing::Test {
  protected:
   Plays() {
@@ -284,7 +284,8 @@ void use(Value value) {
   [[maybe_unused]] const volatile Value used = value;
 }
 
-// These tests ask for no lines, since addr2line takes most of their time.
+// These tests need no source lines, so an empty PATH hides addr2line, which would take most of
+// their time.
 class PlaysWithoutLines : public Plays {
  protected:
   PlaysWithoutLines() { ::setenv("PATH", "", 1); }
@@ -326,7 +327,7 @@ TEST_F(PlaysWithoutLines, RealFilesMayBeReadAndStayAsTheyAre) {
                {"rename", [] { std::filesystem::rename("kept", "made"); }},
                {"remove", [] { std::filesystem::remove("kept"); }}},
               "a real file");
-  // Its first call may be the one for a random name.
+  // The first system call of mkstemp() may draw a random name, so either objection is right.
   expect_said({{"mkstemp", [&] { use(::mkstemp(pattern.data())); }}}, "The state machine ");
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator("."), {}), 1);
   const auto read = [] {
@@ -368,7 +369,7 @@ TEST_F(Plays, AnExitAndAnExceptionAreShownByTheirLines) {
   EXPECT_THAT(thrown, HasSubstr("no funds"));
 }
 
-// A thread that waits for a processor is in the same state as one that has a processor.
+// Linux gives a thread that waits for a processor the same state as a running thread.
 TEST(Waits, AThreadThatCanRunIsNotBlocked) {
   std::atomic<pid_t> id = 0;
   std::atomic<bool> spins = true;

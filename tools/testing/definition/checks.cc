@@ -16,14 +16,14 @@ namespace {
 using internal::Calls;
 using internal::Verdict;
 
-// Whether `function` is that very one, about which more is known than its results.
+// Returns true if `function` wraps the function `known`, whose behaviour allows a faster algorithm.
 template <typename Signature>
 bool holds(const std::function<Signature>& function, Signature* known) {
   Signature* const* const target = function.template target<Signature*>();
   return target != nullptr && *target == known;
 }
 
-// The writes and the answered reads of each key, in the order in which they began.
+// Returns the writes and the answered reads of each key, in the order in which they began.
 std::map<std::string_view, Calls> by_key(const History& history) {
   std::map<std::string_view, Calls> keys;
   for (const Call& call : history) {
@@ -35,7 +35,7 @@ std::map<std::string_view, Calls> by_key(const History& history) {
   return keys;
 }
 
-// An objection, and the answer with which it arose.
+// A Finding is an objection together with the time of the answer that caused it.
 struct Finding {
   Instant at;
   Objection objection;
@@ -52,9 +52,9 @@ std::optional<Objection> earliest(const History& history, const Find& find) {
   return std::move(first->objection);
 }
 
-// --- words
+// --- texts of objections
 
-// In quotes; of a long text only the part around `focus`.
+// Returns `text` in quotes.  A long text is cut to the part around the offset `focus`.
 std::string excerpt(std::string_view text, std::size_t focus = 0) {
   constexpr std::size_t kBytes = 40;
   if (text.size() <= kBytes) return in_quotes(text);
@@ -63,7 +63,7 @@ std::string excerpt(std::string_view text, std::size_t focus = 0) {
          (from + kBytes < text.size() ? "..." : "");
 }
 
-// `call 3 (append a "<3>")`, `call 7 (get a at member 2)`.
+// Returns a text such as `call 3 (append a "<3>")` or `call 7 (get a at member 2)`.
 std::string named(const Call& call) {
   std::string text = "call " + std::to_string(call.number) + " (" + call.name + ' ' + call.key;
   if (call.role == Role::kWrite) return text + ' ' + excerpt(call.input) + ')';
@@ -73,9 +73,10 @@ std::string named(const Call& call) {
 
 // --- linearizable
 
-// The write in which an answer differs from a possible one: the latest that is missing, or else
-// the latest that is too much.  Several writes may have the same input, so one that can have taken
-// effect before the answer is preferred, and above all one that must have.
+// Returns the write that makes the wrong answer differ from a possible one: the latest write that
+// the answer lacks, or else the latest that it should not show.  Several writes may have the same
+// input, so the ranking prefers writes that can have taken effect before the answer, and among them
+// writes that must have.
 const Call* write_at_odds(const Calls& calls, const Call& wrong, const Call& possible) {
   const Call* best = nullptr;
   std::array<bool, 3> best_rank{};
@@ -93,7 +94,7 @@ const Call* write_at_odds(const Calls& calls, const Call& wrong, const Call& pos
   return best;
 }
 
-// The last call with that role to be answered before `call` began.
+// Returns the last call with `role` that was answered before `call` began, or null.
 const Call* last_before(const Calls& calls, const Call& call, Role role) {
   const Call* last = nullptr;
   for (const Call* each : calls) {
@@ -134,7 +135,7 @@ Objection explain(const Calls& calls, const Verdict& verdict) {
   if (write != nullptr) {
     text += "; " + named(*write) + fate_of(*write, wrong);
     objection.calls.push_back(write->number);
-    // An earlier read matters only if that is what made the write certain.
+    // The text names an earlier read only if that read proved that the open write had taken effect.
     const bool was_open = write->outcome != Outcome::kFailed && write->returned >= wrong.called;
     if (!was_open || (read != nullptr && occurrences(*write, *read) == 0)) read = nullptr;
   }
@@ -154,9 +155,9 @@ Objection undecided(const Calls& calls) {
       "orders. Use more keys(), or fewer calls_at_a_time()");
 }
 
-// --- sightings
+// --- writes that reads show
 
-// occurrences() of many writes in one pass over an output: a tree of their inputs, byte by byte.
+// This trie of the writes' inputs computes occurrences() for all writes in one pass over an output.
 class InputTree {
  public:
   explicit InputTree(const Calls& writes) : writes_(writes.size()) {
@@ -192,7 +193,7 @@ class InputTree {
  private:
   struct Node {
     std::map<char, std::size_t> children;
-    // Those whose input ends here.
+    // These are the indexes of the writes whose input ends at this node.
     std::vector<std::size_t> writes;
   };
 
@@ -200,7 +201,7 @@ class InputTree {
   std::vector<Node> nodes_ = std::vector<Node>(1);
 };
 
-// What is wrong with a read that shows a write so often, or nothing.
+// A Complaint returns what is wrong if `read` shows `write` `count` times, or an empty string.
 using Complaint = std::string (*)(const Call& write, const Call& read, std::size_t count);
 
 std::optional<Finding> first_complaint(const Calls& calls,
@@ -280,7 +281,7 @@ Check linearizable(Model model) {
     if (verdict.unexplained == nullptr) return std::nullopt;
     return Finding{verdict.unexplained->returned, explain(calls, verdict)};
   };
-  // In a user's model, a write may have an output.
+  // In a user's model a write may have an output, so such a model needs no reads.
   std::vector needs{Role::kWrite};
   if (shape != Shape::kUnknown) needs.push_back(Role::kRead);
   return {"linearizable",

@@ -18,7 +18,8 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-// Puts and appends, and a write returns the length before it: nothing is known about its shape.
+// This model has puts and appends, and a write returns the previous length of the value.  So
+// linearizable() can use none of its shortcuts for lists and registers.
 std::string mixed_model(std::string& value, const Call& call) {
   if (call.role == Role::kRead) return value;
   const std::string length = std::to_string(value.size());
@@ -30,16 +31,17 @@ struct Workload {
   Model model;
   std::uint64_t calls = 0;
   std::uint64_t keys = 1;
-  // Calls at a time, roughly.
+  // About this number of calls run at the same time.
   std::uint64_t overlap = 4;
-  // Of 100 calls, so many fail, and so many stay unanswered.
+  // These are the percentages of calls that fail, and of calls that get no answer.
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
-  // 0: all inputs differ.
+  // This limits the number of different inputs.  With 0, all inputs differ.
   std::uint64_t inputs = 0;
 };
 
-// Of a correct machine.  An unanswered call happens in time, late or never.
+// Returns a history of a correct state machine.  An unanswered call takes effect in time, late or
+// never.
 History play_workload(const Workload& load, Call& dice) {
   History history(load.calls);
   std::multimap<std::uint64_t, Call*> happenings;
@@ -72,7 +74,8 @@ History play_workload(const Workload& load, Call& dice) {
   return history;
 }
 
-// The definition: some order of the answered calls and of any of the others explains the answers.
+// This is linearizability by its definition: some order of the answered calls, together with any of
+// the unanswered calls, explains the answers.
 bool has_order(std::vector<const Call*> left, const std::string& value, const Model& model) {
   if (std::ranges::count(left, Outcome::kOk, &Call::outcome) == 0) return true;
   for (const Call* call : left) {
@@ -87,7 +90,7 @@ bool has_order(std::vector<const Call*> left, const std::string& value, const Mo
   return false;
 }
 
-// With the answers up to `until` only.
+// Calls that were answered after `until` count as unanswered.
 bool by_brute_force(History history, const Model& model, Instant until = Instant::never()) {
   std::map<std::string, std::vector<const Call*>> keys;
   for (Call& call : history) {
@@ -135,7 +138,7 @@ TEST(Linearizable, AgreesWithBruteForceOn100000SmallHistories) {
     if (!objection) continue;
     ++objections;
     ASSERT_LE(objection->calls.size(), 3u);
-    // It names the first answer that is impossible.
+    // The objection must name the first answer that is impossible.
     const Instant at = history.at(objection->calls.at(0) - 1).returned;
     ASSERT_FALSE(by_brute_force(history, load.model, at)) << seed;
     ASSERT_TRUE(by_brute_force(history, load.model, Instant::at(at.ns() - 1))) << seed;
@@ -260,7 +263,7 @@ TEST(Sightings, AreCountedAsOccurrencesDoes) {
     Call dice{.seed = seed};
     History history =
         play_workload({.model = list_model, .calls = 6, .overlap = 1, .failed = 10}, dice);
-    // Texts that overlap, and that are parts of each other.
+    // Short texts from two letters often overlap or contain each other, which makes counting hard.
     for (Call& call : history) {
       std::string& text = call.role == Role::kWrite ? call.input : call.output;
       text.resize(call.role == Role::kWrite ? 1 + dice.draw(3) : dice.draw(7));

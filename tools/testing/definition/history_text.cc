@@ -13,7 +13,7 @@ constexpr std::string_view kFields =
     "number name role key member called returned outcome input output";
 constexpr std::string_view kBlanks = " \t\r";
 
-// In the order of the enumerators.
+// The names are in the order of the enumerators of Role and Outcome.
 using Names = std::array<std::string_view, 3>;
 constexpr Names kRoles = {"write", "read", "other"};
 constexpr Names kOutcomes = {"ok", "failed", "unknown"};
@@ -41,7 +41,7 @@ bool parse_name(std::string_view text, const Names& names, Enum& value) {
   return index < std::ssize(names);
 }
 
-// Takes a field from the front of `rest`, which is just behind the opening quote.
+// Takes a quoted field from the front of `rest`, which begins just after the opening quote.
 Parsed<std::string> take_quoted(std::string_view& rest) {
   std::string field;
   while (!rest.empty() && rest.front() != '"') {

@@ -1,9 +1,9 @@
-// Wing and Gong's search, with Lowe's memory of the states that it has been in.  A state is the set
-// of calls that are ordered already, and the value after them.
+// This is Wing and Gong's search for a linearization, with Lowe's cache of visited states.  A state
+// is the set of calls that are ordered already, and the value after them.
 //
-// Writes of unknown outcome stay candidates forever, and would multiply the states.  So they are
-// tried last, as few in a row as possible, and a state is dropped if the same was reached with only
-// some of the unknown writes that it has used.
+// Writes with an unknown outcome stay candidates forever, and would multiply the states.  So the
+// search tries them last, and as few in a row as possible.  It drops a state if it has already
+// reached the same state with a subset of those writes.
 
 #include "tools/testing/definition/linearization.h"
 
@@ -18,7 +18,8 @@
 namespace holdfast::testing::internal {
 namespace {
 
-// A search gives up after about a second for every few thousand calls, or with this much queued.
+// These limits end a search after about a second for every few thousand calls, or when its queue
+// takes too much memory.
 constexpr std::size_t kSteps = 500'000;
 constexpr std::size_t kStepsPerCall = 200;
 constexpr std::size_t kQueuedBytes = 256 << 20;
@@ -29,24 +30,26 @@ struct Question {
   const Calls& calls;
   const Model& model;
   Shape shape;
-  // Answers after this instant are not known yet.
+  // The search treats calls that were answered after this instant as unanswered.
   Instant until = Instant::never();
-  // This call may have any output except those.
+  // The call `open` may have any output that is not in `except`.
   const Call* open = nullptr;
   std::vector<std::string> except = {};
 };
 
 struct State {
-  // Of the answered calls: the first that cannot come next, and those before it that are not yet
-  // ordered.
+  // Both fields index the answered calls.  `next` is the first call that began too late to come
+  // next, and `pending` has the earlier calls that are not ordered yet.
   std::size_t next = 0;
   std::vector<std::size_t> pending;
-  // The unknown writes that are ordered, ascending; and how many of them since the last read.
+  // `used` has the indexes of the unknown writes that are ordered, in ascending order.  `guesses`
+  // counts those that were ordered since the last read.
   std::vector<std::size_t> used;
   std::size_t guesses = 0;
   std::string value;
   std::string open_output;
-  // All else was tried from here: an unknown write comes next.  `guesses` counts it already.
+  // If this is set, all answered calls were tried from this state, so an unknown write comes next.
+  // `guesses` already counts that write.
   bool must_guess = false;
 
   std::size_t ordered() const { return next - pending.size(); }
@@ -101,17 +104,18 @@ class Search {
     return Result::kNone;
   }
 
-  // After kFound.
+  // The result is valid after run() has returned kFound.
   const std::string& open_output() const { return open_output_; }
 
  private:
-  // Of a read, if any, and another call: the read with the shorter known output.
+  // Returns `call` if it is a read whose known output is shorter than that of `read`, and otherwise
+  // `read`, which may be null.
   const Call* shorter(const Call* read, const Call* call) const {
     if (call->role != Role::kRead || call == question_.open) return read;
     return read != nullptr && read->output.size() <= call->output.size() ? read : call;
   }
 
-  // A call that began later cannot come next.
+  // Returns the time of the earliest pending answer.  A call that began later cannot come next.
   Instant horizon(const State& state) const {
     Instant first = Instant::never();
     for (const std::size_t i : state.pending)
@@ -138,7 +142,7 @@ class Search {
            read->output.compare(state.value.size(), write.input.size(), write.input) == 0;
   }
 
-  // An unknown write to a register explains nothing but a read that follows it directly.
+  // An unknown write to a register can only explain a read that follows it directly.
   bool fits_register(const State& state, const Call& write) const {
     if (question_.shape != Shape::kRegister) return true;
     return std::ranges::any_of(state.pending, [&](std::size_t i) {
@@ -147,7 +151,8 @@ class Search {
     });
   }
 
-  // The state after answered call `i`; none if the model gives that another output.
+  // Returns the state after the answered call `i`, or nullopt if the model gives that call another
+  // output.
   std::optional<State> after(const State& state, std::size_t i) {
     ++steps_;
     const Call& call = *answered_[i];
@@ -219,9 +224,9 @@ class Search {
   const Question& question_;
   Calls answered_;
   Calls unknown_;
-  // Among the answered calls from each index on.
+  // Element i is the read with the shortest output among the answered calls from index i on.
   Calls shortest_from_;
-  // For each state without its unknown writes, the sets of them with which it was reached.
+  // This maps each state, without its unknown writes, to the sets of unknown writes that led to it.
   std::map<StateName, std::vector<std::vector<std::size_t>>> seen_;
   std::vector<State> queue_;
   std::size_t queued_bytes_ = 0;
@@ -229,8 +234,8 @@ class Search {
   std::string open_output_;
 };
 
-// An answer only rules orders out, so once the history is impossible it stays so.  If a search
-// gives up on the way, the call may not be the first one.
+// Each answer only rules orders out, so an impossible history stays impossible, and a binary search
+// finds the first impossible answer.  If a search gives up, the result may be a later call.
 const Call* first_unexplained(Question question) {
   Calls answers = question.calls;
   std::erase_if(answers, [](const Call* call) { return call->outcome != Outcome::kOk; });

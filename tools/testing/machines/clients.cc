@@ -54,7 +54,7 @@ void Clients::start_waiting() {
   }
 }
 
-// The client makes no further attempt.
+// Ends a call for which the client makes no further attempt.
 void Clients::finish(PendingCall& wish) {
   if (!std::exchange(wish.is_in_progress, false)) return;
   --in_progress_;
@@ -67,7 +67,8 @@ void Clients::release_client(const PendingCall& wish) {
   Writer& writer = writers_.at(wish.client);
   writer.is_busy = false;
   if (wish.number == 0) return;
-  // The write may still take effect, or leave a gap in the sequence.  So a new client takes over.
+  // An unacknowledged write may still take effect, or leave a gap in the sequence.  So a new client
+  // takes over.
   if (!wish.is_acknowledged) return writer.writes.clear();
   const bool may_repeat = std::ranges::count(definition_.without, Faults::kNetwork) == 0;
   if (may_repeat && (wish.arg & kRepeatsOldWrite) != 0 && !writer.writes.empty()) {
@@ -95,7 +96,7 @@ void Clients::ask_last(const CallKind& kind,
       PendingCall{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
 }
 
-// Each attempt asks the next member first.
+// Each attempt starts at the next member, which may point to the coordinator.
 NodeId Clients::member_for(const PendingCall& wish) const {
   const auto index = static_cast<int>(sim::index_of(wish.first_member)) + wish.attempts;
   const NodeId asked = sim::node_at(static_cast<unsigned>(index % cluster_.members()));
@@ -109,7 +110,7 @@ void Clients::send(PendingCall& wish) {
   ++wish.attempts;
   --wish.attempts_left;
   if (machine_of_(member) == nullptr) return repeat(wish);
-  // A member that stands still finds the call when it goes on.
+  // A paused member gets the call when it resumes.
   sim::World& world = cluster_.world();
   wish.sent_to = member;
   world.at(world.now(), member, [this, &wish, member] {
@@ -145,7 +146,8 @@ void Clients::begin(PendingCall& wish, NodeId member) {
             .called = is_first ? stamp() : history_[wish.number - 1].called,
             .seed = wish.arg,
             .given_id = wish.id};
-  // An attempt that failed does not speak for this one.
+  // A new attempt replaces the call's entry in the history, because the failure of an earlier
+  // attempt says nothing about this one.
   history_.resize(std::max<std::size_t>(history_.size(), wish.number));
   if (!wish.is_late_copy) history_[wish.number - 1] = call;
   Node& node = *cluster_.node(member);
@@ -175,7 +177,7 @@ void Clients::begin(PendingCall& wish, NodeId member) {
   });
 }
 
-// What the body has made of the question.
+// Copies the key and the input into the history, because the user's function may have changed them.
 void Clients::keep(const Attempt& attempt) {
   if (attempt.wish.is_late_copy) return;
   Call& kept = history_[attempt.wish.number - 1];
@@ -206,8 +208,8 @@ void Clients::end(Attempt& attempt) {
     kept.output = call.output;
     kept.returned = stamp();
   }
-  // The time that the answer travels depends on what it says: two runs with different answers
-  // have different fingerprints, and part here.
+  // The delay of an answer depends on its text, so that two runs with different answers diverge
+  // here and get different fingerprints.
   sim::World& world = cluster_.world();
   const auto travel = static_cast<std::int64_t>(hash_bytes(call.output) % 100'000);
   world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt] {

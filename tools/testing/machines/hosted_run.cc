@@ -10,21 +10,21 @@ namespace holdfast::testing {
 namespace {
 
 constexpr const char* kFolder = "/state";
-// How Host::stop() begins its text.
+// Host::stop() puts this prefix before the user's reason.
 constexpr std::string_view kUserStop = "the state machine stopped: ";
-// How long a member that was struck at a moment stays down.
+// A member stays down for this time after it has crashed at a crash point.
 constexpr Duration kDown = Duration::milliseconds(20);
 
-// 1 is aimed at all moments, and each higher number at a third of their names.  So a frequent
-// moment does not take every strike, and a strike hits the same one when calls before it are left
-// out.
+// A strike is a planned crash at a crash point.  Strike 1 hits every crash point, and each higher
+// number hits a third of their names.  So a frequent crash point does not take every strike, and a
+// strike hits the same one after shrinking has removed earlier calls.
 bool is_aimed_at(std::uint32_t strike, std::string_view moment) {
   return strike == 1 || (strike > 1 && mix(hash_bytes(moment), strike) % 3 == 0);
 }
 
 }  // namespace
 
-// Sees no event; the run objects through it.
+// This judge ignores all events.  HostedRun reports violations of the user's properties through it.
 class HostedRun::Voice final : public properties::Judge {
  public:
   Voice(const properties::PropertyInfo& info, const properties::JudgeContext& context)
@@ -81,9 +81,9 @@ void HostedRun::on_event(const sim::TraceEvent& event) {
 void HostedRun::on_life(const sim::LifeNote& note) {
   using Moment = sim::LifeMoment;
   story_.on_life(note);
-  // The clients' machine has no room.
+  // The clients' machine runs no state machine, so it has no entry in `rooms_`.
   if (!rooms_.contains(note.node)) return;
-  // First lives begin before the cluster is known, with disks that have not failed.
+  // First boots happen before `cluster_` is set, and no disk has failed by then.
   if (note.moment == Moment::kBooted && note.life > 1)
     rooms_.at(note.node).errors_at_boot = disk_errors(note.node);
   if (note.moment != Moment::kPowerLost && note.moment != Moment::kKilled) return;
@@ -105,7 +105,7 @@ void HostedRun::Room::on_moment(std::string_view name) {
 }
 
 void HostedRun::Room::record(EventKind kind, std::string_view text) const {
-  // Fibers that unwind may still have something to say.
+  // After a crash, fibers may still call note() or moment() while they unwind.
   if (host == nullptr) return;
   const std::optional<Position> end = host->log().reader().learned();
   host->node().ports().tracer.record(kind, {end ? end->value : kNoPosition}, text);
@@ -132,7 +132,7 @@ std::uint64_t HostedRun::disk_errors(NodeId id) const {
   return errors;
 }
 
-// Only an error of the disk in this very life is a reason for a state machine to stop.
+// A state machine may stop only if its disk has reported an error since the member's last boot.
 void HostedRun::on_stop(const sim::TraceEvent& event) {
   const bool is_own = event.bytes.starts_with(kUserStop);
   const std::string_view reason = event.bytes.substr(is_own ? kUserStop.size() : 0);
@@ -144,12 +144,13 @@ void HostedRun::on_stop(const sim::TraceEvent& event) {
                   "error: {}",
                   event.node.value,
                   in_quotes(reason, reason.size())));
-  // Or the log's own judge would say the same, less clearly, at every restart.
+  // Without this call, the log's own judge would report the same stop, less clearly, at every
+  // restart.
   cluster_->judge_set().on_storage_fault(event.node);
 }
 
-// The step goes on to its end, since a fiber that was held here would show the others a state that
-// production never has.  But nothing that the step asked of the disk happens.
+// The crash comes after the current step, because holding this fiber would show the other fibers a
+// state that production never has.  The crash drops all disk jobs that the step has submitted.
 void HostedRun::strike(NodeId id, std::string_view moment) {
   sim::World& world = cluster_->world();
   const auto key = sim::KeyedRandom(world.options().seed).at("strike").at(++strikes_);
@@ -165,7 +166,7 @@ void HostedRun::strike(NodeId id, std::string_view moment) {
     if (core_ || !world.up(id)) return;
     story_.add(world.now(), text);
     world.crash(id, {.commit = {}, .bulk = {}, .power = power});
-    // Healing boots the core, and nobody else comes back after it.
+    // Healing boots the members of `core_`, and no other member may come back afterwards.
     world.at(world.now() + kDown, [this, &world, id] {
       if (!core_ && !world.up(id)) world.boot(id);
     });

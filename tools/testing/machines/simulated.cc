@@ -24,7 +24,7 @@ constexpr Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// The first election is usually over by then.
+// Calls begin at this time, when the first election is usually over.
 constexpr Duration kFirstCall = ms(300);
 
 bool is_name(std::string_view name) {
@@ -33,7 +33,7 @@ bool is_name(std::string_view name) {
   });
 }
 
-// Empty, or why this name of `what` cannot be added to those that are `taken`.
+// Adds `name` to `taken`.  Returns an error message if the name is invalid or already taken.
 std::string take(std::set<std::string_view>& taken, std::string_view what, std::string_view name) {
   if (!is_name(name)) {
     return fmt::format(
@@ -64,7 +64,8 @@ std::string first_problem(const Definition& definition) {
   return problems.empty() ? "" : problems.front();
 }
 
-// Production's limits, and timeouts that let much happen in a few seconds.
+// The cluster has the limits of production, but short timeouts, so that much happens in a few
+// seconds.
 scenarios::ClusterOptions usual_cluster() {
   scenarios::ClusterOptions cluster;
   cluster.store = scenarios::StoreKind::kMemory;
@@ -123,7 +124,7 @@ RunPlan Simulated::quiet_plan() const {
   return plan;
 }
 
-// Each run has a few kinds of faults, and many of those.
+// Each run has only a few kinds of faults, but many faults of each kind.
 void Simulated::draw_schedule(sim::WorldOptions& world) const {
   const KeyedRandom key = KeyedRandom(world.seed).at("guest faults");
   const auto every = [&](std::string_view name, Faults faults, std::int64_t percent) {
@@ -188,7 +189,7 @@ void Simulated::draw_items(RunPlan& plan) const {
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
 }
 
-// Calls come in bunches, so that they overlap.  Each run has its own mix of kinds.
+// Calls come in bursts, so that they overlap.  Each run has its own mix of kinds of calls.
 void Simulated::draw_calls(RunPlan& plan) const {
   const sim::WorldOptions& world = plan.world;
   const KeyedRandom key = KeyedRandom(world.seed).at("guest calls");

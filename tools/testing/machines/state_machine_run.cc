@@ -16,7 +16,8 @@ namespace {
 using properties::PropertyInfo;
 
 constexpr std::string_view kStandbysAgree = "standbys_agree";
-// The last calls are repeated so often, or after so long without an answer; and given up then.
+// The calls after the faults are checked in rounds of kRound.  A call is repeated if it has no
+// answer after kNoAnswer, and the run fails if the calls have not succeeded after kRecoveryMax.
 constexpr Duration kRound = Duration::milliseconds(50);
 constexpr Duration kNoAnswer = Duration::seconds(3);
 constexpr Duration kRecoveryMax = Duration::seconds(30);
@@ -79,7 +80,7 @@ class StateMachineRun final : public HostedRun {
   std::vector<scenarios::CallCount> call_counts() const override { return clients_->counts(); }
 
  private:
-  // One of the last calls.
+  // A Task is a call that must succeed after the faults have ended.
   struct Task {
     const CallKind* kind = nullptr;
     std::string key;
@@ -88,7 +89,7 @@ class StateMachineRun final : public HostedRun {
     bool is_done = false;
   };
 
-  // Who held which state first.
+  // A Sighting is the first state that was seen at a position, and the member that held it.
   struct Sighting {
     std::string state;
     NodeId member;
@@ -105,7 +106,7 @@ class StateMachineRun final : public HostedRun {
   std::optional<Clients> clients_;
   std::string why_undecided_;
   std::vector<Instance> instances_;
-  // By Applied::next.
+  // The key is Applied::next.
   std::map<Position, Sighting> states_;
   std::vector<Task> tasks_;
   Instant deadline_;
@@ -135,7 +136,7 @@ void StateMachineRun::compare_states() {
   }
 }
 
-// Reads come first: they show what the faults have left, before a write can cover it.
+// The reads come first, because a write could hide what the faults have damaged.
 void StateMachineRun::begin_last_calls(sim::NodeSet core) {
   const auto write = std::ranges::find(definition_.calls, Role::kWrite, &CallKind::role);
   for (const CallKind& kind : definition_.calls) {
@@ -173,7 +174,7 @@ void StateMachineRun::next_round() {
   if (!is_over_) world.at(world.now() + kRound, [this] { next_round(); });
 }
 
-// Empty, or which member of the core is behind another.
+// Returns a text that names a healed member which is down or behind another, or an empty string.
 std::string StateMachineRun::laggard() const {
   if (!definition_.applied) return "";
   std::optional<std::pair<Position, NodeId>> least;

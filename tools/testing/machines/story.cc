@@ -11,7 +11,7 @@ namespace {
 
 using sim::FaultKind;
 
-// Of a longer story only the calls that show something are told.
+// A timeline with more than kLinesMax lines is cut to the lines that concern the failure.
 constexpr std::size_t kLinesMax = 24;
 constexpr std::size_t kTailLines = 9;
 constexpr std::size_t kReasonMax = 200;
@@ -21,7 +21,8 @@ std::string span_text(Duration span) {
   return us < 1000 ? fmt::format("{} us", us) : fmt::format("{} ms", us / 1000);
 }
 
-// What a member suffers; empty: there are no better words than those of the plan.
+// Returns what the fault does to a member, or an empty string if the text of the plan file is as
+// clear.
 std::string_view plight_of(FaultKind kind) {
   switch (kind) {
     case FaultKind::kIsolate:

@@ -12,8 +12,8 @@
 namespace holdfast::testing {
 namespace {
 
-// A value is a call's input, the length of a filling, a colon and that filling.  So any damage
-// shows in the value itself.
+// A value is a call's input, the length of its padding, a colon and that padding.  The padding
+// follows from the rest, so any damage shows in the value itself.
 std::string value_of(const std::string& input, std::uint64_t length) {
   std::string value = fmt::format("{}{}:", input, length);
   const std::uint64_t key = hash_bytes(value);
@@ -82,7 +82,7 @@ Program durability_test(const std::string& name, const OpenStore& open) {
     DurableStore* store = nullptr;
   };
 
-  // Each process has its own copy.
+  // Each boot is a new process, and so has its own copy of this state.
   const auto state = std::make_shared<State>();
   // A put reads first, or it would cover up the loss of the previous value.
   const auto perform = [state](ProgramContext& context, Call& call) {

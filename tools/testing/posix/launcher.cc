@@ -34,12 +34,13 @@ char** first_argument = nullptr;
     ::execve(reinterpret_cast<const char*>(::getauxval(AT_EXECFN)), arguments, environment);
 }
 
-// Machines inherit whether main() ignores SIGPIPE, which must not depend on who started it.
+// Simulated machines inherit whether main() ignores SIGPIPE, so that setting must not depend on the
+// parent process of the test.
 [[gnu::constructor(101)]] void reset_broken_pipe() {
   ::signal(SIGPIPE, SIG_DFL);
 }
 
-// One byte that carries a descriptor.
+// This message has one byte of data, and passes a file descriptor to another process.
 struct SocketMessage {
   char byte = 0;
   iovec part{&byte, 1};
@@ -70,7 +71,7 @@ int ask_for_fork(int server) {
 }
 
 // Forks for each socket that arrives, and returns that socket in the child.  The parent exits when
-// nobody can ask any more.
+// the other end of `requests` is closed.
 int serve_forks(int requests) {
   while (true) {
     SocketMessage message;
@@ -105,7 +106,8 @@ Launcher::Launcher(const std::function<void(int)>& body) {
   ::close(ends[first_ == 0 ? 0 : 1]);
   to_first_ = ends[0];
   if (first_ != 0) return;
-  // These signals may reach the whole group.  Each copy ends when its socket is closed.
+  // SIGINT and SIGTERM may reach the whole process group.  The forked processes ignore them, and
+  // exit when their sockets are closed.
   ::signal(SIGINT, SIG_IGN);
   ::signal(SIGTERM, SIG_IGN);
   // The C library copies the program's name into messages, so its length would move the heap.

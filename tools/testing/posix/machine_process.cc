@@ -94,7 +94,8 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   Simulator simulator_;
-  // A copy: exit() destroys a static description, while other threads still take calls.
+  // This is a copy, because exit() destroys a static description while other threads still take
+  // calls.
   const testing::Program program_;
   Kernel kernel_;
   int free_threads_ = 1;

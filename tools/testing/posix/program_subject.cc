@@ -32,7 +32,7 @@ testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
       .name = program.name,
       .nodes = program.nodes + program.clients,
-      // Each run sets its own function.
+      // ProgramSubject::play() replaces this function for each run.
       .make = [](testing::NodeContext&) { return nullptr; },
       .judges = program.judges,
       .switches = program.switches,
@@ -53,7 +53,7 @@ testing::Protocol protocol_of(const testing::Program& program) {
   for (const testing::ProgramCall& call : program.calls)
     protocol.calls.push_back(
         {.name = call.name, .role = call.role, .nodes = clients, .patience = 0});
-  // One machine has no links.
+  // A single machine has no links, so faults of the network are left out.
   for (const sim::FaultInfo& fault : sim::kFaultCatalogue)
     if (protocol.nodes == 1 && fault.fault_class < sim::FaultClass::kCrashes)
       protocol.without.push_back(fault.kind);

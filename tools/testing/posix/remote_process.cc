@@ -53,7 +53,8 @@ std::string RemoteProcess::progress_note() {
   for (std::size_t i = 0; i < kStacksMax && !stacks.empty(); ++i) {
     const std::string bytes = stacks.front();
     std::string_view lines = tools::stack_text(from_bytes<tools::Stack>(bytes));
-    // The innermost frame with a source line says most.
+    // The note shows only the innermost frame with a source line, which best tells where a thread
+    // waits.
     if (const std::size_t at = lines.find(" at "); at != std::string_view::npos)
       lines.remove_prefix(lines.rfind('\n', at) + 1);
     if (lines.empty()) lines = "  in the test itself";
@@ -173,7 +174,7 @@ int RemoteProcess::use_files(const Message& request, Message& result) {
   } else if (kind == kList) {
     std::vector<std::string> names;
     error = files.list(text, &names);
-    // Linux promises no order.
+    // Linux lists a directory in no particular order, so the seed shuffles the names.
     const std::uint64_t order = context_.ports().random.draw(RandomStream::kWorkload);
     std::ranges::sort(
         names, {}, [&](const std::string& name) { return mix(order, hash_bytes(name)); });
@@ -188,7 +189,7 @@ int RemoteProcess::use_files(const Message& request, Message& result) {
     if (!files.exists(text)) return ENOENT;
     std::uint64_t size = 0;
     error = files.size(text, &size);
-    // Only a file has a size.
+    // Files::size() fails with ENOENT for a directory, which the reply marks with the size -1.
     result.numbers[1] = error == ENOENT ? -1 : static_cast<std::int64_t>(size);
     if (error == ENOENT) return 0;
   }

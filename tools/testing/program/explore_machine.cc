@@ -1,4 +1,4 @@
-// A user's state machine as a subject of the `explore` command.
+// This file makes a user's state machine a subject of the `explore` command.
 
 #include <algorithm>
 #include <optional>
@@ -30,7 +30,7 @@ using testing::Role;
 constexpr unsigned kAmountMax = 20;
 constexpr std::uint64_t kDefaultMegabytes = 4000;
 
-// The faults that a simulation can decline.
+// A simulation can leave out each of these faults with without().
 struct Fault {
   std::string_view name;
   std::uint8_t Budget::*amount;
@@ -53,7 +53,7 @@ bool declines(const Definition& definition, Faults faults) {
   return std::ranges::count(definition.without, faults) > 0;
 }
 
-// One whose name is taken is called "call:crash".
+// A call whose name is a word of the budget gets a prefix, as in "call:crash".
 std::string budget_name(const std::string& call) {
   return is_ours(call) ? "call:" + call : call;
 }
@@ -65,7 +65,8 @@ std::string call_names(const Definition& definition) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-// Two of the first write and one of the first read, with a crash.
+// The default budget has two calls of the first kind of write, one of the first kind of read, and a
+// crash.
 std::string default_budget(const Definition& definition) {
   std::vector<std::string> parts;
   for (const Role role : {Role::kWrite, Role::kRead, Role::kOther}) {
@@ -93,7 +94,7 @@ std::optional<checker::KeyedCall> find_call(const Definition& definition, const 
   return std::nullopt;
 }
 
-// The functions that read settings return what is wrong, or nothing.
+// The functions that read settings return an error message, or an empty string on success.
 class MachineModel final : public ExploreModel {
  public:
   explicit MachineModel(const Definition& definition) : definition_(definition) {
@@ -164,7 +165,7 @@ class MachineModel final : public ExploreModel {
     if (!setup_.slow_files && settings.get("files") != "eager") {
       return refusal("files", "'slow' or 'eager'");
     }
-    // A schedule without this setting has no events that resume clients.
+    // A schedule file without the setting `clients` has no events that resume clients.
     const std::string clients = settings.get("clients", settings.is_replay ? "eager" : "slow");
     if (clients != "slow" && clients != "eager") return refusal("clients", "'slow' or 'eager'");
     setup_.slow_clients = clients == "slow" && definition_.service;
@@ -184,7 +185,8 @@ class MachineModel final : public ExploreModel {
                        fmt::join(definition_.keys, ", "));
   }
 
-  // In an order that does not depend on the arguments', since it decides the numbers of calls.
+  // Sorts the calls, because their order decides their numbers and must not depend on the order of
+  // the arguments.
   std::string read_calls(const ModelSettings& settings) {
     std::vector<std::string> names = settings.list("after");
     for (const std::string& item : settings.list("budget")) {
@@ -225,8 +227,8 @@ class MachineModel final : public ExploreModel {
     return std::nullopt;
   }
 
-  // A call has several spellings, such as `append` and `append:a`.  One that the budget has 0 times
-  // is no operation of the model, and is left out.
+  // Replaces each spelling of a call, such as `append:a`, by its usual name, such as `append`.  A
+  // call that the budget allows 0 times is not an operation of the model, and is left out.
   void use_usual_names(ModelSettings& settings, const std::string& setting) {
     const std::vector<std::string> items = settings.list(setting);
     settings.values.erase(setting);

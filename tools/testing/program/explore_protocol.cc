@@ -1,4 +1,4 @@
-// A user's protocol as a subject of the `explore` command.
+// This file makes a user's protocol a subject of the `explore` command.
 
 #include <algorithm>
 #include <span>
@@ -23,7 +23,7 @@ namespace {
 namespace user = testing::user;
 
 constexpr std::uint64_t kDefaultStates = 20'000'000;
-// Of a longer timeline, only the end is shown.
+// A longer timeline is cut to this number of lines at its end.
 constexpr std::size_t kLinesShown = 60;
 
 struct ProtocolModel final : ExploreModel {

@@ -72,7 +72,7 @@ std::string list_text(std::string_view title, const Texts& items) {
   return text;
 }
 
-// Where the promise that it names is made, or nothing.
+// Returns the source line that declares the violated check, or an empty string if it is unknown.
 std::string site_text(const testing::Definition& definition, const std::string& violation) {
   const std::string name = violation.substr(0, violation.find(':'));
   testing::Site site = name == "standbys_agree" ? definition.applied_site : testing::Site{};
@@ -83,7 +83,7 @@ std::string site_text(const testing::Definition& definition, const std::string& 
   return site.line == 0 ? "" : fmt::format("promised at {}:{}\n", site.file, site.line);
 }
 
-// The flags that give this model, whatever the defaults are.
+// Returns the flags that select this model, whatever the defaults are.
 Texts arguments_of(const ExploreModel& model) {
   const bool is_unordered = model.bounds.links == explore::Links::kUnordered;
   Texts all{"--links", is_unordered ? "any" : "connections"};

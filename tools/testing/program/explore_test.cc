@@ -37,7 +37,7 @@ using ::testing::Not;
 using testing::To;
 using ::testing::UnorderedElementsAre;
 
-// A list that is appended to.  Tests add what it does at its start and after each batch.
+// This state machine keeps a list.  Tests add hooks for its start and for the end of each batch.
 struct List final : StateMachine {
   using Hook = std::function<void(List&)>;
 
@@ -82,7 +82,7 @@ struct List final : StateMachine {
   std::string text;
   std::set<std::string> flags;
   bool has_led = false;
-  // Not in the digest.
+  // The digest leaves this field out on purpose.
   std::string hidden;
 };
 
@@ -105,7 +105,7 @@ Simulation list_simulation(List::Hook at_start = nullptr, List::Hook after_batch
   return simulation;
 }
 
-// With one more call, "act".
+// Returns the simulation of the list with a further call, "act".
 Simulation acting(std::function<void(List&)> act, List::Hook at_start = nullptr) {
   return list_simulation(std::move(at_start))
       .call("act", To::kAnyMember, [act = std::move(act)](List& l, Call& c) {
@@ -114,7 +114,7 @@ Simulation acting(std::function<void(List&)> act, List::Hook at_start = nullptr)
       });
 }
 
-// With the calls "a" and "b", after which the digest does not say which came first.
+// Adds the calls "a" and "b".  The digest does not say which of them came first.
 Simulation with_flags(Simulation simulation) {
   for (const std::string name : {"a", "b"}) {
     simulation.call(name, To::kAnyMember, [name](List& l, Call& c) {
@@ -177,7 +177,7 @@ class ExploreOwn : public ::testing::Test {
   bool captures_ = true;
 };
 
-// "a=x b=y" of each; "none" where the folder is gone.
+// Describes each folder that a crash can leave, as "a=x b=y", or as "none" if the folder is gone.
 std::vector<std::string> left_of(const checker::Folder& folder) {
   std::vector<std::string> all;
   for (const std::string& bytes : folder.survivors(100)) {
@@ -237,7 +237,8 @@ TEST_F(ExploreOwn, EndsWithACertificate) {
   EXPECT_FALSE(is_schedule(file_));
 }
 
-// A write that comes again tells a member that has restarted who coordinates, and nothing else.
+// A resent write tells a restarted member which member coordinates, and changes nothing else.  So
+// the audit fails unless the state's hash includes the coordinator.
 TEST_F(ExploreOwn, NamesWhomAMemberTakesForTheCoordinator) {
   const Simulation reads =
       list_simulation([](List& l) { maybe(l.host.files().read("f").has_value()); });
@@ -305,14 +306,14 @@ TEST_F(ExploreOwn, AnAbortLeavesAScheduleThatAbortsAgain) {
   }
 }
 
-// Stops if the file is there and is not whole.
+// Stops the member if the file exists but is incomplete.
 void expect_whole_file(List& l) {
   const auto file = l.host.files().read("f");
   if (file && *file && **file != "abcd") l.host.stop("the file is damaged");
 }
 
 TEST_F(ExploreOwn, CrashesWithinAJobAndSavesTheSchedule) {
-  // All is synced when the job ends.
+  // The file is synced when the job ends, so only a crash within the job can damage it.
   const Simulation in_place = acting(
       [](List& l) {
         const auto job = [](Files& files, const std::string& folder) {
@@ -404,7 +405,8 @@ TEST_F(ExploreOwn, FindsAStandbyThatDiffers) {
       HasSubstr(R"(holds "<1>", but an instance that had applied the same positions held "<1>!")"));
 }
 
-// Whichever of the two values the search meets first, the other one must not pass for it.
+// The search must not merge two states that differ only in a local variable, whichever of them it
+// meets first.
 TEST_F(ExploreOwn, TellsLocalVariablesApart) {
   int missed_on_trust = 0;
   for (const std::string wrong : {"a", "b"}) {
@@ -484,7 +486,7 @@ TEST_F(ExploreOwn, WhatIsNotModelledDoesNotPass) {
 
 using Orders = std::set<std::string>;
 
-// A service that remembers its commands.
+// This service remembers its commands.
 struct Commands {
   std::string apply(const Command& command) { return all += command.bytes; }
 
@@ -545,7 +547,7 @@ TEST_F(ExploreOwn, ReplaysSchedulesWithAndWithoutPauses) {
   EXPECT_EQ(explore(never("abBA"), "--budget a=1,b=1"), 12) << said_;
   EXPECT_EQ(replay(never("abBA")), 12) << said_;
   EXPECT_EQ(explore(never("aA"), "--budget a=1 --clients eager"), 12) << said_;
-  // As release 0.3.0 writes it.
+  // Release 0.3.0 writes schedules without the setting `clients`.
   std::string text = read_file(file_).value();
   const std::string setting = "clients eager\n";
   ASSERT_EQ(write_file(file_, text.erase(text.find(setting), setting.size())), "");
@@ -599,7 +601,7 @@ TEST_F(ExploreOwn, ReachesEveryOrderOfAStateMachinesCalls) {
   EXPECT_EQ(orders.size(), 24u);
 }
 
-// A process that remembers the numbers of its calls.
+// This process remembers the numbers of its calls.
 class Numbers final : public testing::ProtocolProcess {
  public:
   explicit Numbers(Orders& orders) : orders_(orders) {}

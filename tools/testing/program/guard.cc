@@ -37,17 +37,18 @@ extern "C" __attribute__((weak)) int __asan_report_present();
 namespace holdfast::tools {
 namespace {
 
-// Of processor time, which a busy machine and a debugger do not use up.
+// The limit counts processor time, so a busy machine or a debugger does not use it up.
 constexpr std::int64_t kStepSecondsMax = 4;
-// The run's thread is looked at so often.  It is blocked if so many looks in a row find it asleep.
-// No other thread can release a lock, but input may really be on its way.
+// The watching thread looks at the run's thread every kLookMs, and calls it blocked if it sleeps at
+// several looks in a row.  A wait for a lock gets fewer looks, because no other thread can release
+// the lock, while input may really be on its way.
 constexpr int kLookMs = 50;
 constexpr int kLooksAtLock = 4;
 constexpr int kLooksAtOther = 40;
-// A thread that has not stopped after so many looks has blocked the signal, or is starved.
+// A thread that has not stopped after this number of looks has blocked the signal, or is starved.
 constexpr int kLooksForStack = 200;
 
-// Stops the run's thread, which then records its stack.
+// This signal stops the run's thread, which then records its stack.
 constexpr int kStopSignal = SIGSYS;
 constexpr std::array kHandledSignals{
     kStopSignal, SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
@@ -179,8 +180,8 @@ void say(std::string_view text) {
 
 class Guard;
 
-// Set on the thread of a run.  Functions of the C library and signal handlers have no other way to
-// the guard.
+// This is set only on the thread of a run.  The replaced functions of the C library and the signal
+// handlers have no other way to find the guard.
 thread_local Guard* guard_here = nullptr;
 
 class Guard final : public testing::DeterminismGuard {
@@ -200,13 +201,13 @@ class Guard final : public testing::DeterminismGuard {
 
   bool forbids_clock() const { return !options_.allows_clock; }
 
-  // On the run's thread: does not return if the code may not do that.
+  // Runs on the run's thread, and does not return if `escape` is forbidden.
   void refuse(Escape escape) {
     if (const char* const text = objection_to(escape, options_)) stop(text, 0);
   }
 
-  // On the run's thread.  An exception is passed on from its fiber before anything notices that it
-  // is not caught, so its stack has to be recorded here.
+  // Runs on the run's thread.  An exception leaves its fiber before it turns out to be uncaught, so
+  // its stack has to be recorded when it is thrown.
   void on_throw(const std::type_info* type) {
     if (*type == typeid(Cancelled)) return;
     thrown_type_ = type;
@@ -216,7 +217,7 @@ class Guard final : public testing::DeterminismGuard {
  private:
   enum class State : std::uint8_t { kRunning, kStopped, kEnded };
 
-  // What the watching thread remembers of the present step.
+  // The watching thread remembers this about the current step.
   struct Step {
     std::uint64_t number = 0;
     std::int64_t began_ns = 0;
@@ -239,11 +240,11 @@ class Guard final : public testing::DeterminismGuard {
   const GuardOptions options_;
   const std::function<void()>* run_ = nullptr;
   pthread_t thread_{};
-  // Wakes the watching thread.
+  // This eventfd wakes the watching thread.
   int wake_ = -1;
   std::terminate_handler terminate_before_ = nullptr;
 
-  // Written by the run's thread.
+  // The run's thread writes the following fields.
   std::atomic<State> state_ = State::kRunning;
   std::atomic<pid_t> thread_id_ = 0;
   std::atomic<int> listener_ = -1;
@@ -253,13 +254,13 @@ class Guard final : public testing::DeterminismGuard {
   const std::type_info* thrown_type_ = nullptr;
   Stack thrown_at_;
   bool is_uncaught_ = false;
-  // Valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
+  // These fields are valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
   std::string_view stop_text_;
   std::string last_words_;
   Stack stopped_at_;
   int signal_ = 0;
 
-  // Written by the watching thread, before it sends kStopSignal.
+  // The watching thread writes these fields before it sends kStopSignal.
   std::atomic<const char*> objection_ = nullptr;
   std::string_view refused_call_;
 };
@@ -325,7 +326,7 @@ void Guard::on_terminate() {
 // --- the watching thread
 
 void Guard::watch(const std::function<void()>& run) {
-  // Loads the code that unwinds stacks, which a signal handler could not do.
+  // The first stack trace loads the unwinder, which a signal handler could not do.
   this_stack();
   std::array<struct sigaction, kHandledSignals.size()> before{};
 
@@ -335,7 +336,7 @@ void Guard::watch(const std::function<void()>& run) {
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
   for (std::size_t i = 0; i < before.size(); ++i) {
     ::sigaction(kHandledSignals[i], nullptr, &before[i]);
-    // A sanitizer says more about a fault.
+    // A sanitizer's handler stays in place, because it says more about a fault.
     if (before[i].sa_handler == SIG_DFL || kHandledSignals[i] == kStopSignal)
       ::sigaction(kHandledSignals[i], &action, nullptr);
   }
@@ -345,7 +346,8 @@ void Guard::watch(const std::function<void()>& run) {
   HOLDFAST_CHECK(wake_ >= 0, errno);
   start_thread();
   supervise();
-  // Nobody answers any more, so a held call of the ending thread must fail.
+  // The watching thread no longer answers held system calls.  Closing the listener makes them fail,
+  // so that the run's thread can end.
   if (listener_ >= 0) ::close(listener_);
   ::pthread_join(thread_, nullptr);
   ::close(wake_);
@@ -354,7 +356,8 @@ void Guard::watch(const std::function<void()>& run) {
     ::sigaction(kHandledSignals[i], &before[i], nullptr);
 }
 
-// Checks and protocols run on the thread's own stack, which is like that of a fiber.
+// Checks and protocols run on the thread's own stack, so it gets the size and the guard of a
+// fiber's stack.
 void Guard::start_thread() {
   pthread_attr_t attributes;
   ::pthread_attr_init(&attributes);
@@ -431,7 +434,8 @@ void Guard::report(std::string_view text) const {
   if (options_.crash_text && refused_call_ != "clone") {
     // The text needs memory, and the stopped thread may hold a lock of the allocator.
     ::alarm(10);
-    // A loop or a recursion is stopped at another place each time.
+    // A loop or a recursion is stopped at another address each time, so its report names no
+    // address.
     const bool has_place = signal_ != 0 && text != real::kStackOverflowText;
     say(options_.crash_text(has_place ? place_of_signal(stopped_at_) : "guard"));
   }
@@ -444,7 +448,7 @@ void Guard::report(std::string_view text) const {
 
 // --- functions of the C and C++ libraries
 
-// The definition that ours hides: a sanitizer's, or the library's.
+// Returns the definition of `name` that this file hides: a sanitizer's, or else the library's.
 void* hidden(const char* name) {
   std::array<char, 64> intercepted{};
   std::snprintf(intercepted.data(), intercepted.size(), "__interceptor_%s", name);

@@ -16,7 +16,7 @@ constexpr const char* kNumbering = "numbering";
 // More calls of one kind have thousands of orders.
 constexpr unsigned kRenumberedMax = 6;
 
-// By their texts, such as "append=2+1".
+// The key of an order is its text, such as "append=2+1".
 using CallOrders = std::map<std::string, std::vector<unsigned>>;
 
 CallOrders call_orders(const ExploreModel& model, std::size_t kind) {

@@ -51,7 +51,7 @@ Result with(const Definition& simulation, const Body& body) {
   return body(*made->front(), subjects);
 }
 
-// Changes `number` if the variable is set; returns what is wrong with it, or nothing.
+// Sets `number` if the environment variable is set.  Returns an error message, or an empty string.
 std::string read_variable(const char* name, std::uint64_t* number) {
   const char* const text = std::getenv(name);
   if (text == nullptr || *text == '\0') return "";
@@ -73,7 +73,7 @@ Result play_plan(const RunPlan& plan, const std::optional<scenarios::Recording>&
   return {.passed = true, .text = "passed\n" + compared};
 }
 
-// Shrinks a failed seed, and writes it down.
+// Shrinks the run of a failed seed, and writes its plan file and its page.
 Result explain(const tools::Choice& choice, const SeedRecord& record) {
   const std::string_view name = choice.scenario->name;
   const RunPlan plan = *tools::plan_of(choice, record.seed);
@@ -132,7 +132,7 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
   return tally;
 }
 
-// The result of seeds of which none has failed.
+// Returns the result for a range of seeds in which no seed has failed.
 Result sum_up(const Tally& tally) {
   const tools::Summary& account = tally.account;
   const std::vector<std::string> untested = calls_without_success(account);
@@ -148,7 +148,7 @@ Result sum_up(const Tally& tally) {
           .text = tools::printable(text)};
 }
 
-// The simulation that a file is of; empty: it does not say.
+// Returns the name of the simulation in a plan file, or an empty string if the file names none.
 std::string simulation_in(const std::string& text) {
   constexpr std::string_view kLine = "scenario name ";
   for (const std::string& line : tools::split_lines(text)) {
@@ -166,7 +166,7 @@ std::ostream& operator<<(std::ostream& out, const Result& result) {
 
 Result play_seeds(const Definition& simulation, std::uint64_t seeds) {
   if (const char* const file = std::getenv("HOLDFAST_REPLAY"); file != nullptr && *file != '\0') {
-    // The program's other simulations run as always.
+    // Only the simulation that the file names replays it.  The others play their seeds as usual.
     const std::string owner =
         simulation_in(tools::read_text(file, tools::kPlanBytesMax).value_or(""));
     if (owner.empty() || owner == simulation.name) return play_file(simulation, file);

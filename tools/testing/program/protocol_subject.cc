@@ -23,7 +23,7 @@ using scenarios::RunPlan;
 
 constexpr std::string_view kReference = "docs/test/protocols.md";
 
-// Tells a guard about each event of the world.
+// This sink tells the guard about each event, so that the guard knows when a step has ended.
 class GuardedEvents final : public sim::EventSink {
  public:
   GuardedEvents(testing::DeterminismGuard& guard, sim::EventSink* next)
@@ -41,7 +41,7 @@ class GuardedEvents final : public sim::EventSink {
 };
 
 std::string timeline_text(const user::RunSummary& summary) {
-  // A pool keeps only the end of what a dying process prints.
+  // Long lines are cut, because a Pool keeps only the end of what a dying process prints.
   constexpr std::size_t kColumnsMax = 280;
   std::string text;
   for (const std::string& line : timeline_of(summary))
@@ -70,7 +70,8 @@ std::vector<scenarios::ObservationCount> observations_of(
   for (const auto& [name, times] : reported)
     if (times > 0 || required.contains(name))
       counts.push_back({name, times, times > 0, required.contains(name)});
-  // Judges that only hear of requests and crashes cannot object to anything that a node does.
+  // Judges that see only requests and crashes cannot find a mistake of a node, so the nodes must
+  // emit at least one observation.
   if (protocol.timeout && protocol.calls.empty() && required.empty()) {
     scenarios::ObservationCount any{
         .name = "anything", .runs = !counts.empty(), .is_required = true};

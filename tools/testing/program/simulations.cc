@@ -12,7 +12,7 @@
 namespace holdfast::tools {
 namespace {
 
-// Release 0.2.0 accepted such checks, so they are no error.
+// Release 0.2.0 accepted checks without the calls that they examine, so this is only a warning.
 void warn_of_unmet_needs(const testing::Definition& definition) {
   static std::set<std::string> printed;
   for (const testing::Check& check : definition.checks) {

@@ -23,18 +23,20 @@ namespace {
 
 constexpr int kFramesMax = Stack().frames.size();
 constexpr int kLinesMax = 8;
-// This leaves room for the caller of a library.
+// A library gets fewer lines, so that its caller in the user's code is still shown.
 constexpr int kLibraryLinesMax = 5;
 constexpr std::string_view kProgram = "program";
 
-// The way to stack_text() does not allocate: the thread of the run may have stopped inside malloc.
+// stack_text() and its helpers must not allocate, because the run's thread may have stopped inside
+// malloc.
 using Word = std::array<char, 32>;
 
 struct Place {
-  // The name of a shared library, or kProgram.  Empty for an address outside all code.
+  // This is the name of a shared library, or kProgram.  It is empty for an address outside all
+  // code.
   std::string_view file;
   std::uintptr_t offset = 0;
-  // Null if the function is not exported.
+  // This is null if the function is not exported.
   const char* function = nullptr;
 
   bool is_of_system() const {
@@ -90,7 +92,8 @@ bool is_of_user(std::string_view line) {
   return std::ranges::none_of(kOthers, has);
 }
 
-// Removes the lines of one address from the output of addr2line, and visits those of the user.
+// Removes the lines of one address from the output of addr2line, and visits the lines that are in
+// the user's code.
 template <typename Visit>
 void take_lines(std::string_view& text, const Visit& visit) {
   constexpr std::string_view kInlined = " (inlined by) ";
@@ -130,7 +133,7 @@ std::string_view output_of(const char* const* arguments, char* buffer, std::size
   return {buffer, size};
 }
 
-// Returns what addr2line says about those of the places that are in the program.
+// Returns the output of addr2line for the places that are in the executable itself.
 std::string_view source_lines(std::span<const Place> places) {
   Word program{};
   std::snprintf(program.data(), program.size(), "/proc/%d/exe", static_cast<int>(::getpid()));
@@ -170,7 +173,7 @@ std::string_view stack_text(const Stack& stack) {
   bool lacks_file = false;
   const auto show = [&](std::string_view line) {
     if (++shown > kLinesMax && has_lines) return;
-    // The names of templates run to several lines.
+    // Names are cut, because the name of a template can fill several lines.
     constexpr std::size_t kNameMax = 80;
     const std::size_t name = std::min(line.rfind(" at "), line.size());
     lacks_file = name == line.size() && (lacks_file || shown == 1);
@@ -207,7 +210,8 @@ std::string place_of(const void* address) {
 std::string place_of_signal(const Stack& stack) {
   const auto is_of_system = [](void* frame) { return locate(frame).is_of_system(); };
   const auto end = stack.frames.begin() + stack.count;
-  // The handler returns into the C library.
+  // The signal handler returns into the C library, so the fault is in the first frame after that
+  // library's frames.
   const auto found =
       std::find_if_not(std::find_if(stack.frames.begin(), end, is_of_system), end, is_of_system);
   return found == end ? "unknown" : place_of(*found);

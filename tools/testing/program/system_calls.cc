@@ -50,7 +50,7 @@ constexpr Rule kRules[] = {
     {SYS_kill, kSignal}, {SYS_tkill, kSignal}, {SYS_tgkill, kSignal},
     {SYS_exit_group, kExit},
 #ifdef __x86_64__
-    // Newer processors have only the calls above.
+    // Other architectures have only the system calls above.
     {SYS_alarm, kClock}, {SYS_time, kClock},
     {SYS_poll, kSleep}, {SYS_select, kSleep}, {SYS_epoll_wait, kSleep},
     {SYS_fork, kProcess}, {SYS_vfork, kProcess},
@@ -60,8 +60,8 @@ constexpr Rule kRules[] = {
 #endif
 };
 
-// These change only the process itself, read, or use a descriptor that the test program has given
-// to the code.  If one of them blocks, wait_of() shows it.
+// These calls change only the process itself, read, or use a descriptor that the test program has
+// given to the code.  If one of them blocks, wait_of() shows it.
 constexpr int kHarmless[] = {
     SYS_futex, SYS_mmap, SYS_munmap, SYS_mprotect, SYS_madvise, SYS_mremap, SYS_brk, SYS_mincore,
     SYS_mlock, SYS_munlock, SYS_membarrier, SYS_memfd_create,
@@ -87,7 +87,8 @@ bool is_random_device(int file) {
          (status.st_rdev == makedev(1, 8) || status.st_rdev == makedev(1, 9));
 }
 
-// The first field of a struct that a system call of this process takes by its address.
+// Returns the first field of a struct whose address is an argument of a system call of this
+// process.
 std::uint64_t flags_at(std::uint64_t address) {
   // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes arguments as numbers
   return address == 0 ? 0 : *reinterpret_cast<const std::uint64_t*>(address);
@@ -193,7 +194,8 @@ void deny_call(int listener, const HeldCall& call) {
 
 Wait wait_of(pid_t thread) {
   std::array<char, 128> buffer{};
-  // The state follows the name.  S is a sleep that only an event ends; a starved thread has R.
+  // In /proc, the thread's state follows its name.  S is a sleep that only an event ends; a starved
+  // thread has R.
   if (read_about(thread, "stat", buffer).find(") S ") == std::string_view::npos) return Wait::kNone;
   const std::string_view call = read_about(thread, "syscall", buffer);
   const auto is = [&](int number) { return call.starts_with(std::to_string(number) + ' '); };

@@ -101,7 +101,8 @@ void Callers::retry(OpenCall& open, NodeId hint) {
 void Callers::on_reply(NodeId node, const Call& call, std::optional<NodeId> elsewhere) {
   const auto found = open_.find(call.number);
   if (found == open_.end() || found->second.call.member != node) return;
-  // A call that is never answered could not tell the checks its new input.
+  // A process may not change the input, because the checks would never learn the new input of a
+  // call that gets no answer.
   if (call.input != found->second.call.input)
     throw std::invalid_argument(
         "the answer has another `input` than its call; leave that field as it is, and change a "
@@ -114,7 +115,8 @@ void Callers::on_reply(NodeId node, const Call& call, std::optional<NodeId> else
         open.call.output = output;
         end(open, outcome);
       };
-  // The run's fingerprint covers the times of events, and in this way also the answers.
+  // The run's fingerprint covers the times of events, so a delay that depends on the output makes
+  // it cover the answers too.
   const auto mark =
       Duration::nanoseconds(static_cast<std::int64_t>(hash_bytes(call.output) % 1000));
   world_.at(world_.now() + latency(found->second) + mark, during_attempt(found->second, arrive));
@@ -186,7 +188,7 @@ std::optional<Violation> Callers::unfinished() const {
     violation.text +=
         ".\nIt never has.  Do the nodes start and stay up, and is its `outcome` set to kOk?";
   }
-  // The trouble began with the first call of this kind after the last one that succeeded.
+  // The violation names the first call of this kind after the last one that succeeded.
   for (const Call& call : recorder_.history()) {
     if (call.name != stuck.kind->name) continue;
     if (violation.calls.empty()) violation.calls = {call.number};

@@ -1,4 +1,5 @@
-// Tests of what a protocol can use beyond requests: calls, timers, roles, links and a time scale.
+// These tests cover what a protocol can use beyond requests: calls, timers, roles, links and a time
+// scale.
 
 #include <algorithm>
 #include <string>
@@ -138,7 +139,7 @@ TEST(ProtocolCalls, ATimelineKeepsWhatTheViolationNamesAndFoldsHeartbeats) {
 
 TEST(ProtocolLinks, OnlyOrderedOnesKeepTheOrder) {
   Protocol protocol = keeper();
-  // A sender that starts again would count from 1.
+  // Crashes and disk errors are left out, because a restarted sender would count from 1 again.
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue)
     if (kind.fault_class == sim::FaultClass::kCrashes ||
         kind.fault_class == sim::FaultClass::kDisks)

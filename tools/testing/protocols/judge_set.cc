@@ -45,7 +45,7 @@ Observation observation_of(NodeId node, std::string_view text) {
   return observation;
 }
 
-// One judge's part, while it hears one observation.
+// This is one judge's part of the memory, for the time in which the judge checks one observation.
 class JudgeSet::Memory final : public JudgeMemory {
  public:
   Memory(JudgeSet& judge_set, const ProtocolJudge& judge, std::uint64_t event)
@@ -67,7 +67,8 @@ class JudgeSet::Memory final : public JudgeMemory {
     if (value == 0) entries_.erase(key);
   }
 
-  // " ('acknowledged' was set at #12)"
+  // Returns a text such as " ('acknowledged' was set at #12)" for the numbers that the judge has
+  // read.
   std::string claims() const {
     std::string text;
     for (const auto& [name, event] : read_)

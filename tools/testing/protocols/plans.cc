@@ -100,7 +100,7 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
                           &world.disk.bulk.spread}) {
     if (protocol.timeout || !protocol.calls.empty()) *delay = *delay / 4;
   }
-  // Nothing is known of the protocol's quorums.
+  // The protocol's quorums are unknown, so they cannot limit how many nodes fail at once.
   world.down_max = sim::WorldOptions().down_max;
   world.broken_disks_max = protocol.nodes;
   if (protocol.roles.empty()) world.schedule.role_ppm = 0;

@@ -161,7 +161,7 @@ void ProcessAdapter::save(std::string bytes) {
 }
 
 void ProcessAdapter::save_and_wait(const std::string& bytes) {
-  // The output up to this mark waits only for the earlier saves.
+  // An empty entry marks the end of the output that waits only for the earlier saves.
   if (blocking_saves_++ > 0) outputs_.emplace_back();
   begin_save({.bytes = bytes, .blocks = true});
 }
@@ -281,7 +281,8 @@ void ProcessAdapter::send(NodeId to, Frame frame) {
 
 void ProcessAdapter::submit(Lane lane, Job job, Done done) {
   if (host_.files() == nullptr) throw std::logic_error(kNotModelled);
-  // A job may run on a stack of its own, so what it throws is thrown again in the step after it.
+  // A job may run on a stack of its own, so its exception is thrown again in the step after the
+  // job.
   const auto thrown = std::make_shared<std::optional<std::string>>();
   outer_.disk.submit(
       lane,

@@ -13,7 +13,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// Counts requests on its disk.  `deed` is what else it does at each.
+// This process counts requests on its disk, and calls `deed` for each request.
 class Counter final : public ProtocolProcess {
  public:
   using Deed = std::function<void(NodeContext&, std::int64_t count)>;
@@ -79,7 +79,7 @@ std::optional<Violation> first_violation(const Protocol& protocol, std::uint64_t
   return std::nullopt;
 }
 
-// Of a shortest schedule.
+// Returns the violation of a shortest failing schedule, or nullopt if all schedules pass.
 std::optional<Violation> explored_violation(const Protocol& protocol) {
   const explore::Explored found = explore_model(model_of({protocol}), {}, {.states = 100'000});
   if (found.result.ending != explore::Ending::kViolation) {

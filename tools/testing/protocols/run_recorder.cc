@@ -171,7 +171,7 @@ void RunRecorder::on_event(const sim::TraceEvent& event) {
 
 void RunRecorder::on_life(const sim::LifeNote& note) {
   using Moment = sim::LifeMoment;
-  // The end of the process follows.
+  // A stop needs no line, because the note about the end of the process follows.
   if (note.moment == Moment::kStopped) return;
   if (is_watched()) watcher_->on_life(note);
   if (tells_) {

@@ -13,13 +13,13 @@ namespace {
 
 using explore::Kind;
 
-// The audit tries that two histories with one digest go on alike.
+// The audit checks that two histories with the same digest behave alike afterwards.
 constexpr explore::ExecutionOptions kTerms{
     .disks = explore::Disks::kSlow, .identity = explore::Identity::kState, .audit = true};
-// A process does not say which frames it will never need.
+// Dead frames are kept, because a process does not say which frames it will never need.
 constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries = true};
 
-// One life of a node in the checker, whose disk is the bytes that were saved last.
+// A Player is one boot of a node in the checker.  Its disk holds the bytes that were saved last.
 class Player final : public explore::Actor, private ProcessHost {
  public:
   Player(const Variant& variant,

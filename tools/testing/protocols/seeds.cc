@@ -26,7 +26,7 @@ constexpr const char* kFolder = "/station";
 constexpr const char* kFile = "/station/saved";
 constexpr const char* kNewFile = "/station/saved.new";
 
-// These return an errno, or 0.
+// read_saved() and write_saved() return an errno, or 0.
 int read_saved(Files& files, std::string& bytes) {
   if (!files.exists(kFolder)) {
     if (const int error = files.make_directory(kFolder)) return error;
@@ -69,7 +69,8 @@ class FrameOrder {
   }
 
  private:
-  // As the deleter of a pointer to the bytes, this travels with them.
+  // A Number is the deleter of the frame's shared pointer, so it travels with the bytes without
+  // changing them.
   struct Number {
     Frame bytes;
     NodeId from;
@@ -104,7 +105,7 @@ void note_losses(const sim::FileSystemImage& before,
       note(fmt::format("has {} again, whose removal was not synced", path));
 }
 
-// What the processes of a run share.
+// All processes of a run share these objects.
 struct Surroundings {
   const Variant& variant;
   sim::World& world;
@@ -113,7 +114,7 @@ struct Surroundings {
   FrameOrder& order;
 };
 
-// One life of a node in the world.
+// A Life is one boot of a node in the simulated world.
 class Life final : public Process, private ProcessHost, private Network {
  public:
   Life(const Surroundings& run, NodeId id, const Ports& ports, Files& files)
@@ -170,7 +171,7 @@ class Life final : public Process, private ProcessHost, private Network {
   const Ports& ports_;
   Files& files_;
   std::string found_;
-  // After the first, nothing more is written.
+  // This is the first error of the disk.  Nothing is written after it.
   int error_ = 0;
   ProcessAdapter process_adapter_;
 };
@@ -298,7 +299,7 @@ class Run final : private sim::NodeFactory {
     return life;
   }
 
-  // The copy is only for a timeline or a trace.
+  // Copying the disk is slow, and only a timeline or a trace needs the copy.
   void power_failed(NodeId id) override {
     if (!variant_.has_saves && (run_recorder_.wants_frames() || hooks_.watcher != nullptr))
       files_at_crash_[id] = world_.disk(id).snapshot();
@@ -328,13 +329,13 @@ class Run final : private sim::NodeFactory {
   RunRecorder& run_recorder_;
   Callers callers_;
   FrameOrder order_;
-  // Of each node the last; valid while the node is up.
+  // This has the latest boot of each node.  A pointer is valid only while its node is up.
   std::map<NodeId, Life*> lives_;
   std::map<std::string, std::int64_t> requests_;
   std::map<NodeId, sim::FileSystemImage> files_at_crash_;
   int wipes_ = 0;
   bool is_over_ = false;
-  // Last: its destruction ends the processes.
+  // The world is declared last, because its destructor ends processes that use the other fields.
   sim::World world_;
 };
 

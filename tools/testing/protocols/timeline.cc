@@ -14,7 +14,7 @@ namespace holdfast::testing::user {
 namespace {
 
 constexpr std::size_t kLinesMax = 40;
-// The number of steps by which causes are followed back.
+// The timeline follows the causes of a named event back by this number of steps.
 constexpr std::size_t kCauseSteps = 3;
 
 enum class Topic : std::uint8_t {
@@ -50,7 +50,7 @@ Topic topic_of(const StoryLine& line) {
   return line.what == "crashed" || line.what == "wiped" ? Topic::kCrash : Topic::kObservation;
 }
 
-// Returns true if `earlier` began what `line` completes: a frame's way, or a save.
+// Returns true if `earlier` began what `line` completes: the delivery of a frame, or a save.
 bool begins(const StoryLine& earlier, const StoryLine& line) {
   if (earlier.node != line.node) return false;
   const auto* sent = std::get_if<StoryLine::FrameAt>(&earlier.detail);

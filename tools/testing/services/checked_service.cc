@@ -56,7 +56,8 @@ CheckedService::CheckedService(const ServiceDefinition& service, const Observer&
       served_(service.type.make()),
       model_(service.type.make()) {}
 
-// Returns null, and objects, if restore() does not even give the same saved state.
+// Returns a new object that is restored from the model.  Reports a violation and returns null if
+// restore() throws, or if the copy saves another state.
 std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
   const SavedValues saved = saved_of(*model_);
   std::unique_ptr<ServiceObject> copy = service_.type.make();
@@ -70,7 +71,8 @@ std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
   return differ(kRestores, how, {"", saved}, {"", saved_of(*copy)}) ? nullptr : std::move(copy);
 }
 
-// `how` names the two objects.
+// Reports a violation of `property` if the effects differ.  `how` names the two objects in the
+// text.
 bool CheckedService::differ(std::string_view property,
                             const std::string& how,
                             const Effect& one,
@@ -96,8 +98,9 @@ std::uint64_t CheckedService::last_time() const {
   return commands_.empty() ? kInventedStartMs - 1 : commands_.back().time_ms;
 }
 
-// A day later, everything is due.  But a command that is on its way may renew a lease, and wins
-// that race only against a tick at the lease's very end: the first time that submits as much.
+// A tick one day after the last command finds everything due.  But a command in flight may renew a
+// lease, and wins that race only against a tick at the very end of the lease.  In that case the
+// tick gets the earliest time at which it submits as many commands as a day later.
 std::uint64_t CheckedService::invented_time_of_tick() const {
   std::uint64_t early = last_time();
   std::uint64_t due = early + kDayMs;
@@ -112,7 +115,8 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
   return due;
 }
 
-// A field that only conditions look at shows in no answer if save() leaves it out.
+// The conditions also run on a restored copy, because no answer shows that save() leaves out a
+// field which only they read.
 void CheckedService::check_conditions(const ServiceObject* restored) const {
   const AppliedCommand& last = commands_.back();
   for (const ServiceDefinition::Condition& condition : service_.conditions) {
@@ -182,7 +186,8 @@ std::string CheckedService::apply(const Command& command) {
              served);
   applied.answer = served.answer;
   commands_.push_back(std::move(applied));
-  // Finds a fault of restore() with the command that shows it, and not only with the next one.
+  // A fresh copy reveals a mistake in restore() at the command that causes it, not only at the
+  // next.
   check_conditions(is_wrong ? nullptr : copy_of_model().get());
   if (observer_.applied) observer_.applied(commands_);
   return Tagged{commands_.size(), 0, served.answer}.encode();
@@ -209,7 +214,8 @@ std::string CheckedService::query(std::string_view question) const {
   return Tagged{commands_.size(), 0, answer}.encode();
 }
 
-// A field that only tick() reads shows in no answer if restore() does not rebuild it.
+// Ticks are compared too, because no answer shows that restore() fails to rebuild a field which
+// only tick() reads.
 void CheckedService::compare_ticks(const Leader& served) const {
   const Leader expected = tick_of(*model_, served.time_ms());
   const auto agrees = [&](std::string_view property, std::string_view other, const Leader& its) {

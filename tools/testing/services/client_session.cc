@@ -13,11 +13,12 @@ using protocol_client::ErrorKind;
 using scenarios::Certificate;
 
 constexpr Duration kRetryPause = Duration::milliseconds(50);
-// A client that polls or sleeps is ended after this many requests, or this long, after the faults.
+// After the faults, a client is ended at these limits, so that one that polls or sleeps cannot keep
+// the run going.
 constexpr std::uint64_t kLateRequestsMax = 20;
 constexpr Duration kLateSleepMax = Duration::seconds(120);
 
-// Another attempt would get the same error.
+// Returns true if another attempt would get the same error.
 bool is_final(const protocol_client::Failed& failed) {
   return failed.kind == ErrorKind::kBadRequest || failed.kind == ErrorKind::kTooLarge;
 }
@@ -112,7 +113,8 @@ Tagged ClientSession::send(Tagged command, const std::string& text) {
   const std::string_view name = command.first == 0 ? "" : "submit";
   begin_request("submit", text);
   const Position after{records_.commands.empty() ? 0 : records_.commands.back().position};
-  // The library numbers the commands of the other clients itself.
+  // Half of the clients choose their own keys.  The client library numbers the commands of the
+  // rest.
   const bool has_own_keys = arg_ % 2 == 0;
   Answer answer;
   for (bool is_new = true;; calls_.machine().scheduler.sleep_for(kRetryPause)) {
@@ -171,7 +173,7 @@ void ClientSession::check_answer(const Tagged& command, const protocol_client::A
   calls_.host().notebook.acknowledged(answered.position);
 }
 
-// As if the network had held a copy of the request back.
+// Sends an answered command again later, as if the network had held back a copy of the request.
 void ClientSession::repeat_late(const Tagged& command,
                                 Position after,
                                 protocol_client::Answered first) {

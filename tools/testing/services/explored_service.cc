@@ -1,4 +1,4 @@
-// A service for the model checker: a state machine whose calls are the user's clients.  A client
+// For the model checker, a service is a state machine whose calls are the user's clients.  A client
 // runs on the member that gets the call, so all its requests go to that member.  It pauses between
 // two requests, so that each of them is an event of its own.
 
@@ -106,7 +106,8 @@ class ExploredSession final : public Session {
     saw(answer.first - 1);
     saw(answer.first);
     note("submit", command, answer);
-    // Two attempts that went on side by side would not behave like one client.
+    // A retry ends after its first command, because two attempts that went on side by side would
+    // not behave like one client.
     if (!call_.is_retry) return answer.bytes;
     finish();
     throw ClientEnd{};
@@ -125,7 +126,7 @@ class ExploredSession final : public Session {
     return answer.bytes;
   }
 
-  // A linearizable query that does not reach the user's class.
+  // Makes a linearizable query that does not reach the user's class.
   void read() { saw(ask(0, "", protocol_client::Consistency::kLinearizable).first); }
 
   void sleep_for(Duration) override {}
@@ -166,7 +167,7 @@ class ExploredSession final : public Session {
     return answer;
   }
 
-  // Returns the deadline.
+  // Pauses the client unless this is its first request, and returns the request's deadline.
   Instant begin_request() {
     if (++requests_ > kExploredRequestsMax) throw ClientEnd{};
     if (requests_ > 1) pause_();
@@ -200,7 +201,8 @@ class ExploredSession final : public Session {
   std::uint64_t sequence_ = 0;
   std::uint64_t requests_ = 0;
   std::uint64_t draws_ = 0;
-  // The numbers of commands before this client's first request and after its last one.
+  // These are the numbers of applied commands before this client's first request and after its
+  // last.
   std::optional<std::pair<std::uint64_t, std::uint64_t>> seen_;
 };
 

@@ -26,7 +26,8 @@ constexpr std::string_view kWholeBackups = "backups_restore";
 constexpr Duration kLook = Duration::milliseconds(50);
 // After the faults, no request and no compaction may take longer.
 constexpr Duration kAnswerMax = Duration::seconds(30);
-// Numbers of the members' calls of the log, apart from those of the clients' machine.
+// The members' calls of the log are numbered from here, to keep them apart from the calls of the
+// clients' machine.
 constexpr std::uint64_t kFirstLogCall = 1'000'000;
 
 protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings& drawn) {
@@ -42,7 +43,8 @@ protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings
   return settings;
 }
 
-// True if a mark is followed by its end.  The library's own restore checks the pieces.
+// Returns true if the entries have the end record of a snapshot that starts at `begin` or later.
+// The library's own restore checks the pieces in between.
 bool has_snapshot(const std::vector<protocol_client::ReadEntry>& entries, Position begin) {
   return std::ranges::any_of(entries, [&](const protocol_client::ReadEntry& entry) {
     const auto record = protocol_service::decode_service_record(*entry.bytes);
@@ -122,12 +124,13 @@ class ServiceRun final : public HostedRun {
   const protocol_service::ReplicatorSettings settings_;
   const CheckedService::Observer observer_;
   std::optional<ClientRecords> records_;
-  // The lines of the operator's commands in the story, by their numbers.
+  // This maps the number of each command of the operator to its line in the timeline.
   std::map<std::uint64_t, std::size_t> commands_;
   std::uint64_t running_ = 0;
-  // The client whose request the user's class has got last.
+  // This is the client whose request the user's class has received last.
   std::uint64_t served_client_ = 0;
-  // After the faults: when a client last ran, and whether the last requests have succeeded.
+  // After the faults, these record when a client last ran, and whether the test's own requests have
+  // succeeded.
   Instant waits_since_;
   bool has_probed_ = false;
   bool is_over_ = false;
@@ -199,7 +202,8 @@ void ServiceRun::perform(const scenarios::Operation& operation) {
   const auto kind =
       std::ranges::find(service_.clients, operation.call, &ServiceDefinition::Client::name);
   start_client(kind->name, operation, [this, kind](ClientSession& session) {
-    // A client that is ended stays among those whose outcome is unknown.
+    // A client counts as unknown until its function returns, so a client that is ended early stays
+    // so.
     records_->count(kind->name, Outcome::kUnknown);
     const std::optional<std::string> error = run_client([&] {
       kind->body(session);
@@ -232,7 +236,8 @@ void ServiceRun::compact() {
   });
 }
 
-// If this removes what the service needs, a machine that starts later finds no snapshot.
+// The members must refuse a truncation that removes the latest snapshot.  Otherwise a member that
+// starts later cannot restore, and the run fails.
 void ServiceRun::truncate(ClientCalls& calls, const scenarios::Operation& operation) {
   const Position to = calls.first_of_last(operation.arg);
   const std::uint64_t op = calls.asked(fmt::format("holdfast truncate {}", to.value));
@@ -356,7 +361,7 @@ void ServiceRun::finish() {
 
 std::vector<scenarios::CallCount> ServiceRun::call_counts() const {
   std::map<std::string, scenarios::CallCount> counts = records_->counts;
-  // These must succeed in some run, whether or not this run has tried them.
+  // These calls must succeed in some run, so they get a row even if this run has not tried them.
   for (const ServiceDefinition::Client& client : service_.clients)
     counts.try_emplace(client.name);
   counts.try_emplace("submit");

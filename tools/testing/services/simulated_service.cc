@@ -13,7 +13,7 @@
 namespace holdfast::testing {
 namespace {
 
-// The operator's commands, each with the share of runs that have it, in percent.
+// Each command of the operator is listed with the percentage of runs that have it.
 constexpr std::pair<scenarios::OperationKind, std::int64_t> kOperatorCommands[] = {
     {scenarios::OperationKind::kMemberAdd, 40},
     {scenarios::OperationKind::kMemberReplace, 60},
@@ -79,7 +79,8 @@ scenarios::RunPlan SimulatedService::quiet_plan() const {
   plan.world.nodes = 4;
   plan.world.quorum = 3;
   plan.cluster.clients.on = 1;
-  // The members' limit in production.  If a queue cannot hold a command, they drop most frames.
+  // The queues get the limit of production, because members drop most frames if a queue cannot hold
+  // a command.
   plan.cluster.clients.queue_bytes_max =
       static_cast<std::int64_t>(protocol_link::NetworkOptions().limits.queue_bytes_max);
   plan.cluster.first_format = kFormat3;

@@ -15,7 +15,8 @@ void add_once(std::vector<T>& all, T one) {
 
 }  // namespace
 
-// Files are numbered in the order in which they are first named, so that the past leaves no trace.
+// Files are numbered in the order in which they are first named, so that equal folders have equal
+// bytes whatever their histories.
 std::string Folder::bytes() const {
   std::string bytes;
   if (!exists()) return bytes;
@@ -123,7 +124,7 @@ void Folder::sync(File file) {
   files_[file].erase(files_[file].begin(), files_[file].end() - 1);
 }
 
-// Counts through the contents of all files, from the newest back.
+// Adds a folder for each combination of the files' possible contents, beginning with the newest.
 void Folder::add_survivors(const Names& names,
                            std::size_t most,
                            std::vector<std::string>& all) const {

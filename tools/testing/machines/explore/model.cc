@@ -17,7 +17,8 @@ explore::Code code_of(const Setup& setup, bool narrates) {
   return {node_factory, std::make_shared<Oracle>(setup, *node_factory)};
 }
 
-// Until no frame is in flight, and no job or client waits.  False: that does not come about.
+// Runs the cluster until no frame is in flight, and no job or client waits.  Returns false if the
+// cluster never becomes idle.
 bool come_to_rest(ClusterSpace& space, const Setup& setup) {
   constexpr unsigned kRoundsMax = 200;
   std::vector<std::uint8_t> kinds = setup.resumes();
@@ -50,7 +51,7 @@ std::string play_script(const Setup& setup, ClusterSpace& space) {
     }
     rests = rests && come_to_rest(space, setup);
   }
-  // Ends the script, which a line that is not possible does not.
+  // An impossible command leaves the script open, so an empty list of commands has to end it.
   space.start_after({});
   return rests ? "" : "the machine starts disk jobs without end, and never becomes idle";
 }
@@ -63,7 +64,7 @@ explore::Model model_of(const Setup& setup) {
     const std::string problem = play_script(setup, space);
     explore::Transitions first;
     space.initial(first);
-    // A violation is the better reason for a script that does not get through.
+    // If a violation has stopped the script, the search reports the violation instead of `problem`.
     return space.violation(first.next(0)).empty() ? problem : "";
   };
   Setup only_script = setup;

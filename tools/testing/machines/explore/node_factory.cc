@@ -29,10 +29,10 @@ namespace {
 using explore::Image;
 using explore::Operation;
 
-// A step with more does not end.
+// A step that starts more disk jobs than this counts as endless.
 constexpr std::size_t kJobsInStepMax = 1000;
 
-// What is on a member's disk.
+// A member's disk holds the log and the folder of the user's state machine.
 struct Contents {
   Image log;
   std::string folder;
@@ -63,9 +63,9 @@ NodeOptions options_of(const Setup& setup, explore::Node node) {
   options.address = sim::SimNonVoterNetwork::address_of(options.self);
   options.membership = Membership(std::move(members));
   options.window = 4;
-  // No time has to pass between what a member fetches.
+  // Time passes only if the budget has alarms, so a member must not pause between two fetches.
   options.fetch_pause = Duration{};
-  // Its table is the most expensive part of a boot.
+  // The table of keys is small, because allocating it is the most expensive part of a boot.
   options.key_positions = 64;
   return options;
 }
@@ -104,7 +104,7 @@ class NodeFactory::Member final : public explore::Actor,
               callbacks(),
               &node_factory.stacks_),
         host_(node_, files_, std::string(FolderPort::kPath), definition_.make, this) {
-    // A count of the calls would tell states apart that are equal.
+    // All calls get the number 0, because a counter would make equal states look different.
     node_.log().record_calls([] { return std::uint64_t{0}; });
   }
 
@@ -167,7 +167,8 @@ class NodeFactory::Member final : public explore::Actor,
       hash.add(std::uint64_t{is_electing_});
       for (const auto& [number, turn] : paused_)
         hash.add(number);
-      // Without an elector the node's own name leaves it out, but a machine may ask for it.
+      // Without an elector, the node's hash leaves out the coordinator, but a state machine may
+      // read it.
       hash.add(node_.coordinator());
       trails_.on_surroundings([&] { return view(object); });
     });
@@ -192,7 +193,8 @@ class NodeFactory::Member final : public explore::Actor,
 
   bool hears() const override { return node_.is_open(); }
 
-  // A client may take a member for the coordinator that has ceased to be.
+  // A former coordinator still gets calls for the coordinator, because a client may not know that
+  // it has stepped down.
   explore::Kinds asks() const override {
     unsigned kinds = port_gate_.oldest() != nullptr ? explore::kinds_of(kJob) : 0;
     if (!node_.is_ready()) return static_cast<explore::Kinds>(kinds);
@@ -210,7 +212,7 @@ class NodeFactory::Member final : public explore::Actor,
 
   bool ended() const override { return has_stopped_ && !port_gate_.is_busy(); }
 
-  // The oldest bulk job may have come as far as to any of its changes.
+  // A crash may interrupt the oldest bulk job after any of its changes.
   std::vector<Image> survivors() const override {
     std::vector<Image> all;
     add_survivors(files_.folder(), {}, all);
@@ -224,12 +226,13 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
  private:
-  // The checker has no crash within a boot or an alarm, so their bulk jobs are always held.
+  // The checker cannot crash a member within a boot or an alarm, so the bulk jobs of these steps
+  // are always held for later events.
   static constexpr bool kNoCrashWithin = true;
 
   struct OpenCall {
     testing::Call call;
-    // What the oracle takes for its input.
+    // This is the call's input as it was last reported to the oracle.
     std::string told;
   };
 
@@ -244,7 +247,8 @@ class NodeFactory::Member final : public explore::Actor,
             .lost = [this](std::uint64_t, Failure) { host_.lost(); }};
   }
 
-  // A step of the checker begins.
+  // Begins a step of the checker.  `again` repeats the step when NodeFactory::instance() rebuilds
+  // this state machine for an invariant.
   template <typename Again>
   void begin(Again again, bool holds = false) {
     if (!definition_.invariants.empty()) steps_.emplace_back(std::move(again));
@@ -315,7 +319,8 @@ class NodeFactory::Member final : public explore::Actor,
     calls_.erase(open);
   }
 
-  // The fiber's trail stands for its stack.
+  // Suspends a client between two requests.  In the state's hash, the fiber's trail (trails.h)
+  // replaces the client's local variables.
   void pause(std::uint64_t number) {
     if (!setup_.slow_clients) return;
     Event turn(node_.scheduler());
@@ -337,7 +342,7 @@ class NodeFactory::Member final : public explore::Actor,
     paused_.extract(std::next(paused_.begin(), place)).mapped()->notify_all();
   }
 
-  // What the bodies of calls have done to them.
+  // Reports the open calls whose functions have changed their input, or have drawn a random number.
   void tell_calls() {
     for (auto& [call, told] : calls_) {
       if (call.draws > 0 && !setup_.seed) {
@@ -382,7 +387,7 @@ class NodeFactory::Member final : public explore::Actor,
     return hash.name();
   }
 
-  // What the user's code can see in a turn that begins now.
+  // Returns a hash of everything that the user's code can read when a fiber resumes now.
   StateName view(const StateName& object) const {
     const LogImage& log = node_.image();
     StateHash hash;
@@ -445,7 +450,8 @@ class NodeFactory::Member final : public explore::Actor,
 
   void add_survivors(const Folder& folder, const std::string& job, std::vector<Image>& all) const {
     std::vector<std::string> folders = folder.survivors(kSurvivorsMax);
-    // A process that is killed or stops loses nothing, and a later loss of power still can.
+    // A process that is killed or stops loses no unsynced change, but a later loss of power still
+    // can.  So the unsynced folder is a result too, if the budget allows a second fault.
     const explore::Budget& budget = setup_.bounds.budget;
     if (budget.crashes + budget.disk_errors > 1) folders.insert(folders.begin(), folder.bytes());
     for (const Image& log : store_->survivors()) {
@@ -477,25 +483,26 @@ class NodeFactory::Member final : public explore::Actor,
   const testing::Definition& definition_;
   const std::uint32_t life_;
   const Image image_;
-  // Of this life, if there are invariants.
+  // These are the steps since the boot.  They are recorded only if the simulation has invariants.
   std::vector<std::function<void(explore::NodeProcess&)>> steps_;
   bool is_leaving_ = false;
   bool has_stopped_ = false;
   bool is_electing_ = false;
-  // In which it has coordinated.
+  // This counts the elections that the member has won since its boot.
   std::uint64_t terms_ = 0;
-  // While the end of a bulk job runs: what that job was told.
+  // While the callback of a bulk job runs, this is a hash of the results of the job's file calls.
   StateName answers_;
   std::optional<testing::Applied> told_applied_;
   StateName told_instance_;
   std::list<OpenCall> calls_;
   const std::vector<std::uint8_t> resumes_ = setup_.resumes();
-  // The clients that are between two requests, by number, and what they wait for.
+  // This maps the number of each client that is between two requests to the event that resumes it.
   std::map<std::uint64_t, Event*> paused_;
   PortGate port_gate_;
   sim::SimNonVoterNetwork lines_;
   std::shared_ptr<scenarios::CheckedStore> store_;
-  // survivors() runs a job on it, and is the last thing that is asked of a life.
+  // The const survivors() runs a job on `files_`.  That is safe, because the checker calls nothing
+  // else on this object afterwards.
   mutable FolderPort files_;
   mutable Trails trails_;
   Node node_;

@@ -17,7 +17,8 @@ namespace {
 using explore::Observed;
 using explore::Seen;
 
-// The history of calls, without times.
+// The ledger is the history of calls.  It keeps their order but no times, so that more states
+// merge.
 class Ledger {
  public:
   explicit Ledger(std::string_view bytes) {
@@ -72,7 +73,7 @@ class Ledger {
   void answer(std::uint64_t number, std::uint64_t attempt, Outcome outcome, std::string output) {
     Row& row = rows_.at(number);
     if (attempt != row.attempt || outcome == Outcome::kUnknown) return;
-    // An earlier attempt may still have its effect.
+    // A failed attempt does not fail the call while an earlier attempt may still take effect.
     if (outcome == Outcome::kFailed && row.is_in_doubt) return;
     row.is_in_doubt = false;
     row.outcome = outcome;
@@ -101,7 +102,7 @@ class Ledger {
 
  private:
   struct Row {
-    // The last one.
+    // `attempt` and `member` describe the latest attempt of the call.
     std::uint64_t attempt = 0;
     std::uint64_t member = 0;
     bool is_in_doubt = false;
@@ -130,8 +131,9 @@ class Ledger {
   std::vector<Mark> order_;
 };
 
-// To the log's oracle every value is a client's own, and may be chosen once.  A machine may append
-// the same bytes again, so here a value is named together with its position.
+// The log's oracle assumes that every value is unique, and may be chosen only once.  A state
+// machine may append the same bytes again, so this function mixes the position into each value's
+// digest.
 std::optional<Seen> for_the_log(const Seen& seen) {
   const auto placed = [&](std::size_t position, std::size_t digest) {
     Seen copy = seen;
@@ -158,7 +160,7 @@ std::optional<Seen> for_the_log(const Seen& seen) {
   }
 }
 
-// Whether the member went down with it.
+// Returns true if the member crashed or stopped in this event.
 bool is_end_of_life(const Observed& observed) {
   if (observed.what != Observed::What::kStep) return true;
   bool is_busy = false;
@@ -174,11 +176,11 @@ bool is_end_of_life(const Observed& observed) {
 struct Oracle::Memory {
   std::string violation;
   std::string log;
-  // Ledger::bytes()
+  // This is the result of Ledger::bytes().
   std::string calls;
-  // Applied::state by Applied::next.
+  // This maps Applied::next to Applied::state.
   std::map<std::uint64_t, std::string> states = {};
-  // The live ones, by node.
+  // This maps each running member to the hash of its state machine.
   std::map<std::uint64_t, StateName> instances = {};
 
   std::string bytes() const {
@@ -212,7 +214,7 @@ struct Oracle::Memory {
     return memory;
   }
 
-  // Returns what is wrong, or nothing.
+  // Remembers the state at `next`.  Returns a violation if another state was seen there before.
   std::string note_state(NodeId member, std::uint64_t next, const std::string& state) {
     const std::string& known = states.try_emplace(next, state).first->second;
     if (known == state) return {};

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kWordsMax = 10;
 
-// The port takes a list whose length is known when it is compiled.
+// Tracer::record() takes an initializer_list, so this template expands the vector into arguments.
 template <typename... Taken>
 void record_words(Tracer& tracer, const explore::Seen& seen, Taken... taken) {
   if (sizeof...(Taken) == seen.words.size())
@@ -90,7 +90,7 @@ void PortGate::moment(std::string_view name) {
   });
 }
 
-// The job runs together with its end: the checker has no crash between the two.
+// The held job and its callback run in one step, so the checker places no crash between the two.
 void PortGate::release() {
   if (is_released_ || held_.empty()) return;
   is_released_ = true;

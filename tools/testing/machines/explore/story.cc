@@ -34,7 +34,7 @@ class Teller {
   std::vector<std::string> lines() && { return std::move(lines_); }
 
  private:
-  // What the last line can go on with.
+  // This says which kind of text may still be appended to the last line.
   enum class Open : std::uint8_t { kNothing, kFiles, kCall };
 
   void before(const explore::SystemEvent& event) {
@@ -126,10 +126,10 @@ class Teller {
   std::pair<Open, std::uint64_t> open_ = {};
   std::set<std::uint64_t> asked_;
   bool has_coordinator_ = false;
-  // Of the event that is told.
+  // These are the member and the boot of the event that take() is describing.
   std::uint32_t member_ = 0;
   std::uint32_t life_ = 0;
-  // If nothing was told after it.
+  // This is the latest crash point, unless a line was added after it.
   std::optional<std::string> moment_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 using internal::FiberState;
 
-// Tells a fiber who it is.
+// A Mirror gives the running fiber access to its own FiberState, which only a stack note can reach.
 class Mirror final : private internal::StackNoteBase {
  public:
   explicit Mirror(Scheduler& scheduler) : StackNoteBase(scheduler, "mirror") {}
@@ -23,7 +23,7 @@ class Mirror final : private internal::StackNoteBase {
   void add_values(StateHash&) const override {}
 };
 
-// Also after the fiber has ended.
+// Compares the owners, which still works after a fiber has ended.
 bool are_same(const std::weak_ptr<FiberState>& a, const std::weak_ptr<FiberState>& b) {
   return !a.owner_before(b) && !b.owner_before(a);
 }

@@ -118,7 +118,7 @@ long DiskFile::truncate(off_t size) {
   if (size < 0 || (flags & O_ACCMODE) == O_RDONLY) return -EINVAL;
   if (size > kSizeMax) return -EFBIG;
   if (size > inode_->size) {
-    // The disk's truncation only shortens.
+    // OpenFile::truncate() can only shorten a file, so a zero byte is written at the new end.
     Message reply;
     const long error =
         disk_.ask({Message::Kind::kWrite, {handle_, size - 1, inode_->size}, {'\0'}}, &reply);
@@ -135,7 +135,8 @@ long DiskFile::truncate(off_t size) {
 long DiskFile::sync() {
   const auto kind = inode_->is_directory ? Message::Kind::kSyncDirectory : Message::Kind::kSync;
   const long error = disk_.await({kind, {0, handle_}, inode_->path});
-  // What other threads write before the call returns need not be durable.
+  // Half of all syncs return late, because data that other threads write before the call returns
+  // need not be durable.
   return disk_.changed(error, "fsync", inode_->path, 2);
 }
 

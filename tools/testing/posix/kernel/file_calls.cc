@@ -141,7 +141,7 @@ long FileCalls::answer_about_file(const SystemCall& call) {
       return file ? file->list(a[1], unsigned{a[2]}) : invalid;
     case SYS_fstatfs:
       return file ? describe_disk(a[1]) : invalid;
-    // None of these makes anything durable.
+    // These calls make no data durable, so the model lets them succeed without an effect.
     case SYS_sync_file_range:
     case SYS_fadvise64:
     case SYS_readahead:
@@ -297,7 +297,8 @@ long FileCalls::change_directory(const Path& path) {
   return 0;
 }
 
-// A mapping is a copy, which later writes to the file update.  Writes to it would go unnoticed.
+// A mapping is a copy of the file, which later writes to the file update.  Shared writable mappings
+// are refused, because writes to the copy would not reach the file.
 long FileCalls::map(const SystemCall& call) {
   const auto& [at, length, protection, flags, descriptor, offset] = call.arguments;
   const bool is_shared = (flags.value & MAP_SHARED) != 0;
@@ -331,7 +332,7 @@ std::optional<long> FileCalls::on_memory_call(const SystemCall& call) {
     for (const auto& [bytes, offset, is_writable] : inode->mappings) {
       char* const end = bytes.data() + bytes.size();
       if (alters && from < end && bytes.data() < to) {
-        // Without memory, callers map the file again.
+        // After ENOMEM from mremap(), callers map the file again.
         if (call.number == SYS_mremap) return -ENOMEM;
         return call.number == SYS_madvise && !is_writable ? 0 : kNotModelled;
       }

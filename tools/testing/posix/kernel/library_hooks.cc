@@ -1,5 +1,5 @@
-// Functions of the C and C++ libraries for which answering system calls is not enough.  The
-// definitions here take their place, also for shared libraries.
+// This file replaces the functions of the C and C++ libraries for which answering system calls is
+// not enough.  The replacements also apply to shared libraries.
 
 #include <dlfcn.h>
 #include <netdb.h>
@@ -14,7 +14,8 @@
 namespace holdfast::posix {
 namespace {
 
-// Without a version, some C libraries return their oldest condition variables.
+// Without a version, dlsym() returns the obsolete functions for condition variables in some C
+// libraries.
 void* library_function(const char* name) {
   void* const function = ::dlvsym(RTLD_NEXT, name, "GLIBC_2.3.2");
   return function != nullptr ? function : ::dlsym(RTLD_NEXT, name);
@@ -51,7 +52,7 @@ HOLDFAST_HOOK_UNLOCK(pthread_rwlock_unlock)
 HOLDFAST_HOOK_UNLOCK(pthread_spin_unlock)
 HOLDFAST_HOOK_UNLOCK(sem_post)
 
-// The holder cannot run while this thread spins.
+// The holder of a spin lock cannot run while this thread spins, so the loop has to yield.
 int hook_spin_lock(pthread_spinlock_t* lock) __asm__("pthread_spin_lock");
 
 int hook_spin_lock(pthread_spinlock_t* lock) {
@@ -73,7 +74,7 @@ int hook_getaddrinfo(const char* host, const char* port, const addrinfo* hints, 
   return next(is_local ? "127.0.0.1" : host, port, &narrowed, found);
 }
 
-// std::random_device would ask the processor.
+// std::random_device would use the instruction rdrand or rdseed, which the simulator cannot catch.
 unsigned hook_random_device(void*) __asm__("_ZNSt13random_device9_M_getvalEv");
 
 unsigned hook_random_device(void*) {

@@ -27,10 +27,11 @@ long Memory::answer(const SystemCall& call) {
     case SYS_mprotect:
       return result_of(::mprotect(a[0], a[1], a[2]));
     case SYS_madvise:
-      // Other advice need not be followed.
+      // Only MADV_DONTNEED changes the contents of memory, so other advice is ignored.
       return int{a[2]} == MADV_DONTNEED ? result_of(::madvise(a[0], a[1], MADV_DONTNEED)) : 0;
     case SYS_brk:
-      // The break belongs to the kernel's arena, and does not move for others.
+      // The program break belongs to the malloc arena of the modelled kernel, so user code cannot
+      // move it.
       return ::syscall(SYS_brk, 0);
     case SYS_msync:
     case SYS_mlock:

@@ -55,7 +55,7 @@ long ProcessCalls::answer(const SystemCall& call) {
     case SYS_prctl:
       if (int{a[0]} == PR_GET_NAME) return store(a[1], '\0');
       return int{a[0]} == PR_SET_NAME ? 0 : kNotModelled;
-    // The seed alone decides which thread runs.
+    // The seed alone decides which thread runs, so priorities and affinities are ignored.
     case SYS_setpriority:
     case SYS_sched_setaffinity:
     case SYS_sched_setscheduler:
@@ -64,7 +64,7 @@ long ProcessCalls::answer(const SystemCall& call) {
       return 0;
     case SYS_sched_getparam:
       return store(a[1], 0);
-    // Libraries try these, and use older calls if Linux lacks them.
+    // Libraries try these calls, and fall back to older ones after ENOSYS.
     case SYS_clone3:
     case SYS_statx:
     case SYS_sendfile:

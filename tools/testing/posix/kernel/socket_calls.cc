@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kNetwork = 0xc0'00'02'00;
 
-// A level and a name.
+// A socket option is identified by its level and its name.
 using SocketOption = std::pair<int, int>;
 
 constexpr SocketOption kKeepalive{SOL_SOCKET, SO_KEEPALIVE};
@@ -23,7 +23,8 @@ constexpr SocketOption kLinger{SOL_SOCKET, SO_LINGER};
 constexpr SocketOption kReadTimeout{SOL_SOCKET, SO_RCVTIMEO};
 constexpr SocketOption kWriteTimeout{SOL_SOCKET, SO_SNDTIMEO};
 
-// The options that can be set, and their defaults.  Only those with a name above have an effect.
+// Returns the options that can be set, with their defaults.  Only the five options that have a
+// constant above have an effect.
 std::map<SocketOption, std::string> default_options() {
   const std::string off = bytes_of(0);
   return {{kKeepalive, off},
@@ -89,7 +90,8 @@ struct SocketCalls::Socket final : Description {
     TcpConnection& c = *connection;
     if ((events() & POLLOUT) == 0) return -EAGAIN;
     bytes = bytes.substr(0, c.capacity - c.outgoing.size());
-    // Linux may be short of memory at any time.  A blocking call goes on in another segment.
+    // One write in eight is short, because Linux may lack memory at any time.  A blocking call
+    // sends the rest in another segment.
     if (threads.draw() % 8 == 0) {
       bytes = bytes.substr(0, 1 + threads.draw() % bytes.size());
       ++c.departures;
@@ -236,7 +238,7 @@ long SocketCalls::answer(const SystemCall& call) {
 }
 
 long SocketCalls::create(int family, int type) {
-  // Libraries try these, and do without them.
+  // Libraries try these address families, and do without them after EAFNOSUPPORT.
   if (family == AF_INET6 || family == AF_NETLINK) return -EAFNOSUPPORT;
   if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM)
     return kNotModelled;

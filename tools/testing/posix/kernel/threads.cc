@@ -22,9 +22,11 @@ namespace fiber = boost::context::detail;
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::size_t kThreadsMax = 2000;
-// Work beyond this cost takes time, so that a thread which polls lets the world go on.
+// Work beyond this cost in one step takes simulated time, so that a thread which polls cannot stop
+// the clock.
 constexpr std::int64_t kCostPerStep = 10'000;
-// A machine has one of these chances of a delay.
+// Each machine draws one of these probabilities that a thread is delayed at a system call or a
+// lock.
 constexpr std::array<std::int64_t, 4> kDelayPpm{0, 20'000, 100'000, 400'000};
 
 }  // namespace
@@ -200,7 +202,7 @@ Instant Threads::run() {
       // A thread's key is a random number that changes at each of its calls.
       if (can_run && (next == nullptr || thread.key < next->key)) next = &thread;
     }
-    // The world cannot convert the time of an alarm that is years away.
+    // The simulated clock cannot convert an alarm that is years away, so such an alarm is not set.
     if (next == nullptr)
       return earliest > now_ + Duration::seconds(10'000'000) ? Instant::never() : earliest;
     resume(*next);
@@ -243,7 +245,7 @@ void Threads::wait_for_disk(const std::function<bool()>& is_ready) {
   current_->yields = 0;
 }
 
-// The longer a thread has been busy, the longer it gives way.
+// The pause grows with the number of yields in a row, so that a spinning thread causes few events.
 void Threads::yield(Duration least) {
   current_->yields = std::min(current_->yields + 1, 60);
   suspend(nullptr, now_ + std::min(least * (1 << current_->yields / 2), timeout_));
@@ -252,7 +254,8 @@ void Threads::yield(Duration least) {
 void Threads::preempt(const char* when, const void* caller, int cost) {
   if (current_ == &kernel_) return;
   if ((cost_of_step_ += cost) > kCostPerStep) return yield(Duration::milliseconds(1));
-  // The chance falls with each point, or code that locks very often would hardly advance.
+  // The chance of a delay falls each time that the thread could be delayed, or code that locks very
+  // often would hardly advance.
   const std::uint64_t choice = draw();
   if (!sim::chance(choice, delay_ppm_ * 8 / (8 + current_->points++))) return;
   const Duration delay = sim::log_uniform(choice, timeout_ / 1000, timeout_ / 5);

@@ -25,7 +25,7 @@
 namespace holdfast::posix {
 namespace {
 
-// Linux reads this byte at each system call.
+// Linux reads this byte at each system call, to decide whether to run the call or to raise SIGSYS.
 volatile char selector = SYSCALL_DISPATCH_FILTER_ALLOW;
 std::uintptr_t kernel_storage = 0;
 TrapHandler* trap_handler = nullptr;
@@ -45,7 +45,7 @@ void trap_system_call(int, siginfo_t* info, void* context) {
   const KernelMode mode;
   mcontext_t& registers = static_cast<ucontext_t*>(context)->uc_mcontext;
   greg_t* const r = registers.gregs;
-  // The calls of 32-bit code have other numbers.
+  // The system calls of 32-bit code have other numbers, so they get -1, which is not modelled.
   const long number = info->si_arch == AUDIT_ARCH_X86_64 ? info->si_syscall : -1;
   r[REG_RAX] = trap_handler->on_system_call(
       {number,
@@ -127,10 +127,11 @@ std::string why_traps_cannot_work() {
 
 void prepare_for_traps() {
   redirect_vdso();
-  // The first stack trace loads a library.
+  // The first stack trace loads a library, which is impossible once system calls are trapped.
   tools::this_stack();
   real::use_signal_stack();
-  // No thread may share the kernel's arena, whose addresses differ from run to run.
+  // No thread may share the malloc arena of the modelled kernel, whose addresses differ between
+  // runs.
   ::mallopt(M_ARENA_MAX, 1 << 20);
   ::mallopt(M_MMAP_THRESHOLD, 1 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
