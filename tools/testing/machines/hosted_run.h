@@ -1,7 +1,7 @@
 #pragma once
 
-// What all simulated runs of users' code on the members share: they host that code, cut the power
-// at its crash points, object when it stops without a reason, and keep the timeline.
+// HostedRun is the base of all simulated runs of users' code on the members.  It hosts that code,
+// cuts the power at its crash points, objects when it stops for no reason, and keeps the timeline.
 
 #include <cstdint>
 #include <functional>
@@ -93,7 +93,7 @@ class HostedRun : public scenarios::StateMachines {
  private:
   class Voice;
 
-  // One member, over all its lives.
+  // A Room holds the data of one member that outlasts its boots.
   struct Room final : Host::Watcher {
     Room(HostedRun& of, NodeId member) : run(of), id(member) {}
 
@@ -121,7 +121,7 @@ class HostedRun : public scenarios::StateMachines {
   std::map<std::string_view, Voice*> voices_;
   std::set<std::string_view> objected_;
   Instant objected_at_;
-  // Who has stopped without a reason in this event, and the objection to it.
+  // The member that has stopped without a reason in this event, and the text of the violation.
   std::optional<std::pair<NodeId, std::string>> stopped_;
   std::uint64_t strikes_ = 0;
 };

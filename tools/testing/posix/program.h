@@ -15,7 +15,7 @@
 
 namespace holdfast::testing {
 
-// What a process may ask of the test.  Any of its threads may use this object.
+// A process reaches the test through this interface.  Any of its threads may use this object.
 class ProgramContext {
  public:
   virtual ~ProgramContext() = default;

@@ -28,7 +28,7 @@ struct GuardOptions {
   bool is_service = false;
   // If true, the code may sleep, and use real files, sockets, processes and other system calls.
   bool allows_machine = false;
-  // A stack takes long to print, and nobody reads those of the runs that shrinking tries.
+  // A stack takes long to print, so the runs that shrinking tries print none.
   bool prints_stack = true;
   // Optional.  Returns the last text that a dying process prints.  It gets the place of the crash,
   // and is called on the watching thread while the run's thread is stopped.

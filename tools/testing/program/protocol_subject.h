@@ -1,7 +1,7 @@
 #pragma once
 
 // Makes a user's protocol available to the simulator's commands as a Subject (a system under test).
-// It has a single scenario (simulated setup), which is named after the protocol.
+// It has a single scenario, which is named after the protocol.
 
 #include <cstdint>
 #include <optional>

@@ -50,7 +50,7 @@ void allow_call(int listener, const HeldCall& call);
 // The call fails with EPERM, and has no effect.
 void deny_call(int listener, const HeldCall& call);
 
-// What a thread waits for.
+// The reason for which a thread waits.
 enum class Wait : std::uint8_t {
   // The thread runs, or waits for a processor, a disk, a debugger or a reader of its output.
   kNone,

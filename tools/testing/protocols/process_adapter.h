@@ -57,7 +57,7 @@ struct Variant {
 // otherwise an empty string.
 std::string turn_on(Variant& variant, const std::string& name);
 
-// What the simulator or the model checker provides besides the ports: storage, and clients.
+// The simulator and the model checker provide storage and clients through this interface.
 class ProcessHost {
  public:
   virtual ~ProcessHost() = default;

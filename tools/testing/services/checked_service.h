@@ -68,7 +68,7 @@ class CheckedService final : public ServiceObject {
   const AppliedCommands& commands() const { return commands_; }
 
  private:
-  // What a call has answered, and the state that it has left.
+  // The answer of a call, and the state after it.
   struct Effect {
     std::string answer;
     SavedValues state = {};

@@ -29,7 +29,7 @@ struct ClientEnd {};
 // Calls a client's function.  Returns an error if that throws a std::exception.
 std::optional<std::string> run_client(const std::function<void()>& body);
 
-// What the clients of one run share.
+// All clients of one run share these records.
 struct ClientRecords {
   scenarios::Cluster& cluster;
   Story& story;

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a service's save() writes, kept as values, so that tests can compare and show states.
+// Keeps the output of a service's save() as values, so that tests can compare and show states.
 
 #include <cstddef>
 #include <cstdint>

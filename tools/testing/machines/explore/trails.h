@@ -8,7 +8,7 @@
 // own functions can list their local variables for hashing when they wait (NotedWait in
 // protocol/fiber/stack_note.h).  The scheduler then hashes those variables, and discards the hash
 // of the earlier turns (docs/internals/adr/0009-names-of-states.md).  If the user's code has called
-// such a function, the user's local variables are missing from the hash, because nobody listed
+// such a function, the user's local variables are missing from the hash, because no StackNote lists
 // them.
 //
 // So each of the user's fibers also has a trail, a hash that is never discarded.  The trail covers

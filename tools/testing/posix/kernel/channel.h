@@ -64,9 +64,9 @@ struct BootSettings {
   // One key is the same for all boots, so that a run changes little if a crash is removed from it.
   std::uint64_t machine_key = 0;
   std::uint64_t boot_key = 0;
-  // What the wall clock shows more than the monotonic clock.
+  // The wall clock is ahead of the monotonic clock by this amount.
   std::int64_t wall_offset_ns = 0;
-  // Not 0 if somebody reads the notes.
+  // This is not 0 if the run records a timeline or a trace, and so needs the notes.
   std::uint64_t is_traced = 0;
 };
 

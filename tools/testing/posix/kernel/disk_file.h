@@ -46,7 +46,7 @@ class RemoteDisk {
   bool has_failed_ = false;
 };
 
-// What the process knows of a file or directory.  No other process changes its disk.
+// An Inode caches the facts about a file or directory.  No other process changes the disk.
 struct Inode {
   struct Mapping {
     std::span<char> bytes;

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a process asks about itself and its machine, its random numbers, its signals and its end.
+// Answers the system calls about the process and its machine, random numbers, signals and exit.
 // Signal handlers can be set, but are never called.
 
 #include <array>
