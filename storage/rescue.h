@@ -2,7 +2,7 @@
 
 // Rescues a log after a majority of its members is permanently lost, by merging the records of the
 // surviving data directories into one log (see "A majority is lost" in
-// docs/operate/maintenance.md).
+// docs/operate/disasters.md).
 //
 // The merge starts at the highest `begin` (first position that is not truncated) of any directory.
 // For each position it takes a value that any directory has learned, that is, knows to be chosen;

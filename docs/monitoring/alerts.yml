@@ -12,7 +12,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} has no coordinator, or none of its members answers: appends wait or fail"
-          runbook: "operate/maintenance.md, A majority is lost; holdfast status says what members wait for"
+          runbook: "operate/disasters.md, A majority is lost; holdfast status says what members wait for"
       - alert: HoldfastMemberDoesNotVote
         expr: holdfast_status{status="VOTING",member!="0"} == 0 unless on (cluster, member, instance) holdfast_listening_depth > 0
         for: 10m
@@ -54,13 +54,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.cluster }} refuses appends: member {{ $labels.member }} coordinates, and no member has space on its disk"
-          runbook: "operate/maintenance.md, A disk is full"
+          runbook: "operate/disasters.md, A disk is full"
       - alert: HoldfastDiskLow
         expr: holdfast_disk_low == 1
         labels: {severity: page}
         annotations:
           summary: "less than store.reserve is free at member {{ $labels.member }} of {{ $labels.cluster }}: it coordinates only if no other member has space"
-          runbook: "operate/maintenance.md, A disk is full"
+          runbook: "operate/disasters.md, A disk is full"
       - alert: HoldfastDiskStalled
         expr: holdfast_disk_silent_seconds > 0
         labels: {severity: page}
@@ -73,7 +73,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the disk of member {{ $labels.member }} of {{ $labels.cluster }} is full within a day"
-          runbook: "operate/maintenance.md, A disk is full"
+          runbook: "operate/disasters.md, A disk is full"
       - alert: HoldfastRetentionHeld
         # Only the coordinator knows; an election does not begin the six hours again.
         expr: max by (cluster) (max_over_time(holdfast_retention_held[5m])) == 1
@@ -101,7 +101,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} had to recover, as after the loss of its disk"
-          runbook: "operate/maintenance.md, A disk is lost"
+          runbook: "operate/disasters.md, A disk is lost"
       - alert: HoldfastMemberLags
         expr: max by (cluster) (holdfast_learned) - on (cluster) group_right () holdfast_learned > 10000
         for: 5m

@@ -35,7 +35,7 @@ inline constexpr PropertyInfo kBackups{
         "a backup has every acknowledged entry; a restore keeps entries, positions, keys, times, "
         "limits and holds; what a rescue calls certain was chosen, and it says if entries may be "
         "missing",
-    .reference = "docs/operate/maintenance.md, Backups and A majority is lost",
+    .reference = "docs/operate/disasters.md, Restoring a backup and A majority is lost",
 };
 
 // Every start compares its summary with all records.  The other checks are made on copies of the

@@ -18,7 +18,7 @@ inline constexpr PropertyInfo kBounded{
         "disk without further writes; an idle cluster sends only the frames that its timers "
         "explain",
     .reference =
-        "docs/operate/maintenance.md, A disk is full; docs/operate/monitor.md, A disk does not "
+        "docs/operate/disasters.md, A disk is full; docs/operate/monitor.md, A disk does not "
         "answer",
 };
 

@@ -7,7 +7,7 @@
 namespace holdfast {
 
 // Generates all Paxos ballots of a replica, both for elections and for Paxos at single positions
-// (difference D4 in docs/operate/mesos.md).
+// (difference D4 in docs/internals/origins.md).
 //
 // Each ballot is generated once and used for one attempt; only a resent message repeats it.  A
 // ballot's round (the counter in its high bits) is durable before the first message carries it.  To

@@ -4,7 +4,7 @@
 // first fetches the values that other members have learned, several ranges at a time, which is
 // read-only and needs no ballot.  It runs Paxos only for positions that no answering member has
 // learned.  It skips a truncated prefix of the log all at once (differences D8 and D11 in
-// docs/operate/mesos.md).
+// docs/internals/origins.md).
 
 #include <cstdint>
 #include <optional>

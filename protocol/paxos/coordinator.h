@@ -21,7 +21,7 @@
 // Only ballots prevent a deposed coordinator from writing; clocks play no part in that.  The
 // coordinator steps down whenever it is in doubt.  The outcome of its writes in flight is then
 // reported as unknown, and only the next election decides them.  See the differences D3 and D5 in
-// docs/operate/mesos.md.
+// docs/internals/origins.md.
 
 #include <algorithm>
 #include <bitset>

@@ -33,7 +33,7 @@ struct ReplySender {
 
 // The requests that this process has opened and not yet closed.  A reply goes to the handler of its
 // own request or is dropped.  It is never counted for another request (difference D6 in
-// docs/operate/mesos.md).
+// docs/internals/origins.md).
 class Requests {
  public:
   using Sink = std::function<void(const ReplySender& from, Message& reply)>;

@@ -50,11 +50,11 @@ std::string RecoveryReport::text() const {
     case Wait::kVoters:
       return "its directory is lost or was never initialised, and recovery needs " + needed +
              " other voting members; start those that are down (" + answers +
-             "); if too many of them have lost their directories, see docs/operate/maintenance.md, "
+             "); if too many of them have lost their directories, see docs/operate/disasters.md, "
              "A majority is lost";
     case Wait::kNeverReturns:
       return "its directory is lost, and a cluster of fewer than three members cannot recover it: "
-             "see docs/operate/maintenance.md, A majority is lost; " +
+             "see docs/operate/disasters.md, A majority is lost; " +
              answers;
     case Wait::kRegistration:
       return "registering incarnation " + std::to_string(incarnation.value) + " with " + needed +

@@ -15,7 +15,7 @@
 // position.  An implicit promise is a Paxos promise for all positions that have no record yet.  To
 // *settle* is the last phase of an election, in which acceptors store the new coordinator's ballot
 // and the end of its log (PromiseRequest::settles).  "PMS" is Lamport, "Paxos Made Simple".  The
-// differences from Mesos, D1, D4, D6 and D11, are listed in docs/operate/mesos.md.
+// differences from Mesos, D1, D4, D6 and D11, are listed in docs/internals/origins.md.
 
 #include <optional>
 

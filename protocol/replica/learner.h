@@ -20,7 +20,7 @@ struct LearnerView {
 
 enum class LearnStep : std::uint8_t {
   // Drop the action, because its position is truncated.  Storing it would bring back a deleted
-  // record (difference D10 in docs/operate/mesos.md).
+  // record (difference D10 in docs/internals/origins.md).
   kDrop,
   kKnown,  // Do nothing, because the position is already learned, and a chosen value never changes.
   kStore,  // Learn the action.  It may be written later, with the next batch of disk writes.

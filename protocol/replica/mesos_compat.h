@@ -1,7 +1,7 @@
 #pragma once
 
 // Switches that each replace one of holdfast's rules by the corresponding rule of the Apache Mesos
-// replicated log, for tests that show why holdfast differs.  docs/operate/mesos.md, section 3,
+// replicated log, for tests that show why holdfast differs.  docs/internals/origins.md
 // describes the differences (D1 and so on) and the Mesos safety gaps (G1 and so on).
 // scenarios/compat/ has a test for each switch that can lose entries.
 //

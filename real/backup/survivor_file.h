@@ -2,7 +2,7 @@
 
 // Writes and reads survivor files.  After a majority of members is lost, a survivor file holds
 // everything that one surviving data directory knows of the log (see "A majority is lost" in
-// docs/operate/maintenance.md).
+// docs/operate/disasters.md).
 
 #include <cstdint>
 #include <memory>

@@ -422,7 +422,7 @@ StoreResult<void> verify_identity(const std::string& path,
   const auto damaged = [&file](const std::string& why) {
     return fail(StoreError::Kind::kCorrupt,
                 file + ": " + why +
-                    "; start the member with an empty directory (docs/operate/maintenance.md, A "
+                    "; start the member with an empty directory (docs/operate/disasters.md, A "
                     "disk is lost)");
   };
   std::istringstream words(found);

@@ -2,8 +2,8 @@
 
 // Simulator scenarios that lose entries under the rules of the Apache Mesos replicated log
 // (protocol/replica/mesos_compat.h), but not under holdfast's rules.  Each is a minimal example of
-// one flaw, called a gap in docs/operate/mesos.md.  mesos_scenarios.cc explains each scenario step
-// by step.
+// one flaw, called a gap in docs/internals/origins.md.  mesos_scenarios.cc explains each scenario
+// step by step.
 
 #include <cstdint>
 

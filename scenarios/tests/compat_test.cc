@@ -1,4 +1,4 @@
-// Shows why the Mesos log needs its repairs (docs/operate/mesos.md, 3): with a rule of Mesos
+// Shows why the Mesos log needs its repairs (docs/internals/origins.md): with a rule of Mesos
 // switched back on, entries are lost, and with our rule the same run passes.  The files
 // scenarios/compat/*.plan describe each case.
 

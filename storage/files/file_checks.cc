@@ -133,7 +133,7 @@ Status check_synced_bytes(const std::string& name, const LogScan& scan, std::uin
   if (scan.intact_bytes >= synced) return Status::OK();
   return Status::Corruption(
       fmt::format("{} at byte {}: {}, but the member had synced {} bytes of this file; see "
-                  "docs/operate/maintenance.md, Damage",
+                  "docs/operate/disasters.md, Damage",
                   name,
                   scan.damage ? scan.damage->offset : scan.intact_bytes,
                   scan.damage ? scan.damage->text : "the records end",

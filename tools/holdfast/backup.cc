@@ -52,7 +52,7 @@ constexpr const char* kBackupFooter =
 constexpr const char* kRestoreFooter =
     "Creates the data directory of a member of a NEW cluster.  Run it once for each member,\n"
     "with the same file, before any of them is started.  Never run it again: start a member\n"
-    "whose disk was lost with an empty directory instead (docs/operate/maintenance.md).  The id of "
+    "whose disk was lost with an empty directory instead (docs/operate/disasters.md).  The id of "
     "the\n"
     "new cluster is derived from the file; the command prints the id to configure.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged or cannot be read,\n"

@@ -40,7 +40,7 @@ constexpr const char* kInspectFooter =
 
 constexpr const char* kInitFooter =
     "Run it once per member, when the cluster is created.  Never run it again: start a member\n"
-    "whose disk was lost with an empty directory instead (docs/operate/maintenance.md).  Nothing "
+    "whose disk was lost with an empty directory instead (docs/operate/disasters.md).  Nothing "
     "is\n"
     "changed unless the directory is empty.  Exit codes: 0 done, 2 bad usage or configuration,\n"
     "3 damaged, 4 the directory is not empty, or belongs to another member, 5 in use, 6 the\n"
@@ -170,7 +170,7 @@ std::optional<int> refuse_first_start(const real::Config& config,
         return complain(
             name +
                 " has a log already, and nothing was changed; a member with an empty directory "
-                "recovers by itself (docs/operate/maintenance.md, A disk is lost)",
+                "recovers by itself (docs/operate/disasters.md, A disk is lost)",
             ExitCode::kRefused);
       }
     }

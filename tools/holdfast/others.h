@@ -18,7 +18,7 @@ namespace holdfast::tools {
 // that the cluster has been in use.
 inline constexpr const char* kInUse =
     ", so this cluster has been in use, and this member may have voted in it: start the member "
-    "with an empty directory, and it recovers by itself (docs/operate/maintenance.md, A disk is "
+    "with an empty directory, and it recovers by itself (docs/operate/disasters.md, A disk is "
     "lost)";
 
 struct OtherMember {

@@ -22,7 +22,8 @@ FILES = {"usr/bin/holdfast", "usr/bin/holdfastd", "usr/bin/holdfast-sim", "etc/h
          "usr/lib/systemd/system/holdfast-backup@.service", "usr/lib/systemd/system/holdfast-backup@.timer",
          "usr/libexec/holdfast/scheduled-backup",
          "usr/share/doc/holdfast/copyright", "usr/share/doc/holdfast/test/simulator.md", "usr/share/doc/holdfast/operate/deploy.md",
-         "usr/share/doc/holdfast/operate/maintenance.md", "usr/share/doc/holdfast/holdfast.proto"}
+         "usr/share/doc/holdfast/operate/maintenance.md", "usr/share/doc/holdfast/operate/disasters.md",
+         "usr/share/doc/holdfast/holdfast.proto"}
 # What others keep of a package that was there and is gone.
 KEPT_BY_OTHERS = re.compile(r"(var/(lib/dpkg|log|cache|backups)|run|tmp|usr/share/info|usr/share/applications)(/|$)|etc/(passwd|group|shadow|"
                             r"gshadow|subuid|subgid)-?$|etc/\.pwd\.lock$|etc/ld\.so\.cache$")

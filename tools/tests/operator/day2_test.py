@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types every command of docs/operate/maintenance.md: day2_test.py BIN
+"""Types every command of docs/operate/maintenance.md and disasters.md: day2_test.py BIN
 
 The machines run the package's unit.  What the page says in prose, such as copying a file, is done
 here; commands come from the page.
@@ -25,7 +25,8 @@ class Page:
     """Knows which of its blocks were used."""
 
     def __init__(self, text):
-        self.blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", text, re.S | re.M)
+        blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", text, re.S | re.M)
+        self.blocks = [block for block in blocks if block[0] != "mermaid"]
         self.used = set()
         prose = re.sub(r"```.*?```", "", text, flags=re.S)
         loose = re.findall(r"`((?:holdfastd?|systemctl|openssl)\s[^`]*)`|^( {4}\S.*)", prose, re.M)
@@ -283,7 +284,8 @@ def main():
         print(f"{why}: the commands are not run")
         sys.exit(machines.SKIPPED)
     machines.go_apart("--mount", "--net")
-    page = Page((ROOT / "docs/operate/maintenance.md").read_text())
+    pages = ("docs/operate/maintenance.md", "docs/operate/disasters.md")
+    page = Page("".join((ROOT / name).read_text() for name in pages))
     with machines.network(["admin", *FOUNDERS, "db4"], pathlib.Path("/")) as hosts:
         for machine in hosts.values():
             install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))
