@@ -86,26 +86,36 @@ def sections_of(program: pathlib.Path, level: str) -> dict[str, str]:
     return dict(re.findall(rf"^\.{level} ([^\n]*)\n(.*?)(?=^\.S[HS] |\Z)", page, re.S | re.M))
 
 
+def without_exit_codes(notes: str) -> str:
+    """The notes of a command end with its exit codes, which have a page of their own."""
+    return notes.partition("Exit codes:")[0].strip()
+
+
 def holdfast(programs: pathlib.Path) -> str:
     commands = sections_of(programs / "holdfast", "SS")
-    config = next(option for option in options_of(commands["append"]) if "--config" in option[0])
-    parts = ["Every command that calls a cluster takes this flag:", options_table([config])]
+    common = [option for option in options_of(commands["append"])
+              if option[0].startswith(("--config", "--deadline"))]
+    parts = ["Every command that calls a cluster takes these flags:", options_table(common)]
     # Commands share their notes with the program, or with the command before them.
     of_program = without_roff(sections_of(programs / "holdfast", "SH")["NOTES"])
     earlier_notes = earlier_title = ""
+    earlier_options: list[tuple[str, str]] = []
     for name, section in commands.items():
         title = f"holdfast {without_roff(name)}"
         parts += [f"### {title}", paragraph(without_roff(section.partition("\n")[0]))]
-        if options := [option for option in options_of(section) if option != config]:
-            parts.append(options_table(options))
+        options = [option for option in options_of(section) if option not in common]
         notes = without_roff(section.partition("\n.PP\n")[2])
-        if notes in ("", of_program):
+        notes = "" if notes == of_program else without_exit_codes(notes)
+        if notes and (options, notes) == (earlier_options, earlier_notes):
+            parts.append(f"The arguments and notes of `{earlier_title}` apply.")
             continue
-        if notes == earlier_notes:
+        if options:
+            parts.append(options_table(options))
+        if notes and notes == earlier_notes:
             parts.append(f"The notes on `{earlier_title}` apply.")
-        else:
+        elif notes:
             parts.append(paragraph(notes))
-            earlier_notes, earlier_title = notes, title
+            earlier_options, earlier_notes, earlier_title = options, notes, title
     return "\n\n".join(parts)
 
 
@@ -113,7 +123,7 @@ def holdfastd(programs: pathlib.Path) -> str:
     sections = sections_of(programs / "holdfastd", "SH")
     return "\n\n".join([paragraph(without_roff(sections["DESCRIPTION"])),
                         options_table(options_of(sections["OPTIONS"])),
-                        paragraph(without_roff(sections["NOTES"]))])
+                        paragraph(without_exit_codes(without_roff(sections["NOTES"])))])
 
 
 def wait_until(condition: Callable[[], bool], what: str) -> None:
