@@ -38,4 +38,8 @@ JOBS = (
          "./dev build fast holdfast-run",
          "python3 tools/night/same_seeds.py 2000 build/optimised build/fast"),
         ("CMakePresets.json", "tools/cmake/HoldfastLayer.cmake", "tools/night/same_seeds.py")),
+    Job("site", "the manual builds as a site, and a broken link fails that build",
+        ("./dev docs", "./dev test --night site"),
+        # ./dev check tests the links of every change.
+        ("tools/site/*", "docs/README.md")),
 )
