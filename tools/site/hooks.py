@@ -26,7 +26,7 @@ def on_files(files: Any, config: Any) -> None:
     problems = [*pages.problems_of(rendered, set(sources)), *navigation.problems_of(rendered)]
     if problems:
         raise PluginError("\n".join(problems))
-    config.nav = navigation.side_bar(rendered)
+    config.nav = [{"Home": navigation.FRONT_PAGE}, *navigation.side_bar(rendered)]
 
 
 def on_page_markdown(markdown: str, **_: Any) -> str:

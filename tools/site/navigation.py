@@ -36,7 +36,6 @@ def side_bar(pages: dict[str, Page]) -> list[dict[str, object]]:
     """Returns the setting `nav` of MkDocs."""
     places = {link.file: place for place, link in enumerate(pages[FRONT_PAGE].links)}
     paths = sorted(pages, key=lambda path: (places.get(path, len(pages[FRONT_PAGE].links)), path))
-    return [{"Home": FRONT_PAGE},
-            *({section: [{html.escape(pages[path].sections[0].title): path} for path in paths
-                         if posixpath.dirname(path) in folders]}
-              for section, folders in SECTIONS.items())]
+    return [{section: [{html.escape(pages[path].sections[0].title): path} for path in paths
+                       if posixpath.dirname(path) in folders]}
+            for section, folders in SECTIONS.items()]
