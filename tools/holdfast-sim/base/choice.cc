@@ -21,14 +21,14 @@ bool is_set(const Choice& choice, std::string_view name) {
   });
 }
 
-// What is wrong with a setting, or nothing.
+// Applies one --set flag to `plan`.  Returns an error message, or an empty string.
 std::string apply(RunPlan& plan, const std::string& name, const std::string& value) {
   if (name == "seed") return "the seed decides every random choice; use --seed instead";
   if (name == "profile") return "the profile decides which faults are drawn; use --profile instead";
   return scenarios::set_option(plan.world, plan.cluster, name, value);
 }
 
-// Writes the settings of `choice` into `plan`.  Returns what is wrong with them, or nothing.
+// Writes the settings of `choice` into `plan`.  Returns an error message, or an empty string.
 std::string apply_all(const Choice& choice, RunPlan& plan) {
   for (const auto& [name, value] : choice.settings) {
     const std::string problem = apply(plan, name, value);
@@ -49,7 +49,8 @@ bool suits(const Choice& choice, const RunPlan& drawn) {
   for (const auto& [name, value] : choice.settings)
     if (!scenarios::suits_every_run(name, value)) apply(plan, name, value);
   if (plan != drawn) return false;
-  // Otherwise plan_of() reports the error, if an ordinary run has it too.
+  // A plan that the settings make invalid does not suit.  If they make an ordinary plan invalid
+  // too, plan_of() reports the error.
   return apply_all(choice, plan).empty() && validate(plan.cluster).empty();
 }
 
@@ -83,7 +84,8 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   if (const std::string problem = apply_all(choice, plan); !problem.empty()) return Error(problem);
   const bool has_clients = plan.cluster.clients.on != 0;
   std::int64_t& newcomers = plan.cluster.newcomers;
-  // The drawn listeners give way to three members and the clients' machine.
+  // The plan gets fewer listeners if that is needed to leave machines for three members and for the
+  // clients.
   if (has_clients && !is_set(choice, "log.newcomers"))
     newcomers = std::clamp<std::int64_t>(plan.world.nodes - 4, 0, newcomers);
   if (!(plan.world == drawn.world) || (has_clients && newcomers != drawn.cluster.newcomers))

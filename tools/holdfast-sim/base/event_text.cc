@@ -69,7 +69,7 @@ std::string_view store_error_text(StoreError::Kind kind) {
   return "unknown error";
 }
 
-// What is shown before a word that does not speak for itself.
+// Returns the label that is printed before the value of an event's word.
 std::string label_of(EventKind kind, std::string_view name) {
   if (kind == EventKind::kHandedOver && name == "member") return "to member ";
   if (kind == EventKind::kLearned && name == "truncate_to") return "truncates to ";
@@ -104,14 +104,15 @@ std::string word_text(EventKind kind, const EventWord& word, std::uint64_t value
     case WordType::kIncarnation:
     case WordType::kOperation:
       return label_of(kind, word.name) + std::to_string(value);
-    // Its digest is missing.
+    // words_text() formats flags together with the digest that follows them, so flags get here only
+    // if that digest is missing.
     case WordType::kFlags:
       return std::to_string(value);
   }
   HOLDFAST_UNREACHABLE("type of a word");
 }
 
-// "append 5d0e0c1a, learned"
+// Formats the flags and the digest of a value, for example as "append 5d0e0c1a, learned".
 std::string named_value_text(std::uint64_t flags, std::uint64_t digest) {
   const std::string_view type =
       type_name(static_cast<ValueType>(flags >> 8 & 0xff), Letters::kLower);
@@ -122,7 +123,7 @@ std::string named_value_text(std::uint64_t flags, std::uint64_t digest) {
                      (flags & 1) != 0 ? ", learned" : "");
 }
 
-// "ids 1 2 70", for words in which the bit of each of these members is set.
+// Formats a bit set of member ids, for example as "ids 1 2 70".
 std::string ids_text(std::span<const std::uint64_t> bits) {
   std::string text = "ids";
   for (std::size_t id = 0; id < bits.size() * 64; ++id)
@@ -130,7 +131,8 @@ std::string ids_text(std::span<const std::uint64_t> bits) {
   return text;
 }
 
-// Those words that an event of the kind has.
+// Returns the descriptions of the words that an event of this kind has, but not more descriptions
+// than there are `words`.
 std::span<const EventWord> known_words(EventKind kind, std::span<const std::uint64_t> words) {
   const EventInfo* const event = find_event(kind);
   if (event == nullptr) return {};
@@ -325,7 +327,7 @@ std::string body_text(const RecallReply& body) {
   return "recall! " + (body.watermark ? watermark_text(*body.watermark) : "nothing");
 }
 
-// --- what goes with every message
+// --- fields that every message carries
 
 std::string known_text(const ChosenUpto& chosen) {
   if (chosen.ballot.value == 0) return "";
@@ -340,7 +342,7 @@ std::string list_text(const MemberListPtr& list) {
   return fmt::format(", list {}:{}", list->version, ids);
 }
 
-// --- what they are about
+// --- the positions and the ballot that a message concerns
 
 Topic about(const std::optional<Position>& position, std::optional<Ballot> ballot = {}) {
   Topic subject{.ballot = ballot};
@@ -348,7 +350,7 @@ Topic about(const std::optional<Position>& position, std::optional<Ballot> ballo
   return subject;
 }
 
-// Of a range that may be empty.
+// Returns the topic for a range of positions.  An empty range gives a topic without positions.
 Topic about(Position from, Position to) {
   Topic subject;
   if (from <= to) subject.positions = Interval{from, to};
@@ -402,7 +404,7 @@ Topic subject_of_body(const HeartbeatReply& body) {
   return {.ballot = body.promised};
 }
 
-// Of those that are about a ballot, or about nothing.
+// This overload covers the remaining messages, which concern only a ballot, or nothing.
 template <typename Body>
 Topic subject_of_body(const Body& body) {
   if constexpr (requires { body.ballot; }) return {.ballot = body.ballot};
@@ -431,7 +433,7 @@ std::string words_text(EventKind kind, std::span<const std::uint64_t> words) {
     if (i >= known.size()) {
       text += std::to_string(words[i]);
     } else if (known[i].name == "ids") {
-      // The words from here to the last hold one set.
+      // All remaining words of the event form one bit set of member ids.
       return text + ids_text(words.subspan(i, known.size() - i));
     } else if (known[i].type == WordType::kFlags && i + 1 < known.size()) {
       text += named_value_text(words[i], words[i + 1]);

@@ -79,7 +79,7 @@ TEST(EventText, KnowsWhatAnEventIsAbout) {
   EXPECT_EQ(topic_of(EventKind::kCatchingUp, range), (Topic{.positions = Interval{{3}, {9}}}));
   const std::uint64_t empty[] = {9, 3};
   EXPECT_EQ(topic_of(EventKind::kCatchingUp, empty), Topic{});
-  // The position that a truncation keeps is not what the call is about.
+  // A call of truncate names the first position to keep, and that position is not its topic.
   const std::uint64_t truncate[] = {1, 9};
   EXPECT_EQ(topic_of(EventKind::kTruncateCalled, truncate), Topic{});
 }

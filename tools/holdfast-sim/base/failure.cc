@@ -9,7 +9,8 @@
 namespace holdfast::tools {
 namespace {
 
-// The place of the check that failed (protocol/env/check.h), in what a process said when it died.
+// Finds the source location of the failed check (protocol/env/check.h) in the last output of a
+// process that died.
 std::string check_in(std::string_view said) {
   while (!said.empty()) {
     const std::string_view line = said.substr(0, said.find('\n'));

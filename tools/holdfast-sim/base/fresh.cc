@@ -21,7 +21,7 @@ namespace {
 
 using FreshError = tl::unexpected<std::string>;
 
-// A file that goes when this goes.
+// The destructor deletes the file.
 class TemporaryFile {
  public:
   TemporaryFile()
@@ -52,7 +52,8 @@ std::string read_all(int file) {
   }
 }
 
-// Starts this program anew; its standard output becomes `output`, its standard error is dropped.
+// Starts this program in a new process, whose standard output goes to `output` and whose standard
+// error is discarded.
 std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output) {
   std::vector<char*> argv;
   for (const std::string& argument : arguments)
@@ -62,7 +63,7 @@ std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
   posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  // A group of its own: Ctrl-C is for whoever waits for it.
+  // The child gets its own process group, so that Ctrl-C reaches only the waiting parent.
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
@@ -75,7 +76,8 @@ std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output
   return pid;
 }
 
-// What a new process prints; exit codes that tell of a failed run are as good as 0.
+// Runs this program in a new process, and returns its output.  The exit code is ignored, because
+// the replay of a failing run exits with an error too.
 tl::expected<std::string, std::string> output_of(const std::vector<std::string>& arguments) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return FreshError("cannot make a pipe");

@@ -17,11 +17,12 @@ using scenarios::RunHooks;
 using scenarios::RunPlan;
 using scenarios::RunResult;
 
-// Keys the lot that says which seeds are repeated.
+// This constant is hashed with each seed to choose the seeds that are run a second time.
 constexpr std::uint64_t kRepeats = 0x7265706561747300;  // "repeats"
 constexpr std::uint64_t kTwiceOfHundred = 5;
 constexpr std::uint64_t kAfreshOfHundred = 1;
-// A difference that is rare may need more than one look.
+// Rare nondeterminism may not show in one comparison, so up to this many pairs of runs are
+// compared.
 constexpr int kLooks = 3;
 
 constexpr const char* kUserCauses =

@@ -18,7 +18,7 @@ Choice duel() {
   return choice;
 }
 
-// The first seed that is played twice, but not in a new process.
+// Returns the record of the first seed that is played twice, but not in a new process.
 SeedRecord first_repeated(Player& player) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SeedRecord record = player.play(seed, {});
@@ -44,7 +44,7 @@ TEST(Player, NamesTheFirstEventInWhichTwoRunsDiffer) {
   const auto unsteady =
       [&](const scenarios::RunPlan& plan, StackPool& stacks, const scenarios::RunHooks& hooks) {
         scenarios::RunPlan other = plan;
-        // As if a clock of the machine had been read.
+        // Every second run gets another delay, as if the code had read the machine's real clock.
         if (++runs % 2 == 0) other.world.network.delay_base = Duration::microseconds(777);
         return scenarios::run(other, stacks, hooks);
       };
@@ -78,7 +78,7 @@ TEST(Choice, DrawsAgainWhatWasDrawnFromSettings) {
   EXPECT_NE(short_one->operations, plain->operations);
   for (const scenarios::Operation& operation : short_one->operations)
     EXPECT_LT(operation.at, Duration::milliseconds(50));
-  // A story of its own is kept.
+  // A scenario with scripted operations keeps them, whatever --sim-time says.
   choice.scenario = scenarios::find_scenario("duel");
   const auto story = plan_of(choice, 3);
   choice.sim_time.reset();

@@ -25,7 +25,7 @@ namespace holdfast::tools {
 namespace {
 
 constexpr unsigned kJobsMax = 1024;
-// Of what a worker wrote before it died, the end is kept.
+// The pool keeps at most this many bytes from the end of a worker's standard error.
 constexpr std::size_t kLastWordsMax = 16'384;
 constexpr std::int64_t kGraceNs = 1'000'000'000;
 
@@ -33,7 +33,8 @@ std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
 }
 
-// In the size before a message: it holds what was found so far, of a run that goes on.
+// A worker sets this bit in a message's size field if its run is not over yet, and the message
+// holds only the violations that were found so far.
 constexpr std::uint64_t kFoundSoFar = std::uint64_t{1} << 63;
 
 [[noreturn]] void die(const char* what) {
@@ -41,7 +42,7 @@ constexpr std::uint64_t kFoundSoFar = std::uint64_t{1} << 63;
   std::exit(kExitCrash);
 }
 
-// False: the other end is gone.
+// Returns false if the reader has closed the pipe.
 bool write_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(fd, bytes.data(), bytes.size());
@@ -75,10 +76,10 @@ void empty(int file) {
 
 }  // namespace
 
-// Where workers say what they do; in memory that all of them share.
+// The parent and all workers share this memory.  Each worker reports its current run in a slot.
 struct Pool::Shared {
   struct Slot {
-    // Index + 1 of the run under way; 0: none.
+    // `current` is the index of the worker's run plus 1, or 0 between runs.
     std::atomic<std::uint64_t> current{0};
     std::atomic<std::int64_t> began_ns{0};
     std::atomic<bool> in_run{false};
@@ -93,12 +94,12 @@ struct Pool::Shared {
 struct Pool::Worker {
   pid_t pid = 0;
   unsigned number = 0;
-  // The end of its pipe that is read; -1: it is not running.
+  // `results` is this process's end of the worker's pipe, or -1 if the worker is not running.
   int results = -1;
-  // What it writes to its standard error.
+  // `errors` is a file in memory that receives the worker's standard error.
   int errors = -1;
   std::string buffer;
-  // Of the run it is in.
+  // `found` holds the violations of the worker's current run, in case the worker dies in that run.
   std::vector<ViolationRecord> found;
   bool killed = false;
 };
@@ -140,7 +141,7 @@ void Pool::start(Worker& worker) {
   empty(worker.errors);
   worker.found.clear();
   worker.killed = false;
-  // Whatever is buffered would be written twice.
+  // Without the flush, both parent and child would write the buffered output.
   std::fflush(nullptr);
   worker.pid = ::fork();
   if (worker.pid < 0) die("cannot start a worker");
@@ -182,9 +183,10 @@ class SharedDispatcher final : public Pool::Dispatcher {
 
 }  // namespace
 
-// The whole life of a worker.
+// This is the main loop of a worker process.  It never returns.
 void Pool::work(Worker& worker) {
-  // Without a parent nobody reads.  Both signals may reach the whole group, but the parent decides.
+  // A worker dies with its parent, which is the only reader of its results.  SIGINT and SIGTERM may
+  // reach the whole process group, but only the parent decides when workers stop.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::signal(SIGINT, SIG_IGN);
   ::signal(SIGTERM, SIG_IGN);
@@ -241,7 +243,8 @@ std::optional<SeedRecord> Pool::pop() {
 
 namespace {
 
-// Ctrl-C reaches this process itself, and nobody is left to tell when it dies.
+// This dispatcher serves runs in the main process.  That process gets Ctrl-C directly, and has no
+// parent that needs reports in case of a crash.
 class OwnDispatcher final : public Pool::Dispatcher {
  public:
   bool interrupted() const override { return interrupt_signal() != 0; }
@@ -313,7 +316,7 @@ void Pool::take_records(Worker& worker) {
   worker.buffer.erase(0, worker.buffer.size() - rest.size());
 }
 
-// The pipe is closed: the worker is done, or dead.
+// Handles a worker whose pipe was closed, because the worker has finished or died.
 void Pool::ended(Worker& worker) {
   int status = 0;
   while (::waitpid(worker.pid, &status, 0) < 0 && errno == EINTR) {
@@ -353,7 +356,8 @@ std::string Pool::last_words(const Worker& worker) const {
 }
 
 void Pool::kill_the_stuck() {
-  // An interrupted run ends by itself, unless it is in a step that does not end.
+  // An interrupted run ends by itself unless it hangs within one step, so its worker is killed only
+  // after a grace period.
   const bool is_overdue = shared_->interrupted && now_ns() - interrupted_ns_ > kGraceNs;
   const std::int64_t latest = now_ns() - (is_overdue ? 0 : options_.patience.ns());
   for (const auto& worker : workers_) {

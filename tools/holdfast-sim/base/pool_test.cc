@@ -168,7 +168,7 @@ TEST(Pool, StopLetsRunsEnd) {
   }
   pool.stop();
   const auto indexes = indexes_of(all_of(pool));
-  // Without a gap: index 0 came before.
+  // The loop above took index 0, and the remaining indexes must follow without a gap.
   for (std::size_t i = 0; i < indexes.size(); ++i)
     EXPECT_EQ(indexes[i], i + 1);
   EXPECT_LT(indexes.size(), 1000u);
@@ -189,7 +189,7 @@ TEST(Pool, InterruptDropsRunsUnderWay) {
   }
   ::usleep(300'000);
   pool.interrupt();
-  // What is behind the gap is not lost.
+  // The pool still delivers the results that come after the dropped run.
   EXPECT_THAT(indexes_of(all_of(pool)), ElementsAre(2, 3, 4, 5, 6, 7, 8, 9));
 }
 

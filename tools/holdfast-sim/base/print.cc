@@ -8,7 +8,7 @@ std::string printable(std::string_view text) {
   const std::string lines = protocol_link::terminal_lines(text);
   std::string out;
   out.reserve(lines.size());
-  // GitHub skips white space before a command, also that of Unicode.
+  // GitHub skips white space before a workflow command, including Unicode white space.
   bool is_indentation = true;
   for (std::string_view rest = lines; !rest.empty(); rest.remove_prefix(1)) {
     const auto c = static_cast<unsigned char>(rest.front());
@@ -30,7 +30,7 @@ std::string printable_line(std::string_view text) {
 
 std::string xml_escaped(std::string_view text) {
   std::string valid = protocol_link::terminal_lines(text);
-  // U+FFFE and U+FFFF.
+  // XML forbids the characters U+FFFE and U+FFFF.
   for (const unsigned last : {0xbeu, 0xbfu}) {
     const std::string refused{'\xef', '\xbf', static_cast<char>(last)};
     for (std::size_t at = 0; (at = valid.find(refused, at)) != std::string::npos;)

@@ -15,7 +15,7 @@ namespace {
 
 static_assert(std::is_trivially_copyable_v<RunFigures>, "travels as bytes");
 
-// From the lightest.
+// The exit codes are ordered from the least serious to the most serious.
 constexpr int kWeight[] = {
     kExitPassed, kExitCrash, kExitLiveness, kExitNotDeterministic, kExitSafety};
 
@@ -73,7 +73,7 @@ class Reader {
   bool good_ = true;
 };
 
-// Every field of a violation, once, for both directions.
+// Visits every field of a violation, so that writing and reading share one list of fields.
 template <typename Stream, typename F>
 void each_field(Stream& stream, F& found) {
   stream.text(found.property);
@@ -102,7 +102,7 @@ void each_field_of_observation(Stream& stream, Count& count) {
   stream.plain(count.is_required);
 }
 
-// The same for a record, but its lists.
+// Visits every field of a record except its lists, for both writing and reading.
 template <typename Stream, typename Record>
 void each_field_of_record(Stream& stream, Record& record) {
   stream.plain(record.index);

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int64_t kSecond = 1'000'000'000;
 
-// The first word of a line: its kind.
+// Returns the kind of a fault or operation, which is the first word of its line.
 std::string kind_of(const std::string& line) {
   return line.substr(0, line.find(' '));
 }

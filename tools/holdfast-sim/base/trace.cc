@@ -59,7 +59,8 @@ void Trace::on_point(NodeId node, Point point) {
   line(latest_, node_text(node), "point", std::string(info.text));
 }
 
-// Lives and faults matter to every position and ballot.
+// Boots, crashes and faults can affect every position and ballot, so only the filter for nodes
+// applies to them.
 void Trace::on_life(const sim::LifeNote& note) {
   if (filter_.node && *filter_.node != note.node) return;
   line(note.at,

@@ -16,7 +16,8 @@ char byte_of(const sim::TraceEvent& event) {
   std::uint64_t hash = mix(static_cast<std::uint64_t>(event.kind), event.node.value);
   for (const std::uint64_t word : event.words)
     hash = mix(hash, word);
-  // What a store says of its files is for people, and its wording may change.
+  // The bytes of the event `restored` are not hashed: they are the store's description of its
+  // files, whose wording may change.
   const std::string_view bytes = event.kind == EventKind::kRestored ? "" : event.bytes;
   return static_cast<char>(mix(hash, hash_bytes(bytes)) & 0xff);
 }

@@ -24,7 +24,7 @@ namespace {
 struct Debugged {
   scenarios::Cluster* cluster = nullptr;
   std::string event;
-  // Keeps what was handed to gdb last.
+  // `answer` keeps the string alive that was last returned to gdb.
   std::string answer;
 };
 
@@ -39,8 +39,8 @@ std::string state_of(const FiberInfo& fiber) {
   return fmt::format("waiting until {}{}", seconds_text(fiber.wakes.ns()), cancelled);
 }
 
-// A line per fiber of every node that is up: "NODE ADDRESS STATE", where ADDRESS is
-// FiberInfo::put_away, in hexadecimal, and STATE is for people.
+// Returns a line "NODE ADDRESS STATE" for each fiber of every node that is up.  ADDRESS is
+// FiberInfo::put_away in hexadecimal, and STATE is free text.
 std::string fibers_text(scenarios::Cluster& cluster) {
   std::string text;
   const auto nodes = static_cast<unsigned>(cluster.world().options().nodes);
@@ -58,7 +58,7 @@ std::string fibers_text(scenarios::Cluster& cluster) {
   return text;
 }
 
-// The arguments of this process.
+// Returns the command line of this process.
 std::vector<std::string> own_arguments() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   const std::string all{std::istreambuf_iterator<char>(file), {}};
@@ -68,10 +68,10 @@ std::vector<std::string> own_arguments() {
   return words;
 }
 
-// The script as a file that gdb can read, and that nobody must delete; empty: what is wrong is in
-// errno.
+// Puts the gdb script into a file in memory, which needs no cleanup, and returns its path.  On an
+// error, the path is empty and errno is set.
 std::string script_path() {
-  // Not closed by exec: gdb inherits it.
+  // The descriptor lacks MFD_CLOEXEC, because gdb must inherit it.
   const int file = ::memfd_create("holdfast.py", 0);
   if (file < 0) return "";
   std::string_view rest = kGdbScript;
@@ -91,12 +91,12 @@ std::string own_program() {
 
 }  // namespace
 
-// What gdb stops at and calls: plain names and plain values, since the debug information of our
-// presets describes neither types nor variables.
+// gdb stops at these functions or calls them.  They have C names and plain types, because the debug
+// information of the presets describes neither types nor variables.
 #define HOLDFAST_FOR_GDB extern "C" [[gnu::noinline, gnu::used, gnu::visibility("default")]]
 
 HOLDFAST_FOR_GDB void holdfast_sim_break() {
-  // It must be called, although it does nothing.
+  // The empty asm statement keeps the compiler from removing the calls of this function.
   asm volatile("" : : : "memory");
 }
 
@@ -143,7 +143,7 @@ std::string become_debugger() {
     return "cannot read the command line from /proc, which has to be mounted";
   }
   const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
-  // With a prompt people want their own settings; a test does not.
+  // On a terminal, gdb loads the user's settings.  A test must not depend on those settings.
   std::vector<std::string> words{"gdb", "-q"};
   if (!terminal) words.insert(words.end(), {"-nx", "-batch"});
   words.insert(words.end(),
@@ -162,7 +162,7 @@ std::string become_debugger() {
   for (std::string& word : words)
     arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  // Of a traced process AddressSanitizer cannot look for leaks, and says so by dying.
+  // AddressSanitizer cannot check a traced process for leaks, and aborts if it tries.
   const char* const asan = std::getenv("ASAN_OPTIONS");
   const std::string options = (asan != nullptr ? std::string(asan) + ":" : "") + "detect_leaks=0";
   ::setenv("ASAN_OPTIONS", options.c_str(), 1);

@@ -18,7 +18,7 @@ namespace {
 constexpr int kExitDiffer = 1;
 constexpr std::size_t kBefore = 5;
 
-// A told line with or without its time.
+// Returns a line of a trace, without its time if `ignore_times` is set.
 std::string_view content_of(const std::string& line, bool ignore_times) {
   const std::size_t end = ignore_times ? line.find('s') : std::string::npos;
   return std::string_view(line).substr(end == std::string::npos ? 0 : end + 1);

@@ -18,11 +18,11 @@ namespace {
 
 using scenarios::RunPlan;
 
-// How often chance is drawn anew for one figure.
+// Each figure of an explanation comes from this many runs with different random choices.
 constexpr std::uint64_t kSamples = 20;
-// Rows of the table over time.
+// The table that shows when the failure became inevitable has this many rows.
 constexpr std::size_t kMoments = 6;
-// What a run that fails at an event of a higher number was made of is too much to take apart.
+// A run that fails after more events than this is too long to be analysed over time.
 constexpr std::uint64_t kEventsMax = 20'000;
 
 RunPlan rekeyed(RunPlan plan, Duration at, std::uint64_t seed) {
@@ -31,7 +31,7 @@ RunPlan rekeyed(RunPlan plan, Duration at, std::uint64_t seed) {
   return plan;
 }
 
-// A run that passes, and how it came about.
+// A Passing is a variant of the failing plan that may pass.  `how` says what was changed.
 struct Passing {
   RunPlan plan;
   std::string how;
@@ -52,8 +52,8 @@ class Explanation {
   }
 
  private:
-  // Of kSamples runs of `plan` with chance drawn anew from `at`; none: no time.  One that passes is
-  // kept as `passing`.
+  // Runs `plan` kSamples times with new random choices from the time `at` on, and returns how many
+  // runs fail in the same way, or nullopt if time ran out.  Stores one passing plan in `passing`.
   std::optional<std::uint64_t> failures(const RunPlan& plan,
                                         Duration at,
                                         std::optional<RunPlan>* passing = nullptr) {
@@ -89,7 +89,8 @@ class Explanation {
       scenarios::erase_items(less, i, i + 1);
       without(less, "without " + items[i]);
     }
-    // A user has not chosen the log's timeouts, and would look for the bug in elections.
+    // The author of a state machine has not chosen the log's settings.  A list of them would
+    // wrongly suggest a bug in timeouts or elections.
     if (subject_of(plan_).kind() == scenarios::Subject::Kind::kStateMachine) return;
     for (const auto& [name, value] : scenarios::list_unusual_settings(plan_)) {
       RunPlan usual = plan_;
@@ -110,7 +111,7 @@ class Explanation {
     passing_.push_back({less, what});
   }
 
-  // How likely the failure is when chance is drawn anew from the time of an event on.
+  // Reports how often the run still fails when the random choices change from various times on.
   void moments() {
     const auto played = plan_runner_.play(plan_, PlanRunner::Until::kViolationTold);
     if (!played || !played->crash.empty()) return;
@@ -152,7 +153,8 @@ class Explanation {
     return failed;
   }
 
-  // Between a moment from which it may pass and one from which it never did.
+  // Finds by bisection the time at which the failure became inevitable.  With new random choices
+  // from times_[perhaps] on, some run passed; from times_[surely] on, none did.
   void decide(std::size_t perhaps, std::size_t surely) {
     if (surely == 0) {
       text_ += "  random choices play no part: the faults and operations alone cause the failure\n";
@@ -168,11 +170,12 @@ class Explanation {
       if (!failed) return;
       (*failed == kSamples ? surely : perhaps) = middle;
     }
-    // Draws from a moment on are those of its own events: what is settled is what came before.
+    // New random choices from times_[surely] on also affect the events at that time, so the last
+    // event that is fixed lies at the time before, times_[perhaps].
     text_ += "  inevitable from here on:\n  " + line_at(times_[perhaps]) + "\n";
   }
 
-  // The last line of the story at that time.
+  // Returns the last line of the timeline that has this time.
   std::string line_at(Duration time) const {
     std::string found;
     for (const std::string& line : told_)
@@ -186,7 +189,7 @@ class Explanation {
     return Duration::microseconds(static_cast<std::int64_t>(seconds * 1e6 + 0.5));
   }
 
-  // A line without its time: that things happen later is no difference yet.
+  // Returns a line without its time, because an event that only happens later is no difference.
   static std::string_view what_of(const std::string& line) {
     const std::size_t end = line.find('s');
     return std::string_view(line).substr(end == std::string::npos ? 0 : end + 1);
@@ -202,7 +205,7 @@ class Explanation {
     return all;
   }
 
-  // Of the runs that passed the one that is the same for longest.
+  // Reports the passing run that shares the longest beginning with the failing run.
   void nearest() {
     if (told_.empty() || passing_.empty()) return;
     std::vector<RunPlan> plans;
@@ -234,7 +237,8 @@ class Explanation {
   const FailureName& name_;
   PlanRunner& plan_runner_;
   std::string text_;
-  // With other chance the whole plan fails so often that a run without failures means something.
+  // `is_frequent_` is true if the whole plan fails so often with other random choices that a
+  // variant without any failure is significant.
   bool is_frequent_ = false;
   std::vector<std::string> told_;
   std::vector<Duration> times_;

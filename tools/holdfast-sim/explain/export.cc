@@ -26,7 +26,7 @@ bool is_name(const std::string& name) {
   });
 }
 
-// Users give their checks any name.
+// Turns the name of a property into a file name.  Users may give their checks any name.
 std::string name_from(std::string property) {
   for (char& c : property) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -35,7 +35,7 @@ std::string name_from(std::string property) {
   return property;
 }
 
-// One above the highest NN of NN_*.plan in the folder.
+// Returns one more than the highest NN among the files NN_*.plan in the folder.
 std::uint64_t next_number(const std::filesystem::path& folder) {
   std::uint64_t highest = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
@@ -51,7 +51,7 @@ std::string player_of_regressions(const scenarios::Subject& subject, const std::
   return subject.has_user_code() ? "CTest" : "regress_test";
 }
 
-// The comments at the top of a file.
+// Returns the comment lines at the top of a plan file, without their '#'.
 std::string comments_of(const std::string& text) {
   std::string comments;
   std::size_t at = 0;
@@ -82,7 +82,7 @@ int export_command(const ExportCommand& command) {
   }
   const scenarios::Subject& subject = subject_of(file->plan);
   std::error_code error;
-  // A user's first kept file.
+  // A user's project has no such folder before its first export.
   if (subject.has_user_code()) std::filesystem::create_directory(command.folder, error);
   if (!std::filesystem::is_directory(command.folder, error)) {
     return complain(

@@ -19,11 +19,11 @@ using scenarios::RunPlan;
 using scenarios::ShrinkCandidates;
 
 constexpr Duration kTick = Duration::milliseconds(100);
-// Whatever takes longer hangs, and counts as dead.
+// A run that takes longer than this is assumed to hang, and its worker is killed.
 constexpr Duration kPatience = Duration::seconds(120);
-// Nobody compares more events than this by eye.
+// A timeline for a person is cut after this many events.
 constexpr std::uint64_t kToldEvents = 20'000;
-// But a program does.
+// The command `diff` compares timelines itself, so it can take more events.
 constexpr std::uint64_t kDiffEvents = 1'000'000;
 
 std::int64_t now_ns() {
@@ -31,12 +31,12 @@ std::int64_t now_ns() {
 }
 
 struct Extent {
-  // No event after this one is told.
+  // The timeline ends at the event with the number `until`.
   std::uint64_t until = kToldEvents;
   bool until_violation = true;
 };
 
-// Plays the plan once more and tells its events.
+// Plays the plan once more, and stores its timeline in `record.telling`.
 void tell_run(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const Extent& extent) {
   char* text = nullptr;
   std::size_t size = 0;
@@ -51,7 +51,7 @@ void tell_run(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const 
   }
   std::fclose(out);
   record.telling.assign(text, size);
-  std::free(text);  // As open_memstream wants it.
+  std::free(text);  // open_memstream() allocated the buffer with malloc().
 }
 
 SeedRecord play_here(std::uint64_t index,

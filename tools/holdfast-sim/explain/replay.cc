@@ -40,7 +40,7 @@ using scenarios::RunPlan;
 constexpr const char* kNoPicture =
     "no picture: the process that played the run died; `replay --until EVENT` stops before that";
 
-// Finds out in which event of the world a node recorded an event of the protocol.
+// Finds the simulator's event during which a node recorded the wanted protocol event.
 class EventFinder final : public sim::Observer, public sim::EventSink {
  public:
   explicit EventFinder(std::uint64_t wanted) : wanted_(wanted) {}
@@ -60,7 +60,8 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
 
   void on_heal(Instant, sim::NodeSet) override {}
 
-  // How many events of the world must have passed; none: it did not come up.
+  // Returns how many of the simulator's events must pass to include the wanted event, or nullopt if
+  // that event has not occurred.
   std::optional<std::uint64_t> found() const { return found_; }
 
   std::uint64_t last() const { return last_; }
@@ -72,7 +73,7 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
   std::optional<std::uint64_t> found_;
 };
 
-// The line that plays the run of `command` again, whatever else was asked for.
+// Returns the command line that replays the run of `command`, without any flags for output.
 std::string replay_line_of(const ReplayCommand& command) {
   std::string line = shell_word(simulator_name()) + " replay " + shell_word(command.what);
   if (sim::parse_unsigned(command.what)) line += " " + line_of(command.choice);
@@ -87,11 +88,11 @@ class Replayer {
         file_(file),
         plan_(file.plan) {}
 
-  // `hooks`: what the worker's surroundings ask and want to be told.
+  // `hooks` carries the pool's callbacks, which check for an interrupt and receive violations.
   SeedRecord play(RunHooks hooks) {
     const std::function<bool()> interrupted = hooks.interrupted;
     if (command_.until && !find_end(hooks)) return invalid();
-    // Line by line: what was printed before a crash is what one wants to see.
+    // The output is flushed after each line, so that a crash does not lose the last lines.
     std::setvbuf(stdout, nullptr, _IOLBF, 1 << 16);
     std::optional<Trace> trace;
     if (command_.verbosity == Verbosity::kTrace) {
@@ -205,7 +206,7 @@ class Replayer {
   std::string problem_;
 };
 
-// None: somebody interrupted it.
+// Returns nullopt if the run was interrupted.
 std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
                                          const scenarios::PlanFile& file) {
   Pool pool(
@@ -224,7 +225,7 @@ std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
   return std::nullopt;
 }
 
-// The file itself has the rest.
+// Summarises a plan by its size and its changed settings, since the plan file has the details.
 std::string unusual_text(const RunPlan& plan) {
   constexpr std::size_t kItemsMax = 12;
   std::string text = fmt::format(

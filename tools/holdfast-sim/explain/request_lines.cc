@@ -16,7 +16,7 @@
 namespace holdfast::tools {
 namespace {
 
-// A message that travels for so long is shown with the time of its arrival.
+// A message that travels at least this long is shown with the time of its arrival.
 constexpr Duration kSlowMessage = Duration::milliseconds(50);
 
 bool is_request(const ServiceMessage& message) {
@@ -109,7 +109,7 @@ RequestLines::Concerns RequestLines::concerns_of(const ViolationRecord& failure)
   return concerns;
 }
 
-// Whether a request or a refusal is shown even if it does not concern the failure.
+// Returns whether a request or a refusal is shown even if it does not concern the failure.
 bool RequestLines::is_shown_anyway(const Sent& sent) const {
   if (sent.message.purpose == ServiceMessage::Purpose::kWrite)
     return !sent.partner || sent_[*sent.partner].message.kind == ServiceMessage::Kind::kError;
@@ -143,7 +143,7 @@ std::vector<RequestLines::Line> RequestLines::select(const ViolationRecord& fail
 
   const Concerns concerns = concerns_of(failure);
   std::vector<Line> lines;
-  // By the two machines, the request and the error.
+  // Repeated errors are grouped by the two machines, the request and the error.
   std::map<std::tuple<NodeId, NodeId, std::string, std::string>, Repeats> errors;
   for (const Sent& sent : sent_) {
     if (is_answer(sent.message)) continue;

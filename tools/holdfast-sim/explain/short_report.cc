@@ -22,9 +22,10 @@ namespace {
 
 // The timeline keeps this many lines even beside a long description of the violation.
 constexpr std::size_t kTimelineLinesMin = 8;
-// So many of the requests and answers that concern the failure are preferred even to faults.
+// The latest requests and answers that concern the failure, up to this number, are preferred even
+// to faults.
 constexpr std::size_t kRequestLinesMin = 6;
-// In the timeline of a user's protocol, this begins a line that led to a marked one.
+// In the timeline of a user's protocol, this character begins a line that led to a marked line.
 constexpr char kCauseMark = '>';
 
 enum class Relevance : std::uint8_t {
@@ -41,11 +42,12 @@ struct TimelineLine {
   std::string text;
   bool is_marked = false;
   std::string node;
-  // The name of the event, followed by its details.
+  // `event` holds the name of the event, followed by its details.
   std::string event;
 };
 
-// Leaves out the lines without a time, which only say that other lines were left out.
+// Splits a timeline into its columns.  Lines without a time are dropped, because they only say that
+// other lines were left out.
 std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
   std::vector<TimelineLine> lines;
   for (const std::string& text : split_lines(timeline)) {
@@ -66,7 +68,7 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
 
 class RelevanceRating {
  public:
-  // `wants_errors`: whether errors that do not concern the failure count as calls of clients.
+  // If `wants_errors` is true, errors that do not concern the failure rank like clients' calls.
   RelevanceRating(const ViolationRecord& violation, bool wants_errors)
       : events_(numbers_after("#", violation.text)),
         positions_(numbers_after("position ", violation.text)),
@@ -75,7 +77,7 @@ class RelevanceRating {
     events_.insert(std::to_string(violation.event));
   }
 
-  // Must be called for the lines in their order.
+  // Requires: the lines are rated in the order of the timeline.
   Relevance rate(const TimelineLine& line) {
     const auto is = [&line](std::string_view name) { return line.event.starts_with(name); };
     const bool goes_down =
@@ -223,7 +225,8 @@ std::string size_lines(const Shrunk& shrunk) {
   return text + "\n";
 }
 
-// For a run without a timeline, such as one whose process died.
+// Lists the first faults and operations of a plan.  The list replaces the timeline of a run that
+// has none, for example because its process died.
 std::string first_items(const scenarios::RunPlan& plan) {
   const std::vector<std::string> items = item_lines(plan);
   std::string text;

@@ -29,13 +29,14 @@
 namespace holdfast::tools {
 namespace {
 
-// A longer story is for `replay --trace`.
+// A timeline with more lines is shortened to its end; `replay --trace` shows all lines.
 constexpr std::size_t kLinesMax = 200;
 constexpr std::size_t kLastLines = 100;
-// Before the last lines, at most so many requests and answers that concern the failure are kept.
+// A shortened timeline also keeps up to this many earlier requests and answers that concern the
+// failure.
 constexpr std::size_t kEarlierRequestLinesMax = 40;
 
-// In the columns of the trace.
+// Formats a line with the same columns as a trace.
 std::string line_of(Instant at,
                     std::string_view who,
                     std::string_view what,
@@ -58,14 +59,14 @@ std::string carried_text(const PromiseReply& reply) {
                      ballot_text(reply.action->performed));
 }
 
-// The lines that a Trace writes, as they come.
+// Captures the output of a Trace in memory, so that each new line can be taken separately.
 class TraceText {
  public:
   TraceText() : file_(::open_memstream(&bytes_, &size_)) { HOLDFAST_REQUIRE(file_ != nullptr); }
 
   ~TraceText() {
     std::fclose(file_);
-    std::free(bytes_);  // As open_memstream wants it.
+    std::free(bytes_);  // open_memstream() allocated the buffer with malloc().
   }
 
   TraceText(const TraceText&) = delete;
@@ -147,7 +148,7 @@ class Story final : public sim::Observer, public sim::EventSink {
       if (bounds->status != Status::kVoting) return;
       std::string text =
           fmt::format("begin {}, end {}", bounds->begin.position.value, bounds->end.value);
-      // A member that recovers asks again and again.
+      // A recovering member asks repeatedly, so an answer is shown only if it has changed.
       if (std::exchange(members_[note.to].told[note.from], text) == text) return;
       lines_.push_back(line_of(note.at, who, "bounds answer", text));
     }
@@ -160,7 +161,8 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (record.kind == sim::WorldEventKind::kDisk) end_job(id, at, record.content);
     for (int i = 0; i < cluster_->members() && !over_; ++i)
       look_at_disk(sim::node_at(static_cast<unsigned>(i)), at);
-    // Only the step knows that it is the end of a job, so each keeps a line for that.
+    // Only the end of a step reveals whether the step completed a disk job, so an empty line is
+    // reserved at the beginning of the next step.
     step_line_ = lines_.size();
     lines_.emplace_back();
     ended_ = over_;
@@ -184,18 +186,18 @@ class Story final : public sim::Observer, public sim::EventSink {
   };
 
   struct Member {
-    // The first job of a life opens the directory; the event `restored` tells of that.
+    // The first disk job of a boot opens the directory, which the event `restored` already shows.
     bool opened = false;
     // Tickets count the jobs of a disk in the order in which they begin.
     std::uint64_t last_ticket = 0;
     std::optional<Job> job;
     int stalls = 0;
-    // What was on the disk after its last job.
+    // The next four fields describe the disk as it was when the member was last examined.
     std::uint64_t file_changes = 0;
     std::optional<Metadata> metadata;
     std::map<Position, Action> records;
     sim::DiskFaultCounts faults;
-    // The bounds that others have told it since its last call.
+    // `told` holds the bounds of the log that each other member last reported to this member.
     std::map<NodeId, std::string> told;
   };
 
@@ -226,7 +228,7 @@ class Story final : public sim::Observer, public sim::EventSink {
         fmt::format("position {}: {}", position, record_text(*node, {position})));
   }
 
-  // Since this was asked last.
+  // Returns whether the member's disk has changed since the previous call.
   bool has_changed(NodeId id, Member& member) {
     const std::uint64_t changes = cluster_->world().disk(id).file_changes();
     const storage::MemoryImage& image = cluster_->image(id);
@@ -245,7 +247,7 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (member.stalls > 0 || id.value > cluster_->members()) return;
     member.last_ticket = std::max(member.last_ticket, ticket);
     const bool changed = has_changed(id, member);
-    // A process that stopped in this step has left its last job behind.
+    // If the process stopped in this step, the job was its last one, and not the opening of a boot.
     const bool opening = cluster_->world().up(id) && !std::exchange(member.opened, true);
     const std::string who = std::to_string(id.value);
     const std::string text = fmt::format("disk job {}", ticket);
@@ -285,19 +287,19 @@ class Story final : public sim::Observer, public sim::EventSink {
   Trace trace_;
   Codec codec_;
   RequestLines requests_;
-  // The hashes of the members' frames that have arrived on connections.
+  // `received_` holds the hashes of the members' frames that have arrived on connections.
   std::set<std::uint64_t> received_;
   scenarios::Cluster* cluster_ = nullptr;
   std::map<NodeId, Member> members_;
-  // Empty ones are left out in the end.
+  // Empty lines are placeholders, which take() removes.
   std::vector<std::string> lines_{""};
   std::size_t step_line_ = 0;
-  // The last event was told; and so was the step that it belongs to.
+  // `over_` is set after the last wanted event, and `ended_` after the step of that event.
   bool over_ = false;
   bool ended_ = false;
 };
 
-// Whether `line` is of an event that `text` names.
+// Returns whether `text` mentions the number of the event that `line` shows.
 bool is_named(const std::string& line, const std::string& text) {
   const auto numbers_in = [](const std::string& words) {
     std::vector<std::string> numbers;

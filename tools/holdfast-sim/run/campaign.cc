@@ -32,14 +32,14 @@ namespace {
 using End = CampaignResult::End;
 
 constexpr Duration kTick = Duration::milliseconds(100);
-// Of failures that are known, a few show what they look like.
+// Only this many quarantined failures are printed; the rest are only counted.
 constexpr std::uint64_t kQuarantinedShown = 10;
 
 std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
 }
 
-// Of a run that is not shrunk, the calls that led up to the failure.
+// Returns the end of a timeline.  For a run that is not shrunk, it shows what led to the failure.
 std::string last_lines(const std::string& story) {
   constexpr std::size_t kLinesMax = 40;
   const std::vector<std::string> lines = split_lines(story);
@@ -50,7 +50,7 @@ std::string last_lines(const std::string& story) {
   return text;
 }
 
-// Shows the runs of a worker to the observers of both gates.
+// Passes the events of a worker's runs to the observers for --gate-faults and --gate-features.
 class GateObservers final : public sim::Observer {
  public:
   explicit GateObservers(const Campaign& campaign) : campaign_(campaign) {
@@ -63,7 +63,7 @@ class GateObservers final : public sim::Observer {
     if (campaign_.features != nullptr) features_.prepare(plan, hooks);
   }
 
-  // Called in a worker, which sends the result to the process that calls add().
+  // A worker calls take(), and sends the result to the parent process, which calls add().
   std::string take() { return active_.empty() ? "" : faults_.take() + kBetween + features_.take(); }
 
   void add(const std::string& taken) const {
@@ -120,7 +120,8 @@ class Loop {
   }
 
  private:
-  // Workers know what the guide knew when they were forked, so each stretch has its own.
+  // Plays the seeds in stretches, each with a new pool of workers, because a worker knows only what
+  // the guide had learned when the worker was forked.
   End play_all() {
     End end = End::kAll;
     while (end == End::kAll && before_stretch_ < range_.count) {
@@ -175,7 +176,7 @@ class Loop {
     return guide == nullptr ? range_.first + run : guide->seed_of(run, range_.first);
   }
 
-  // Called in a worker.
+  // This function runs in a worker process.
   SeedRecord play(std::uint64_t index, Pool::Dispatcher& dispatcher) {
     SeedRecord record = player_.play(seed_of(index),
                                      {.interrupted = hooks_of(dispatcher).interrupted,
@@ -193,7 +194,8 @@ class Loop {
   }
 
   SeedRecord bury(const Pool::Death& death) const {
-    // What has killed a worker must not be drawn here.
+    // If generating a plan has killed the worker, the parent must not call the guide's seed_of(),
+    // which would generate that plan again.
     const std::uint64_t seed =
         death.in_run || campaign_.guide == nullptr
             ? seed_of(death.index)
@@ -221,7 +223,7 @@ class Loop {
     return result;
   }
 
-  // False: no further seed is wanted.
+  // Saves the progress if that is due.  Returns false if no further seed should be played.
   bool keep() {
     if (!campaign_.keep || real_ns() < kept_ns_ + campaign_.keep_every.ns()) return true;
     kept_ns_ = real_ns();
@@ -266,7 +268,7 @@ class Loop {
     return account_.failed - account_.quarantined >= campaign_.failures_max;
   }
 
-  // Counts it.  False: there are enough of its kind to show.
+  // Counts a failed seed.  Returns false if enough failures of its class have been shown already.
   bool count(const FailedSeed& failed) {
     if (!failed.quarantined.empty()) return ++account_.quarantined <= kQuarantinedShown;
     ClassCount& sum = account_.classes[failed.what];
@@ -319,20 +321,20 @@ class Loop {
   const Campaign& campaign_;
   const SeedRange range_;
   Player player_;
-  // A new one follows what others print.
+  // The progress line is created again before any other output, which erases the old line.
   std::optional<ProgressLine> line_{std::in_place};
   const std::int64_t began_ns_ = now_ns();
   std::int64_t kept_ns_ = 0;
-  // What came out, and what happened in the runs of this process.
+  // `account_` counts the outcomes, and `figures_` sums the statistics of this campaign's runs.
   Summary account_;
   RunFigures figures_;
   sim::Fingerprint fingerprint_;
   End end_ = End::kAll;
   std::string problem_;
-  // Runs.
+  // `before_stretch_` is the number of runs in all earlier stretches.
   std::uint64_t before_stretch_ = 0;
   GateObservers gates_{campaign_};
-  // Its workers have copies of the above.
+  // The pool's workers are forked, so they have copies of the fields above.
   std::optional<Pool> pool_;
 };
 

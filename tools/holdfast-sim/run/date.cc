@@ -19,7 +19,7 @@ std::string today() {
 
 bool is_date(std::string_view text) {
   std::tm date{};
-  // What the calendar does not have comes back as another day.
+  // timegm() turns an impossible date into another day, so the round trip detects it.
   return ::strptime(std::string(text).c_str(), "%Y-%m-%d", &date) != nullptr &&
          date_of(::timegm(&date)) == text;
 }

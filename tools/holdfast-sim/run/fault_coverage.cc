@@ -40,12 +40,12 @@ void FaultCoverage::on_fault(const sim::FaultNote& note) {
   const sim::Fault& fault = note.fault;
   const bool began = note.moment == sim::FaultMoment::kBegan;
   if (began && ends_life(fault)) armed_[note.node] = fault;
-  // An older copy is taken at the beginning, and may be refused at the end.
+  // The fault kStaleCopy counts only at its end, when the older copy is put back or refused.
   const bool at_end = fault.kind == sim::FaultKind::kStaleCopy;
   this->note(fault, at_end ? note.moment == sim::FaultMoment::kEnded : began && !ends_life(fault));
 }
 
-// A crash has struck when its member is down.
+// A crash counts as injected only once its member has gone down.
 void FaultCoverage::on_life(const sim::LifeNote& note) {
   using sim::LifeMoment;
   if (note.moment == LifeMoment::kPaused || note.moment == LifeMoment::kResumed) return;

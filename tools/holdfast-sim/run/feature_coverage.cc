@@ -247,7 +247,7 @@ void FeatureObserver::prepare(const scenarios::RunPlan& plan, scenarios::RunHook
 void FeatureObserver::note_call(std::string_view name, NodeId at) {
   Node* const node = run_.cluster == nullptr ? nullptr : run_.cluster->node(at);
   if (node == nullptr) return;
-  // A machine that is no member counts as a listener once it has got entries from its upstream.
+  // A machine that is not a member counts as a listener once it has entries from its upstream.
   const Listener& listener = node->listener();
   if (!listener.listens() || listener.was_fed()) calls_.emplace(name, listener.listens());
 }
@@ -259,7 +259,7 @@ void FeatureObserver::note_feature(std::string_view name) {
 void FeatureObserver::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kAsked || event.kind == EventKind::kAnswered)
     return note_command(event);
-  // The other calls of clients are seen on their connections.
+  // The other calls of clients are counted from the frames on their connections.
   if (event.node.value > run_.machines) return;
   const std::uint64_t* const words = event.words.begin();
   if (event.kind == EventKind::kHandedOver) note_feature("hand-over");
@@ -268,7 +268,7 @@ void FeatureObserver::on_event(const sim::TraceEvent& event) {
     run_.keyed_appends.insert(words[0]);
   if (event.kind != EventKind::kLearned) return note_log_call(event);
   if (run_.options.store == scenarios::StoreKind::kLevelDb) note_feature("LevelDB");
-  // A truncation that nobody has asked for is the work of retention.
+  // A truncation that no client has requested comes from retention.
   const bool truncates = words[1] == event_flags(Value::truncate({words[3]}), true);
   if (truncates && wants_frames() && !run_.asked_truncations.contains(words[3])) {
     calls_.emplace("request retention carry out", false);
@@ -325,7 +325,7 @@ void FeatureObserver::on_point(NodeId node, Point point) {
       point == Point::kRunVoted && run_.cluster != nullptr ? run_.cluster->node(node) : nullptr;
   if (voter != nullptr && voter->members().format() >= kFormat3) note_feature("runs");
   if (point == Point::kListenerFed) note_feature("listeners");
-  // The recovery may end after the faults are healed.
+  // A recovery counts even if it ends after the faults are healed.
   if (point == Point::kRecoveryDone && run_.wiped.contains(node)) features_.insert("lost disk");
 }
 
@@ -389,7 +389,7 @@ void FeatureObserver::note_answer(const ServiceMessage& message, const sim::Fram
   Request& request = entry->second;
   request.is_answered = true;
   if (message.kind == ServiceMessage::Kind::kError) {
-    // The client was allowed to append earlier on this connection.
+    // A refusal shows a revoked role if the previous append on this connection succeeded.
     const auto before = run_.requests.find({message.connection, message.id - 1});
     if (message.text.starts_with(error_name(protocol_client::ErrorKind::kNotAllowed)) &&
         request.is_append && before != run_.requests.end() && before->second.is_append &&

@@ -12,13 +12,13 @@
 namespace holdfast::tools {
 namespace {
 
-// A point that fewer runs have reached says too little of the settings that lead to it.
+// A coverage point that fewer runs have reached says too little about the settings that reach it.
 constexpr std::ptrdiff_t kRunsMin = 5;
-// So many of its neighbours stand in for it then.
+// Up to this many neighbours in the source file stand in for such a rare coverage point.
 constexpr std::size_t kStandIns = 2;
-// Setting up a world costs about so many events.
+// Setting up a simulated world costs about as much time as this many events.
 constexpr std::uint64_t kEventsOfSetUp = 1000;
-// What an average run is worth.  One that is worth far more counts as PlanScorer::kWorthMax.
+// An average run gets this score.  The score of any run is capped at PlanScorer::kWorthMax.
 constexpr std::int64_t kAverage = PlanScorer::kWorthMax / 16;
 constexpr std::uint64_t kStretchMin = 20;
 constexpr std::uint64_t kStretchMax = 10'000;
@@ -30,8 +30,8 @@ std::int64_t square_root(std::uint64_t number) {
   return static_cast<std::int64_t>(root);
 }
 
-// Grows with how often a point is reached for what the run costs; slower than that, since the
-// hundredth time in one run tells less than the first in another.
+// Rates how often a run reached a coverage point, relative to the run's cost.  The square root is
+// taken because the hundredth visit in one run is worth less than the first in another run.
 std::int64_t density(std::uint64_t reached, std::uint64_t events) {
   constexpr std::uint64_t kScale = 1 << 30;
   return square_root(std::min(reached, kScale) * kScale / (events + kEventsOfSetUp));
@@ -72,7 +72,7 @@ std::uint64_t Guide::seed_of(std::uint64_t run, std::uint64_t first) const {
   std::int64_t most = std::numeric_limits<std::int64_t>::min();
   for (std::uint64_t seed = from; seed - from < kAmong; ++seed) {
     const auto plan = plan_of(choice_, seed);
-    // The run itself reports what is wrong.
+    // An invalid plan is chosen at once, so that its run reports the error.
     if (!plan) return seed;
     if (const std::int64_t worth = forecast_.worth(traits_of(*plan)); worth > most) {
       best = seed;
@@ -84,7 +84,7 @@ std::uint64_t Guide::seed_of(std::uint64_t run, std::uint64_t first) const {
 
 void Guide::note(const SeedRecord& record) {
   Yield& yield = is_steered(runs_++) ? chosen_ : plain_;
-  // Its figures died with it.
+  // A run whose process died has no statistics.
   if (!record.crash.empty()) return;
   const RunFigures& figures = record.figures;
   yield.events += figures.counters.events;
@@ -114,7 +114,8 @@ Targets Guide::within_sight() const {
   return targets;
 }
 
-// Every target has the same worth to give, so a rare one gives more of it to each of its runs.
+// Trains the scorer on the runs so far.  Every target has the same total score to distribute, so a
+// rare target gives more to each run that reached it.
 void Guide::learn() {
   const Targets targets = within_sight();
   std::vector<PlanScorer::TrainingExample> lessons;

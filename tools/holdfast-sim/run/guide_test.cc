@@ -19,7 +19,7 @@ using testing::IsEmpty;
 using testing::Not;
 
 TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
-  // Alone in their files.
+  // Each of these coverage points is the only one in its file.
   const Targets alone{Point::kFeedRefused, Point::kListenerFed, Point::kFetchCut, Point::kScrubbed};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);
@@ -44,7 +44,7 @@ TEST(Targets, AFileGoesByManyNames) {
     EXPECT_THAT(points_of_file(name), IsEmpty()) << name;
 }
 
-// 500 lessons with 50 traits of no meaning each.
+// Trains a scorer on 500 examples with 50 random features each, which `worth` scores.
 template <typename Worth>
 PlanScorer forecast_of(Worth worth) {
   std::vector<PlanFeatures> all(500);
@@ -79,8 +79,8 @@ TEST(SteeringGoal, SteersItsShareAfterTheLearning) {
   EXPECT_EQ(SteeringGoal().steered(500), 0);
 }
 
-// Tells a guide of runs in which `reached` is reached with seven members, and only then.  Returns
-// in how many of 100 steered runs there are seven; a tenth of all seeds has.
+// Trains a guide on runs that reach the point `reached` only with seven members.  Returns how many
+// of 100 steered runs have seven members; without steering, a tenth of all seeds do.
 int sevens_when_steered(const SteeringGoal& course, Point reached) {
   const Choice choice{
       .scenario = scenarios::find_scenario("wipes"), .sim_time = {}, .settings = {}};

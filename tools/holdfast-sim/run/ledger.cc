@@ -21,7 +21,7 @@ constexpr std::string_view kCoreHeading = "## Core ";
 constexpr std::string_view kRunsHead =
     "| date | core | scenario | profile | first seed | seeds | events | simulated s | result |\n"
     "|---|---|---|---|---:|---:|---:|---:|---|\n";
-// After the result, before SoakRange::among.
+// In a row of the ledger, this text stands between the result and SoakRange::among.
 constexpr std::string_view kSteered = "; steered, one seed in ";
 constexpr std::string_view kFaultsHead = "| fault | injected |\n|---|---:|\n";
 constexpr std::string_view kPreface =
@@ -39,7 +39,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
 }
 
-// "| a | b |" as its cells; none if it is no row.
+// Splits a table row such as "| a | b |" into its cells.  Returns nullopt for any other line.
 std::optional<std::vector<std::string>> cells_of(std::string_view line) {
   if (line.size() < 2 || line.front() != '|' || line.back() != '|') return std::nullopt;
   line = line.substr(1, line.size() - 2);
@@ -52,7 +52,7 @@ std::optional<std::vector<std::string>> cells_of(std::string_view line) {
   }
 }
 
-// The head of a table and the line below it.
+// Returns true for the heading of a table, and for the separator line below it.
 bool is_head(const std::vector<std::string>& cells) {
   return cells[0] == "date" || cells[0] == "fault" || cells[0].starts_with("---");
 }
@@ -63,7 +63,7 @@ bool read_number(std::string_view text, std::uint64_t& out) {
   return number.has_value();
 }
 
-// What is wrong with the row, or nothing.
+// Parses a row into `range`.  Returns an error message, or an empty string.
 std::string read_range(const std::vector<std::string>& cells, SoakRange& range) {
   constexpr std::size_t kCells = 9;
   if (cells.size() != kCells) {
@@ -104,7 +104,7 @@ std::string format_range(const SoakRange& range) {
                      range.among == 1 ? "" : fmt::format("{}{}", kSteered, range.among));
 }
 
-// Where in the file a line is.
+// Part says which section of the ledger the parser is in.
 enum class Part : std::uint8_t { kTop, kRuns, kCore };
 
 }  // namespace

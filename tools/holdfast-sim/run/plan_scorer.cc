@@ -17,16 +17,17 @@ namespace holdfast::tools {
 namespace {
 
 constexpr std::size_t kRulesMax = 40;
-// A rule explains at least so many times the variance of one lesson.  Among some hundred traits
-// chance alone gets there now and then.
+// A rule must explain at least this multiple of the variance of one training example.  Among
+// several hundred features, chance alone reaches that level only occasionally.
 constexpr std::int64_t kEvidence = 10;
-// Neither side of a rule has fewer lessons.
+// Each side of a rule must have at least this many training examples.
 constexpr std::int64_t kSideMin = 10;
 constexpr std::size_t kRoles = 4;
-// With room for more.
+// This bound exceeds the number of kinds of operations, to leave room for new kinds.
 constexpr std::size_t kOperationKinds = 48;
 
-// Names have no order, but rules can still tell them apart.
+// Turns a setting's value into a number.  A name becomes its hash, whose order has no meaning but
+// still lets rules tell names apart.
 std::int64_t number_in(const std::string& value) {
   if (const auto time = sim::parse_duration(value)) return time->ns();
   std::int64_t number = 0;
@@ -38,11 +39,12 @@ struct Split {
   std::int64_t explains = 0;
   std::size_t trait = 0;
   std::int64_t above = 0;
-  // Of the mean of the upper side over that of the lower.
+  // `difference` is the mean score above the threshold minus the mean score below it.
   std::int64_t difference = 0;
 };
 
-// What is still unexplained of each lesson, and the lessons in the order of each trait.
+// A Fit holds the residual (the still unexplained score) of each training example, and the examples
+// sorted by each feature.
 class Fit {
  public:
   explicit Fit(std::span<const PlanScorer::TrainingExample> lessons) : lessons_(lessons) {
@@ -57,7 +59,7 @@ class Fit {
     }
   }
 
-  // Explains nothing if there is none with enough evidence.
+  // Returns the split that explains most, or an empty split if none has enough evidence.
   Split best() {
     const std::int64_t count = std::ssize(rest_);
     const std::int64_t mean = std::reduce(rest_.begin(), rest_.end()) / count;
@@ -78,7 +80,8 @@ class Fit {
   }
 
  private:
-  // The rests add up to about 0, so the upper side has what the lower one lacks.
+  // Finds the best threshold for one feature.  The residuals add up to about 0, so the sum above a
+  // threshold is the negated sum below it.
   Split best_of(std::size_t trait) const {
     const auto& order = orders_[trait];
     const std::int64_t count = std::ssize(order);
@@ -98,7 +101,7 @@ class Fit {
 
   std::span<const PlanScorer::TrainingExample> lessons_;
   std::vector<std::int64_t> rest_;
-  // Empty for a trait that all have in common.
+  // `orders_` has an empty list for a feature that has the same value in all examples.
   std::vector<std::vector<std::pair<std::int64_t, std::size_t>>> orders_;
 };
 
@@ -139,7 +142,7 @@ PlanScorer::PlanScorer(std::span<const TrainingExample> lessons) {
   Fit fit(lessons);
   while (rules_.size() < kRulesMax) {
     const Split split = fit.best();
-    // Half, which leaves something to the traits that go together with this one.
+    // A rule takes only half of the difference, to leave some for correlated features.
     const std::int64_t adds = split.difference / 2;
     if (adds == 0) return;
     fit.explain(split, adds);

@@ -39,7 +39,8 @@ std::string missed(const Counts& points, Wanted wanted) {
   return text;
 }
 
-// The parts of the code that keep a property, the closest first, as the texts of points begin.
+// For each property, this table lists the parts of the code that ensure it, the most relevant
+// first.  Each part is named by the word with which the texts of its coverage points begin.
 constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"agreement", "fill acceptor elect coordinator learner recovery"},
     {"learned_is_chosen", "learner coordinator fill catch-up node"},
@@ -76,7 +77,8 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"repaired", "storage"},
 };
 
-// Lower is closer; none: it has nothing to do with any failure.
+// Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt
+// if the point is unrelated to all failures.
 std::optional<std::size_t> distance_of(const PointInfo& point, const Summary& account) {
   const std::string part = fmt::format(" {} ", point.text.substr(0, point.text.find(':')));
   std::optional<std::size_t> least;

@@ -18,7 +18,7 @@ using Error = tl::unexpected<std::string>;
 
 constexpr std::string_view kSpace = " \t\r";
 
-// Takes the next word off `line`; empty: there is none.
+// Removes the next word from `line` and returns it.  Returns an empty string at the end.
 std::string take_word(std::string_view& line) {
   line.remove_prefix(std::min(line.find_first_not_of(kSpace), line.size()));
   const std::string word(line.substr(0, line.find_first_of(kSpace)));
@@ -31,7 +31,7 @@ bool is_property(std::string_view name, scenarios::Subjects subjects) {
              scenarios::all_properties(subjects), name, &properties::PropertyInfo::name) > 0;
 }
 
-// What the entry names, is until when, and why.
+// Formats the reason of an entry, followed by its issue and its expiry date.
 std::string entry_text(const QuarantineEntry& entry) {
   std::string text = entry.reason;
   if (!entry.issue.empty()) text += fmt::format(" ({})", entry.issue);
@@ -39,7 +39,7 @@ std::string entry_text(const QuarantineEntry& entry) {
   return text;
 }
 
-// What is wrong with what an entry names, or nothing.
+// Parses which failure an entry excuses.  Returns an error message, or an empty string.
 std::string read_target(std::string_view& line,
                         QuarantineEntry& entry,
                         scenarios::Subjects subjects) {
@@ -64,7 +64,7 @@ std::string read_target(std::string_view& line,
   return fmt::format("'{}' is not a property; {} list shows all", entry.property, simulator_name());
 }
 
-// The same for until when and why.
+// Parses an entry's expiry date, issue and reason.  Returns an error message, or an empty string.
 std::string read_terms(std::string_view line, QuarantineEntry& entry) {
   while (true) {
     std::string_view rest = line;
@@ -136,7 +136,7 @@ std::string Quarantine::excuse(const FailedRun& suspect) {
     row->used = true;
     return entry_text(row->entry);
   }
-  // A run that was not the same twice breaks no property that a scenario could have.
+  // A scenario's entry excuses only violated properties, and never a nondeterministic run.
   if (!suspect.record.divergence.empty() || suspect.record.found.empty()) return "";
   std::set<Row*> rows;
   std::string text;

@@ -19,10 +19,10 @@
 namespace holdfast::tools {
 namespace {
 
-// Of a long list people read the beginning; programs read all of it.
+// Reports for people show only this many lines of a list; the JSON report has all lines.
 constexpr std::size_t kLinesMax = 20;
 
-// A cell of a table: no line breaks, and nothing that Markdown or HTML reads as markup.
+// Escapes text for a table cell, which must have no line breaks and no Markdown or HTML markup.
 std::string markdown_cell(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -44,13 +44,13 @@ class JunitSuite {
  public:
   explicit JunitSuite(const Report& report) : report_(report) {}
 
-  // `failure` is empty if it passed; `incident` says the rest.
+  // Adds a test case, which passed if `failure` is empty.  `incident` gives the details.
   void add(std::string_view name, std::string_view failure, const Incident& incident) {
     ++count_;
     cases_ += fmt::format("  <testcase classname=\"holdfast-sim.{}\" name=\"{}\"",
                           xml_escaped(report_.scenario),
                           xml_escaped(name));
-    // For readers that show the source beside the case.
+    // Some viewers use these attributes to show the source beside the test case.
     if (const auto place = source_line_of(incident.check)) {
       cases_ += fmt::format(" file=\"{}\" line=\"{}\"", xml_escaped(place->file), place->line);
     }
@@ -68,7 +68,7 @@ class JunitSuite {
     }
   }
 
-  // The first violation of the property, one that counts if there is one.
+  // Adds a test case with the property's first violation, preferring one that is not quarantined.
   void add_property(std::string_view property) {
     Incident first;
     for (const Incident& incident : report_.incidents)
@@ -113,7 +113,7 @@ class JunitSuite {
   std::size_t skipped_ = 0;
 };
 
-// No line of the text can close it.
+// Puts text into a code block whose fence is so long that no line of the text can close it.
 std::string fenced(const std::string& text) {
   std::string fence = "```";
   while (text.find(fence) != std::string::npos)
@@ -121,7 +121,7 @@ std::string fenced(const std::string& text) {
   return fmt::format("{0}\n{1}{2}{0}\n", fence, text, text.ends_with('\n') ? "" : "\n");
 }
 
-// Those that count, those that are quarantined, and how to play both again.
+// Lists the failures that count and the quarantined ones, with the commands that replay them.
 std::string incidents_section(const Report& report) {
   std::string counted;
   std::string quarantined;
@@ -155,7 +155,7 @@ std::string list_section(std::string_view title, const std::vector<std::string>&
   return fmt::format("\n**{}**\n\n", title) + bulleted(cells, "* ");
 }
 
-// Why the failures that count matter, and how they came about.
+// Lists the impact and the timeline of each failure that is not quarantined.
 std::string stories_section(const Report& report) {
   std::vector<std::string> impacts;
   std::string stories;
@@ -179,7 +179,7 @@ std::string stories_section(const Report& report) {
                       report.unreached);
 }
 
-// What would end the message, or a property of the command, is written as %XX
+// Writes each character as %XX that would end the message or a property of a workflow command
 // (https://docs.github.com/en/actions/reference/workflow-commands-for-github-actions).
 std::string percent_escaped(std::string_view text, std::string_view special) {
   std::string out;
@@ -205,7 +205,7 @@ std::string_view level_name(Notes::Level level) {
   HOLDFAST_UNREACHABLE("level of notes");
 }
 
-// Shows beside the file that `check` names, if it names one.
+// Returns an annotation, which GitHub shows beside the source line if `check` names one.
 std::string annotation(Notes::Level level,
                        std::string_view check,
                        std::string_view title,
@@ -290,7 +290,7 @@ std::string publish(const Report& report, const ReportFiles& files) {
   std::fflush(stdout);
   std::string problem;
   if (!files.json.empty()) {
-    // What a crashed process wrote need not be UTF-8.
+    // The output of a crashed process need not be valid UTF-8.
     problem = write_file(
         files.json,
         report.json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n");

@@ -20,7 +20,7 @@ std::string decimal(double value) {
   return value < 1000 ? fmt::format("{:.1f}", value) : grouped(static_cast<std::uint64_t>(value));
 }
 
-// Per second of real time.
+// Formats `count` per second of real time.
 std::string rate(std::uint64_t count, const Summary& account) {
   return decimal(ratio_of(static_cast<double>(count) * kSecond, account.real_ns));
 }
@@ -49,7 +49,7 @@ std::string seeds_line(const Summary& account) {
 
 std::string faults_text(const Summary& account) {
   std::string text = fmt::format("  {:<34}{:>14}", "faults", "injected");
-  // Files of shards do not have them.
+  // The files of shards do not store the counts of skipped faults.
   if (!account.faults_over_budget.empty()) {
     text += fmt::format("{:>14}{:>14}", "over budget", "no target");
   }
@@ -57,7 +57,7 @@ std::string faults_text(const Summary& account) {
   for (const auto& [name, injected] : account.faults) {
     const std::uint64_t over_budget = number_of(account.faults_over_budget, name);
     const std::uint64_t without_target = number_of(account.faults_without_target, name);
-    // One run leaves most things out: what did not happen is then no news.
+    // A single run lacks most kinds of faults, so its table omits the rows that are all zero.
     if (account.seeds == 1 && injected + over_budget + without_target == 0) continue;
     text += fmt::format("  {:<34}{:>14}", name, grouped(injected));
     if (over_budget + without_target != 0) {

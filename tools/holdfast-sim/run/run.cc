@@ -52,7 +52,8 @@ tl::expected<SteeringGoal, std::string> course_toward(const RunCommand& command)
       kSeedsMin));
 }
 
-// Most changes have files without points, and many have no others.
+// Steers toward the coverage points in the changed files.  A file without points is no error,
+// because most changes have such files, and many have no others.
 tl::expected<SteeringGoal, std::string> course_of_change(const RunCommand& command) {
   const auto list = read_text(command.changed, kListBytesMax);
   if (!list) return tl::unexpected("--changed: " + list.error());
@@ -66,7 +67,7 @@ tl::expected<SteeringGoal, std::string> course_of_change(const RunCommand& comma
   return course;
 }
 
-// How a run ended that did not play all its seeds.
+// Says why a campaign ended before it had played all its seeds.
 std::string end_text(End end, const Campaign& campaign) {
   switch (end) {
     case End::kAll:
@@ -238,7 +239,7 @@ class Session {
     };
   }
 
-  // What is wrong with what it was given, or nothing.
+  // Checks and loads the command's inputs.  Returns an error message, or an empty string.
   std::string prepare() {
     const auto first = plan_of(campaign_.choice, campaign_.seeds.first);
     if (!first) return first.error();
@@ -344,7 +345,8 @@ class Session {
     return quarantine_.stale(played_);
   }
 
-  // Returns what the gates miss, or nothing.
+  // Describes what the --gate flags demand and no run reached.  Returns an empty string if nothing
+  // is missing.
   std::string gate_failures(const Summary& account) const {
     const auto section = [](std::string_view what, const std::string& lines) {
       return lines.empty() ? lines : fmt::format("{} missed, which is a failure:\n{}", what, lines);
@@ -415,7 +417,8 @@ class Session {
                     .verbosity = Verbosity::kTrace});
   }
 
-  // What is wrong, or nothing; nothing also when no seed failed.
+  // Writes the HTML page of the first failure, if a seed has failed.  Returns an error message, or
+  // an empty string.
   std::string draw_first(const std::vector<FailedSeed>& failures) const {
     if (failures.empty()) return "";
     const std::string what = replay_argument(failures.front());

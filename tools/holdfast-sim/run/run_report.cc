@@ -17,7 +17,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr double kNsPerSecond = 1e9;
 
-// A run of a seed or of a past capsule.
+// Returns the JSON for the run of one seed or of one saved plan file.
 Json record_json(const SeedRecord& record,
                  const std::string& quarantined,
                  const std::string& replay) {
@@ -56,7 +56,7 @@ Json totals_json(const Summary& account) {
     return ratio_of(static_cast<double>(count) * kNsPerSecond, account.real_ns);
   };
   Json json = account;
-  // They have tables of their own.
+  // The report has separate tables for faults and coverage points.
   json.erase("faults");
   json.erase("points");
   json.update(
@@ -147,7 +147,7 @@ Incident incident_of(const SeedRecord& record,
     incident.check = worst->check;
     incident.impact = subject.impact_of(worst->property);
   }
-  // The place of the check is in what the process said when it died.
+  // If the process died, its last output has the source location of the failed check.
   if (died_first(record)) incident.check = name_of(record)->check;
   return incident;
 }

@@ -30,8 +30,8 @@ namespace {
 
 using End = CampaignResult::End;
 
-// Two soaks on one ledger would run the same seeds.  Held on the folder, so that nothing is left
-// behind.
+// Keeps two soaks from using one ledger, where they would run the same seeds.  The lock is on the
+// ledger's folder, so that no lock file is left behind.
 class LedgerLock {
  public:
   explicit LedgerLock(const std::string& ledger) {
@@ -81,14 +81,14 @@ class Soak {
     range_.scenario = std::string(campaign_.choice.scenario->name);
     range_.profile = std::string(name_of(campaign_.choice.profile));
     range_.first = before_.next_seed(range_);
-    // A shard that never ends: all seeds of this core.
+    // A soak is treated like an endless shard that has all seeds of this source hash.
     Seeds& seeds = campaign_.seeds;
     seeds.first = Ledger::first_seed_of(range_.core);
     seeds.done = range_.first - seeds.first;
     seeds.count = seeds.done +
                   std::min(seeds.count, std::numeric_limits<std::uint64_t>::max() - range_.first);
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
-    // The next attempt may succeed.
+    // A failed write of the ledger does not stop the soak, because the next write may succeed.
     campaign_.keep = [this](const CampaignResult& result) {
       problem_ = write_file(command_.ledger, after(result.account).format());
       return true;
@@ -151,7 +151,8 @@ class Soak {
            !points_to_reach({}, *campaign_.choice.scenario).empty();
   }
 
-  // Returns what is in the last range of the ledger: a steered half has one of its own.
+  // Plays half of the seeds in order, and may steer the other half.  Returns the result for the
+  // ledger's last range, which covers only the steered half if there is one.
   CampaignResult play_halves() {
     Campaign half = campaign_;
     half.guide = &guide_;
@@ -180,7 +181,8 @@ class Soak {
     return play(rest);
   }
 
-  // After so many seeds every path was taken that this scenario is there for, or it is too tame.
+  // Returns false if a soak with enough seeds has missed a coverage point that the scenario must
+  // reach, which means that the scenario is too weak.
   bool gate(const Summary& account) const {
     const scenarios::Scenario& scenario = *campaign_.choice.scenario;
     if (account.seeds < seeds_to_reach(scenario)) return true;
@@ -205,11 +207,11 @@ class Soak {
   }
 
   const SoakCommand& command_;
-  // All ranges but the one that is played.
+  // `before_` holds all ranges of the ledger except the one that is being played.
   Ledger before_;
   Campaign campaign_;
   Guide guide_;
-  // If the second one is steered.
+  // `first_half_` is set only if the second half of the seeds is steered.
   std::optional<Summary> first_half_;
   SoakRange range_;
   std::string problem_;

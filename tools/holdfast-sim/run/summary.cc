@@ -16,10 +16,11 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// A failure with no violation of its own.
+// A nondeterministic run violates no property, so its failure is filed under this name.
 constexpr std::string_view kDeterminism = "determinism";
 
-// What is written down, but the digest, once for all that is done with it.
+// The tables below list the stored fields of a Summary, except the digest, so that adding, writing
+// and reading share one list.
 struct NumberField {
   const char* name;
   std::uint64_t Summary::*member;
@@ -82,7 +83,7 @@ FailureClass class_of(const SeedRecord& record) {
   }
   FailureClass failure{.name = *name, .event_kind = ""};
   if (!died_first(record)) failure.event_kind = record.found.front().event_kind;
-  // A process that died without a word differs from others by how it died: its first line.
+  // If a process died without a failed check, the first line of the crash identifies the class.
   if (failure.name.check.empty()) {
     failure.name.check = record.crash.substr(0, record.crash.find('\n'));
   }
@@ -151,7 +152,7 @@ void Summary::add(const RunFigures& sums) {
     more.faults_over_budget.emplace_back(name, counters.skipped_by_budget[i]);
     more.faults_without_target.emplace_back(name, counters.skipped_for_target[i]);
   }
-  // The trouble that networks and disks cause by themselves.
+  // The simulated network and disks also cause faults that are not in the plan.
   const Counts trouble{{"network: frame lost", network.lost},
                        {"network: frame cut off", network.cut},
                        {"network: frame over a full queue", network.overflowed},

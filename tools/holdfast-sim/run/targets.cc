@@ -19,8 +19,8 @@ constexpr Place kPlaces[] = {
 #include "point_places.h"
 };
 
-// Files and folders that decide what their callers take as points, and how the texts of those
-// begin.
+// These files make decisions whose coverage points are marked in their callers.  Each file is
+// listed with the prefix of the texts of those points.
 constexpr std::pair<std::string_view, std::string_view> kRules[] = {
     {"protocol/replica/acceptor.cc", "acceptor:"},
     {"protocol/replica/learner.cc", "learner:"},
@@ -39,8 +39,8 @@ std::optional<Point> point_named(std::string_view name) {
   return static_cast<Point>(found - points().begin());
 }
 
-// `file` is one of ours.  Releases up to 0.2.0 had it directly in protocol/, so that path names it
-// too.
+// Returns whether `path` names the source `file`.  Releases up to 0.2.0 had the sources directly in
+// protocol/, so such a path is accepted too.
 bool is_path_of(std::string_view path, std::string_view file) {
   const auto names = [&](const std::string& ours) {
     return path == ours || path.ends_with("/" + ours);
