@@ -29,7 +29,7 @@ constexpr const char* kUseFullProgram =
     "use build/release/bin/holdfast-sim with the same arguments, which ./dev builds at its first "
     "call";
 
-// The commands that users of a protocol need most, with their flags.
+// The help of a user's protocol shows the most needed commands with their flags.
 constexpr const char* kProtocolUsage = R"(examples:
   {0} run [--seed FIRST] [--seeds COUNT] [--with SWITCH] [--out FOLDER] [--html FILE]
   {0} explore [--states MOST] [--with SWITCH] [--out FOLDER] [--html FILE]
@@ -72,7 +72,8 @@ CommandInfo replay_row(const CommandTable& others) {
           }};
 }
 
-// The command is hidden from --help, and accepts any arguments.
+// Returns a placeholder for a command that this program lacks.  The placeholder is hidden from
+// --help, and accepts any arguments.
 CommandInfo missing_row(const std::string& name) {
   return {name, [name](CommandLine& line) -> CommandInfo::Action {
             line.app.add_subcommand(name)->group("")->prefix_command()->set_help_flag();

@@ -12,7 +12,7 @@ namespace holdfast::tools {
 
 namespace {
 
-// A flag whose value is one of a few words.
+// Adds a flag whose value must be one of `words`.
 template <typename Value>
 void add_choice(CLI::App& app,
                 const std::string& name,

@@ -11,10 +11,10 @@
 namespace holdfast::tools {
 namespace {
 
-// Every shard has a file, and names have room for so many digits.
+// The number of shards is limited because every shard has a file of its own.
 constexpr std::uint64_t kShardsMax = 1'000'000;
 
-// "3/8": the shard, from 0, and how many there are.
+// Parses a shard such as "3/8", which gives the shard's number (from 0) and the count of shards.
 void take_shard(Seeds& seeds, const std::string& flag, const std::string& text) {
   const std::size_t slash = text.find('/');
   const auto shard = sim::parse_unsigned(text.substr(0, slash));

@@ -22,7 +22,8 @@ CLI::Option* add_event(CLI::App& app,
       ->type_name("EVENT");
 }
 
-// They exclude what also looks at all events of the world: one does at a time.
+// Adds the flags that draw a run.  A run has only one receiver for the simulator's events, so these
+// flags exclude the other flags that observe the run event by event.
 void add_picture(CLI::App& replay, ReplayCommand& command, CommandLine& line) {
   std::vector<CLI::Option*> drawings{
       replay.add_option("--html", command.html, "write the run as an HTML page to this file")

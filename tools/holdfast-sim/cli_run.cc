@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t kSeedsOfRun = 1000;
 
-// Short enough to be typed.
+// Returns a random seed of only 40 bits, so that a person can type it.
 std::uint64_t random_seed() {
   std::random_device device;
   const std::uint64_t high = device() & 0xff;
@@ -54,7 +54,7 @@ void add_steering(CLI::App& run, RunCommand& command) {
       ->excludes(toward);
 }
 
-// The options that only make sense with the coverage points of the log.
+// Adds the options that make sense only with the coverage points of the log.
 void add_coverage(CLI::App& run, RunCommand& command) {
   add_steering(run, command);
   run.add_flag("--gate-points",
@@ -190,7 +190,8 @@ void add_run(CommandLine& line, RunCommand& command) {
   // This check needs the scenario, so it is queued behind the check that looks the scenario up.
   run.callback([&line, &run, &command, is_fixed] {
     line.later.push_back([&run, &command, is_fixed] { set_default_seeds(run, command, is_fixed); });
-    // Programs that read a report on our own code get as many failures as in earlier releases.
+    // With a report file, a run of holdfast's own code goes on after the first failure, because the
+    // programs that read such reports expect all failures.
     const ReportFiles& files = command.files;
     const bool reports = !(files.json + files.junit + files.markdown).empty();
     if (reports && run.count("--failures") == 0 &&

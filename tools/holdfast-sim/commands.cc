@@ -17,7 +17,7 @@
 namespace holdfast::tools {
 namespace {
 
-// The command `describe`, which prints the plan that a seed generates without playing it.
+// The command `describe` prints the plan that a seed generates, without playing it.
 struct DescribeCommand {
   Choice choice;
   std::uint64_t seed = 1;

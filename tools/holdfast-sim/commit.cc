@@ -11,8 +11,8 @@ namespace {
 
 using Error = tl::unexpected<std::string>;
 
-// Where CI systems say which commit they test: GitHub, GitLab, Buildkite, CircleCI, Azure
-// Pipelines, Jenkins.
+// CI systems name the tested commit in these environment variables.  In this order, they belong to
+// GitHub, GitLab, Buildkite, CircleCI, Azure Pipelines and Jenkins.
 constexpr const char* kVariables[] = {"GITHUB_SHA",
                                       "CI_COMMIT_SHA",
                                       "BUILDKITE_COMMIT",

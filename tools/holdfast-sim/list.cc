@@ -15,7 +15,7 @@
 namespace holdfast::tools {
 namespace {
 
-// Text that goes on below its own beginning.
+// Wraps `text` into lines.  The text begins in column `indent`, and so do all further lines.
 std::string wrapped(std::string_view text, std::size_t indent) {
   constexpr std::size_t kColumns = 100;
   std::string out;

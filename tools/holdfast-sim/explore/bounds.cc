@@ -15,7 +15,7 @@
 namespace holdfast::tools {
 namespace {
 
-// All that may happen, by name.
+// A Named list pairs the name of each kind of event with the field that limits it.
 template <typename Field>
 using Named = std::vector<std::pair<std::string, Field*>>;
 
@@ -43,7 +43,7 @@ Named<std::uint8_t> amounts_of(const ExploreModel& model, explore::Budget& budge
   return all;
 }
 
-// What happens to a member, by name.
+// Returns the fields of `where`, which say at which members each kind of event may happen.
 Named<std::uint32_t> places_of(const ExploreModel& model, explore::Where& where) {
   Named<std::uint32_t> all = operations_of(model, where.operations);
   all.emplace_back("alarm", &where.alarms);
@@ -69,7 +69,7 @@ std::string names_of(const Named<Field>& all) {
   return names;
 }
 
-// Before and after the sign.
+// Splits "NAME=VALUE" at the equals sign.
 std::pair<std::string_view, std::string_view> halves_of(std::string_view text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return {text, {}};

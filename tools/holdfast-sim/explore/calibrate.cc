@@ -36,7 +36,7 @@ struct Row {
   }
 };
 
-// Those that were named, or what is wrong with the names.
+// Returns the named calibrations, or all if `names` is empty.  An unknown name is an error.
 tl::expected<std::vector<const Calibration*>, std::string> chosen(
     const std::vector<std::string>& names) {
   std::vector<const Calibration*> rows;
@@ -65,7 +65,7 @@ Row run_calibration(const Calibration& calibration) {
   return {.calibration = &calibration, .count = std::move(count), .real_ns = watch.real_ns()};
 }
 
-// "288", or "288, not 289".
+// Formats a count as "288", or as "288, not 289" if another count was expected.
 std::string figure_text(const std::optional<std::uint64_t>& expected,
                         const std::optional<std::uint64_t>& found) {
   if (!expected && !found) return "";

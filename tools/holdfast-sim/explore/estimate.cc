@@ -6,7 +6,7 @@
 namespace holdfast::tools {
 namespace {
 
-// Ratios between levels that are looked at.
+// The estimate uses this many ratios between the sizes of consecutive levels of the search.
 constexpr std::size_t kRatios = 6;
 constexpr unsigned kMostLevels = 1000;
 constexpr double kMostGrowth = 3;
@@ -21,7 +21,7 @@ std::optional<std::uint64_t> states_expected(std::span<const std::uint64_t> leve
   const auto ratio = [&](std::size_t i) {
     return static_cast<double>(last[i + 1]) / static_cast<double>(last[i]);
   };
-  // The slope of the logarithms of the ratios, by least squares.
+  // This loop fits a line to the logarithms of the ratios, by least squares.
   constexpr double kMiddle = (kRatios - 1) / 2.0;
   double slope = 0;
   double squares = 0;

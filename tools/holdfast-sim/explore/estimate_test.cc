@@ -9,7 +9,7 @@
 namespace holdfast::tools {
 namespace {
 
-// A bell of so many levels.
+// Returns the sizes of `levels` levels of a search, which follow a bell curve.
 std::vector<std::uint64_t> bell(std::size_t levels, double width, double height) {
   std::vector<std::uint64_t> sizes;
   for (std::size_t i = 0; i < levels; ++i) {

@@ -1,5 +1,6 @@
-// The gaps of Mesos as the checker found them: with its rules each schedule is wrong at its end,
-// and with ours nothing of it is.  The simulator says so too.
+// These tests replay the schedules with which the model checker found the gaps in the rules of
+// Mesos.  Under those rules each schedule ends in a violation, and under holdfast's rules none
+// does.  The simulator must agree.
 
 #include <algorithm>
 #include <filesystem>
@@ -35,7 +36,7 @@ Replayed played(const LoadedSchedule& schedule, bool repaired) {
   return {.explored = std::move(explored), .tried = std::move(tried)};
 }
 
-// Calls `visit` with each schedule of a folder; how many there are.
+// Calls `visit` with each schedule of a folder, and returns the number of schedules.
 std::size_t for_each_schedule(
     const char* folder,
     const std::function<void(const std::string& path, const LoadedSchedule&)>& visit) {
@@ -55,9 +56,9 @@ TEST(Gaps, ArePlayedAndClosed) {
     const auto [wrong, judged] = played(loaded, false);
     EXPECT_TRUE(wrong.confirmed.starts_with("voting: ")) << path << ": " << wrong.confirmed;
     EXPECT_EQ(wrong.counterexample.size(), events) << path;
-    // And so do the simulator's judges, of members on LevelDB.
+    // The simulator's judges must find a violation too, with members that run on LevelDB.
     ASSERT_FALSE(judged.violations.empty()) << path;
-    // A vote below a promise is judged for itself.
+    // The judge `monotonic` may report first, because a vote below a promise is itself a violation.
     const std::string& first = judged.violations.front();
     EXPECT_TRUE(first.starts_with("voting: ") || first.starts_with("monotonic: ")) << first;
     EXPECT_EQ(judged.wrong_after, events) << path;
@@ -70,11 +71,11 @@ TEST(Gaps, ArePlayedAndClosed) {
   EXPECT_EQ(for_each_schedule(HOLDFAST_GAPS_DIR, check), 4u);
 }
 
-// What was found with a rule taken out (properties/mutants) is not wrong with the rule in.
+// A schedule that exposes a mutant (properties/mutants) must pass with the unchanged code.
 TEST(Gaps, OfMutantsAreClosed) {
   const auto check = [](const std::string& path, const LoadedSchedule& loaded) {
     const auto [repaired, judged] = played(loaded, true);
-    // As far as it is possible there.
+    // The unchanged code may make later events impossible, so only most of them have to be played.
     EXPECT_GT(repaired.counterexample.size(), loaded.events.size() / 2) << path;
     EXPECT_EQ(repaired.confirmed, "") << path;
     EXPECT_TRUE(judged.violations.empty()) << path << ": " << judged.violations.front();

@@ -23,16 +23,16 @@
 namespace holdfast::tools {
 namespace {
 
-// A signal handler has no other way to find it.
+// The signal handler has no other way to find the guard.
 ExploreGuard* active_guard = nullptr;
 
-// Raises SIGVTALRM after every so many seconds of processor time; 0 stops the timer.
+// Raises SIGVTALRM at this interval of processor time; 0 stops the timer.
 void set_processor_timer(int seconds) {
   const itimerval timer{.it_interval = {seconds, 0}, .it_value = {seconds, 0}};
   ::setitimer(ITIMER_VIRTUAL, &timer, nullptr);
 }
 
-// Raises SIGALRM after every so many seconds of real time; 0 stops the timer.
+// Raises SIGALRM at this interval of real time; 0 stops the timer.
 void set_real_timer(int seconds) {
   const itimerval timer{.it_interval = {seconds, 0}, .it_value = {seconds, 0}};
   ::setitimer(ITIMER_REAL, &timer, nullptr);
@@ -124,11 +124,11 @@ ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Dea
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART;
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     ::sigaction(kSignals[i], nullptr, &handlers_before_[i]);
-    // A sanitizer says more about a fault.
+    // An existing handler stays in place, because a sanitizer's report of a fault says more.
     if (handlers_before_[i].sa_handler == SIG_DFL) ::sigaction(kSignals[i], &action, nullptr);
   }
   set_processor_timer(1);
-  // A process also sleeps at each stop in a debugger.
+  // A process also sleeps at each stop in a debugger, which would look like blocked code.
   if (!is_debugged()) set_real_timer(1);
   std::atexit(abort_if_guarded);
 }

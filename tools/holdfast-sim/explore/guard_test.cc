@@ -15,7 +15,7 @@
 namespace holdfast::tools {
 namespace {
 
-// Only what goes to the standard error is seen of a process that dies.
+// A death test sees only the standard error of the dying process.
 void tell_death(const Death& death) {
   fmt::print(stderr, "{}; {}", death.violation, death.last_step);
   for (const explore::FoundEvent& found : death.events)

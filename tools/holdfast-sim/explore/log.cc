@@ -79,7 +79,7 @@ struct LogModel final : ExploreModel {
     return explored.not_deterministic || explored.is_stuck ? Findings{} : try_schedule(report);
   }
 
-  // Every write that the exploration met, on the store that production uses.
+  // Repeats every write that the exploration met on the store that production uses.
   Findings check_stores(const ExploreWatch::Limits& limits) const {
     ExploreWatch watch(name + ", writes of stores", limits);
     const scenarios::StorageChecked storage = scenarios::check_storage(
@@ -100,7 +100,7 @@ struct LogModel final : ExploreModel {
     return found;
   }
 
-  // Shows the schedule to the simulator.
+  // Replays the counterexample in the simulator, whose judges should confirm it.
   Findings try_schedule(const ExploreReport& report) const {
     const auto events = explore::events_of(report.explored.counterexample);
     Configuration whole = configuration;
@@ -147,11 +147,11 @@ class ExplorableLog final : public Explorable {
     auto model = std::make_unique<LogModel>();
     Configuration configuration =
         *std::ranges::find(scenarios::configurations(), settings.name, &Configuration::name);
-    // A schedule has the events of the script, and its budget counts them.
+    // A saved schedule includes the events of the start-up script, and its budget counts them.
     if (settings.has("from-boot") || settings.is_replay) {
       configuration = scenarios::from_boot(configuration);
     }
-    // A schedule names any other kind of links.
+    // A saved schedule names its kind of links unless they are unordered.
     if (settings.is_replay) configuration.bounds.links = explore::Links::kUnordered;
     if (settings.is_replay) configuration.bounds.budget = {};
     model->configuration = configuration;

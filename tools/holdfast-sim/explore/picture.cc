@@ -26,7 +26,7 @@ using explore::PlayedEvent;
 using sim::FrameMoment;
 using sim::LifeMoment;
 
-// Events have at most so many words.
+// An event has at most this many words.
 constexpr std::size_t kWordsMax = 8;
 
 class Drawing {
@@ -99,7 +99,7 @@ class Drawing {
                         .frame = bytes});
   }
 
-  // The recorder tells frames apart by where they lie.
+  // The recorder identifies a frame by its address, so equal bytes must share one Frame.
   Frame interned(const std::string& bytes) {
     const auto known =
         std::ranges::find_if(frames_, [&](const Frame& each) { return *each == bytes; });
@@ -111,7 +111,8 @@ class Drawing {
     HOLDFAST_CHECK(seen.words.size() <= kWordsMax, seen.words.size());
     follow(members_[sim::index_of(node)], seen.kind, seen.words);
     follow_record(node, seen.kind, seen.words);
-    // An event lists its words; how many there are is known here only.
+    // A TraceEvent takes its words as an initializer list, whose length is fixed at compile time,
+    // so each length needs its own call.
     const auto say = [&](std::initializer_list<std::uint64_t> words) {
       recorder_.on_event({.sequence = sequence_++,
                           .at = at_,
@@ -143,7 +144,7 @@ class Drawing {
     }
   }
 
-  // What the member says of itself.
+  // Updates a member's state from an event that the member recorded.
   static void follow(MemberState& state, EventKind kind, const std::vector<std::uint64_t>& w) {
     switch (kind) {
       case EventKind::kRestored:
@@ -186,10 +187,10 @@ class Drawing {
     }
   }
 
-  // What it says of one position.
+  // Updates the text of a member's record at one position from an event that the member recorded.
   void follow_record(NodeId node, EventKind kind, const std::vector<std::uint64_t>& w) {
     const auto words = words_text(kind, w);
-    // After the position.
+    // The text of the event begins with the position, which is cut off here.
     const std::size_t comma = words.find(", ");
     const std::string rest = comma == std::string::npos ? words : words.substr(comma + 2);
     if (kind == EventKind::kPromised && w[0] != kNoPosition) {
@@ -213,7 +214,7 @@ class Drawing {
   std::vector<MemberState> members_;
   std::vector<std::uint32_t> lives_;
   std::vector<Frame> frames_;
-  // Of the step that happens.
+  // `records_` holds the records that the current step has changed.
   std::map<std::pair<NodeId, Position>, std::string> records_;
   Instant at_;
   std::uint64_t sequence_ = 0;

@@ -86,7 +86,7 @@ std::string walks_text(const ExploreReport& report) {
   return text;
 }
 
-// What a search that was stopped left undone.
+// Describes the work that a stopped search left undone.
 std::string frontier_text(const explore::Progress& progress) {
   const explore::Unfinished& unfinished = progress.unfinished;
   if (unfinished.ways == 0) {
@@ -287,7 +287,7 @@ std::string junit_of(const std::vector<SearchCase>& cases) {
 
 namespace {
 
-// Instead of what only a search can say.
+// Replaces the JSON fields that only an exhaustive search can fill by the figures of random walks.
 void put_walks(const ExploreReport& report, Json& json) {
   for (const char* key : {"states",
                           "expanded",

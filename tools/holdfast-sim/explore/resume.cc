@@ -71,7 +71,7 @@ std::string header_of(const ExplorationFile& file) {
   return std::string(kMagic) + json.dump() + "\n";
 }
 
-// Throws what nlohmann_json does when something is missing.
+// Throws an exception of nlohmann::json if a field is missing.
 ExplorationFile file_of(const SortedJson& json) {
   return {.what = json.at("what").dump(),
           .real_ns = json.at("real_ns").get<std::int64_t>(),
@@ -83,7 +83,7 @@ ExplorationFile file_of(const SortedJson& json) {
                      .depth = json.at("depth").get<std::uint64_t>()}};
 }
 
-// The first thing that is not the same.
+// Describes the first field in which the saved search differs from the requested one.
 std::string difference(const std::string& there, const std::string& here) {
   const SortedJson was = SortedJson::parse(there);
   const SortedJson wanted = SortedJson::parse(here);
@@ -109,7 +109,7 @@ class Reader final : public ExplorationReader {
     return true;
   }
 
-  // Leaves the stream where the states begin.
+  // Verifies the checksum of the saved states, and rewinds the stream to the first state.
   bool is_whole() {
     const long begin = std::ftell(stream_.get());
     Checksum checksum;

@@ -100,7 +100,8 @@ std::optional<std::uint32_t> operation(const ExploreModel& model, const std::str
   return std::nullopt;
 }
 
-// "deliver 1.9.0", "elect 1" or "do elect 1", with the kinds that they have there.
+// Parses "deliver 1.9.0" as an event of the kind `delivery`, and "elect 1" or "do elect 1" as an
+// event of the kind `performance`.
 std::optional<SystemEvent> deed(const ExploreModel& model,
                                 Tokens words,
                                 Kind delivery,
@@ -117,7 +118,7 @@ std::optional<SystemEvent> deed(const ExploreModel& model,
   return SystemEvent{.kind = performance, .node = *node, .argument = *kind};
 }
 
-// Of all kinds that name a member first.
+// Parses an event whose first argument is a member.
 std::optional<SystemEvent> of_member(Kind kind, Tokens rest) {
   const auto node = rest.empty() ? std::nullopt : member(rest[0]);
   if (!node) return std::nullopt;
@@ -168,7 +169,7 @@ std::optional<SystemEvent> event_of(const ExploreModel& model, Tokens words) {
   return deed(model, words, Kind::kDeliver, Kind::kPerform);
 }
 
-// A line that is not empty, without its comment.
+// A ScheduleLine holds the words of one line that is not empty, without its comment.
 struct ScheduleLine {
   std::size_t number = 0;
   std::vector<std::string> words;
@@ -187,7 +188,8 @@ std::vector<ScheduleLine> lines_of(std::string_view text) {
   return lines;
 }
 
-// The words of a line of a protocol's plan file in today's form.  None: the line says nothing.
+// Converts a line of a protocol's plan file to the current form of a schedule.  Returns no words if
+// the line has no meaning in a schedule.
 std::vector<std::string> from_protocol_plan(std::vector<std::string> words) {
   if (words[0] == "option") return {};
   if (words.size() < 2 || (words[0] != "scenario" && words[0] != "operation")) return words;
@@ -208,7 +210,7 @@ std::vector<std::string> from_protocol_plan(std::vector<std::string> words) {
   return words;
 }
 
-// The lines that follow the header, in today's form.
+// Returns the lines that follow the header, converted to the current form.
 tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view text) {
   const std::vector<ScheduleLine> lines = lines_of(text);
   if (lines.empty()) {
@@ -232,7 +234,7 @@ tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view te
       continue;
     }
     if (header == kStateMachineHeader && words[0] == "simulation") words[0] = "configuration";
-    // The variant of a crash stood before the event.
+    // In this older format, the variant of a crash stands before the event instead of after it.
     if (header == kStateMachineHeader && words[0] == "crash-in" && words.size() > 2) {
       std::rotate(words.begin() + 1, words.begin() + 2, words.end());
     }
@@ -241,7 +243,7 @@ tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view te
   return body;
 }
 
-// False: it is no such line.
+// Stores the setting that a line gives.  Returns false if the line is not a setting.
 bool take_setting(Tokens words, const std::vector<ModelSetting>& known, ModelSettings& settings) {
   if (words[0] == "configuration" && words.size() == 2) {
     settings.name = words[1];

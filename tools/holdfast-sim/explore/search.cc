@@ -42,7 +42,7 @@ int list_models(const Explorables& subjects) {
   return kExitPassed;
 }
 
-// The arguments that repeat what was asked for, whatever is to be written of it.
+// Returns the arguments that repeat this search, without the flags for output files.
 std::string search_arguments(const ExploreCommand& command, const Explorable& subject) {
   const ModelSettings& settings = command.settings;
   std::string line = "explore " + shell_word(settings.name);
@@ -75,7 +75,7 @@ std::string search_arguments(const ExploreCommand& command, const Explorable& su
   return line;
 }
 
-// Writes the page if a file is named for it.  Returns what is wrong, or nothing.
+// Writes the HTML page unless `file` is empty.  Returns an error message, or an empty string.
 std::string draw(const ExploreReport& report, const std::string& file, const std::string& replay) {
   if (file.empty()) return {};
   std::string problem = write_file(file, report.model.page(report, replay));
@@ -92,7 +92,7 @@ int exit_code_of(const ExploreModel& model, const explore::Explored& explored) {
   return explored.is_stuck ? kExitLiveness : model.exit_code_of(explored.result.violation.text);
 }
 
-// The events that completed before the process died, played again.
+// Replays the events that completed before the process died.
 explore::Explored before_death(explore::SchedulePlayer& player, const Death& death) {
   for (const explore::FoundEvent& event : death.events)
     if (!player.play(event)) break;
@@ -103,7 +103,7 @@ explore::Explored before_death(explore::SchedulePlayer& player, const Death& dea
   return explored;
 }
 
-// An event that has not happened yet, as far as it can be described.
+// Describes an event that has not happened yet, so its effects are unknown.
 explore::PlayedEvent pending(const explore::System& system, const explore::SystemEvent& event) {
   explore::PlayedEvent happened{.event = event, .to = event.node};
   for (const explore::System::Flying& flying : system.flying()) {
@@ -127,7 +127,7 @@ std::string death_text(const ExploreReport& report, const Death& death, bool tra
   return death.last_step.empty() ? text : text + death.last_step + "\n";
 }
 
-// What of the command goes with what not.  Nothing: it can be done.
+// Returns an error message if the command's flags cannot be combined, or else an empty string.
 std::string refusal_of(const ExploreCommand& command, const ExploreModel& model) {
   const explore::SearchOptions& options = command.options;
   const bool walks = options.walks.walks > 0;
@@ -169,14 +169,14 @@ std::string refusal_of(const ExploreCommand& command, const ExploreModel& model)
   return {};
 }
 
-// All faults that the budget has, and fewer: those with the fewest first.
+// Returns every budget of faults that lies within `budget`, those with the fewest faults first.
 std::vector<explore::Budget> rungs_of(const explore::Budget& budget) {
   explore::Budget none = budget;
   for (const auto fault : explore::kFaultBudgets)
     none.*fault = 0;
   std::vector<explore::Budget> rungs{none};
   for (const auto fault : explore::kFaultBudgets) {
-    // Each of those there are, with one more of it.
+    // Each budget in the list, including the new ones, is copied with one more fault of this kind.
     for (std::size_t i = 0; i < rungs.size(); ++i) {
       if (rungs[i].*fault == budget.*fault) continue;
       explore::Budget more = rungs[i];
@@ -196,13 +196,13 @@ std::vector<explore::Budget> rungs_of(const explore::Budget& budget) {
   return rungs;
 }
 
-// What the searches of one command leave for its JSON and JUnit files.
+// The searches of one command collect their results here, for its JSON and JUnit files.
 struct FinishedSearches {
   std::vector<nlohmann::ordered_json> certificates;
   std::vector<SearchCase> cases;
 };
 
-// One exploration, and what is told of it.
+// An Exploration runs one search and reports its result.
 class Exploration {
  public:
   Exploration(const Explorable& subject, ExploreCommand command, FinishedSearches& finished)
@@ -216,7 +216,7 @@ class Exploration {
     if (const std::string problem = make_model(); !problem.empty()) return usage(problem);
     if (const std::string text = refusal_of(command_, *model_); !text.empty()) return usage(text);
     if (command_.save.empty()) command_.save = model_->default_save;
-    // A search that reaches a limit of states cannot be saved.
+    // A search that reaches a limit of states cannot be saved, so --resume gets no default limit.
     if (command_.states == 0 && command_.resume.empty()) command_.states = model_->default_states;
     if (command_.limits.bytes == 0) command_.limits.bytes = model_->default_megabytes * 1'000'000;
     Resumed resumed(command_.resume, subject_json(*model_, command_.settings));
@@ -232,7 +232,7 @@ class Exploration {
                          .sessions = resumed.sessions(),
                          .command = simulator_name() + " " + arguments_,
                          .exit_code = exit_code_of(*model_, explored)};
-    // Takes the line of progress away.
+    // Destroying the watch erases the progress line.
     watch.reset();
     if (!explored.unreachable.empty()) {
       usage(fmt::format("{} can not be reached: {}", model_->name, explored.unreachable));
@@ -259,7 +259,8 @@ class Exploration {
     if (!model) return model.error();
     model_ = std::move(*model);
     if (command_.options.walks.walks > 0 && command_.options.engine == explore::Engine::kReplay) {
-      // Nothing is named there, so that nothing can be left out by its name either.
+      // Walks with the replay engine do not hash the nodes' states, so they also turn off the
+      // reduction of dead frames, which relies on those hashes.
       model_->terms.identity = explore::Identity::kHistory;
       model_->reductions.dead_frames = false;
     }
@@ -277,7 +278,7 @@ class Exploration {
     return explore_model(*model_, options, limits);
   }
 
-  // Until something is wrong, with the fewest faults that it takes.
+  // Searches with growing budgets of faults, so that a violation is found with the fewest faults.
   explore::Explored climb(Resumed& resumed, ExploreWatch& watch) {
     const ModelSettings given = command_.settings;
     const std::vector<explore::Budget> rungs = rungs_of(model_->bounds.budget);
@@ -313,7 +314,7 @@ class Exploration {
     usage(write(report, death.violation + "\n" + text, model_->findings(report)));
   }
 
-  // What is asked for; returns what is wrong, or nothing.
+  // Writes the files that the command asks for.  Returns an error message, or an empty string.
   std::string write(const ExploreReport& report, std::string text, const Findings& findings) {
     finished_.certificates.push_back(certificate_json(report));
     finished_.cases.push_back(
@@ -335,7 +336,7 @@ class Exploration {
     return write_for_programs(report, findings);
   }
 
-  // Returns what is wrong with a file, or nothing.
+  // Runs the model's cross-check.  Returns an error message if a file cannot be written.
   std::string cross_check(ExploreReport& report) {
     std::fflush(stdout);
     const Findings findings = model_->cross_check(report, command_.limits);

@@ -15,11 +15,11 @@ std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
 }
 
-// " of about 12,000,000", or nothing.
+// Returns the estimated number of states, such as " of about 12,000,000", or an empty string.
 std::string expected_text(const explore::Progress& progress) {
   const auto expected = states_expected(progress.levels);
   if (!expected || *expected < progress.states) return {};
-  // Two digits say what it is worth.
+  // The estimate is rough, so it is rounded to two digits.
   std::uint64_t unit = 1;
   while (*expected / unit >= 100)
     unit *= 10;

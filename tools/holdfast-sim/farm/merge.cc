@@ -17,14 +17,14 @@ namespace {
 namespace fs = std::filesystem;
 using Error = tl::unexpected<std::string>;
 
-// One past the last seed may be 2^64.
+// The end of a range of seeds may be 2^64, which needs more than 64 bits.
 using Wide = unsigned __int128;
 
 Wide end_of(const SeedRange& range) {
   return Wide{range.first} + range.count;
 }
 
-// A file of a folder.
+// A Result is one shard's file in the folder of a sweep.
 struct Result {
   std::string path;
   ShardResult shard;
@@ -51,7 +51,8 @@ tl::expected<Folder, std::string> load_folder(const std::string& path, Merged& m
   if (!sweep) return Error(sweep.error());
   auto paths = list_files(path, "shard-", ".json");
   if (!paths) return Error(paths.error());
-  // The unfinished part of a finished shard comes after it, and says nothing.
+  // A finished shard may still have the file of its unfinished part.  That file sorts after the
+  // finished one, and is dropped.
   const auto same_shard = [](const std::string& a, const std::string& b) {
     return fs::path(a).stem().stem() == fs::path(b).stem().stem();
   };
@@ -75,7 +76,7 @@ tl::expected<Folder, std::string> load_folder(const std::string& path, Merged& m
   return folder;
 }
 
-// What must be equal for results to add up, or nothing.
+// Returns why the results of two folders cannot be added up, or an empty string if they can.
 std::string incomparable(const Folder& a, const Folder& b) {
   Sweep like = b.sweep;
   like.seeds = a.sweep.seeds;
@@ -94,7 +95,7 @@ class Merger {
     for (Folder& folder : folders)
       for (Result& result : folder.results)
         results_.push_back(std::move(result));
-    // Of results of the same seeds the one that has most comes first.
+    // Among results that begin at the same seed, the result with the most seeds comes first.
     std::stable_sort(results_.begin(), results_.end(), [](const Result& a, const Result& b) {
       if (a.range.first != b.range.first) return a.range.first < b.range.first;
       return a.shard.account.seeds > b.shard.account.seeds;
@@ -127,7 +128,7 @@ class Merger {
     }
   }
 
-  // Counts a result, unless some of its seeds are counted.
+  // Adds a result to the totals, unless some of its seeds were already counted.
   void take(const Result& result) {
     const Summary& account = result.shard.account;
     if (account.seeds == 0) return;
@@ -149,7 +150,7 @@ class Merger {
     merged_.account += account;
   }
 
-  // How many seeds of a range are counted.
+  // Returns how many seeds of `range` were counted.
   std::uint64_t counted_of(const SeedRange& range) const {
     Wide sum = 0;
     for (const SeedRange& each : counted_) {
@@ -177,7 +178,7 @@ class Merger {
   Merged& merged_;
   std::vector<Result> results_;
   std::vector<SeedRange> counted_;
-  // Counted last, up to this seed.
+  // `last_` is the result that was counted last, and `covered_` is the end of its seeds.
   const Result* last_ = nullptr;
   Wide covered_ = 0;
 };

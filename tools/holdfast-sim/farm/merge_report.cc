@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Everything about the sweep that is not as it should be.
+// Returns the errors and warnings about the sweep itself, such as missing shards.
 std::vector<Notes> notes_of(const Merged& merged) {
   using Level = Notes::Level;
   std::vector<Notes> all{

@@ -40,7 +40,7 @@ FailureClass failure_at(const std::string& check) {
           .event_kind = "accepted"};
 }
 
-// The first `seeds` of a shard, each passed.
+// Returns the result of a shard whose first `seeds` seeds have passed.
 ShardResult result_of(const Sweep& sweep, std::uint64_t shard, std::uint64_t seeds) {
   ShardResult result{.sweep = sweep, .shard = shard};
   result.account.seeds = seeds;
@@ -52,7 +52,7 @@ ShardResult result_of(const Sweep& sweep, std::uint64_t shard, std::uint64_t see
   return result;
 }
 
-// One more of them failed, and is an example.
+// Turns one passed seed of `result` into a failed one, and keeps `failed` as an example.
 void fail(ShardResult& result, const FailedSeed& failed) {
   --result.account.passed;
   ++result.account.failed;
@@ -62,7 +62,7 @@ void fail(ShardResult& result, const FailedSeed& failed) {
   result.account.failures.push_back(failed);
 }
 
-// A folder of a sweep under construction.
+// This fixture builds the folders of sweeps file by file.
 class Merging : public testing::Test {
  protected:
   std::string begin(const std::string& name, const Sweep& sweep) {
@@ -101,7 +101,7 @@ TEST_F(Merging, CountsEverySeedOnce) {
   const std::string folder = begin("a", sweep);
   for (std::uint64_t shard = 0; shard < sweep.seeds.shards; ++shard)
     put(folder, result_of(sweep, shard, range_of(sweep, shard).count));
-  // What is left of a shard that was finished by another process says nothing.
+  // The leftover part of a shard that another process has finished must be ignored.
   put(folder, result_of(sweep, 3, 5));
   const Merged all = merged({folder});
   EXPECT_EQ(all.account.seeds, 100u);
@@ -112,7 +112,7 @@ TEST_F(Merging, CountsEverySeedOnce) {
   EXPECT_EQ(exit_code_of(all), 0);
 }
 
-// A sweep in a folder, with some of its shards.
+// Writes a random sweep into `folder`, with results for some of its shards.
 void draw_folder(const std::string& folder, std::set<std::uint64_t>& asked) {
   const auto first = *rc::gen::inRange<std::uint64_t>(0, 30);
   const auto seeds = *rc::gen::inRange<std::uint64_t>(1, 40);
@@ -123,7 +123,7 @@ void draw_folder(const std::string& folder, std::set<std::uint64_t>& asked) {
     asked.insert(seed);
   for (std::uint64_t shard = 0; shard < sweep.seeds.shards; ++shard) {
     const SeedRange range = range_of(sweep, shard);
-    // Finished, or its first seeds, or no file.
+    // Each shard is finished, or has played only its first seeds, or has no file.
     const auto played = *rc::gen::weightedElement<std::optional<std::uint64_t>>(
         {{3, range.count},
          {1, *rc::gen::inRange<std::uint64_t>(0, range.count)},
@@ -138,7 +138,7 @@ void draw_folder(const std::string& folder, std::set<std::uint64_t>& asked) {
   }
 }
 
-// Sweeps that overlap in any way: no seed counts twice, and what does not count is said.
+// However the sweeps overlap, no seed counts twice, and every seed that does not count is reported.
 RC_GTEST_PROP(MergingAnything, CountsASeedAtMostOnceAndHidesNothing, ()) {
   const TestFolder all_folders("merge_any");
   std::vector<std::string> folders;
@@ -214,7 +214,8 @@ TEST_F(Merging, SweepsOfOtherSeedsAddUp) {
   EXPECT_EQ(two.account.digest, digest_of(1, 150));
   EXPECT_EQ(two.asked, 150u);
   EXPECT_EQ(exit_code_of(two), 0);
-  // Seeds 140 to 149 are in b; 150 is in the same shard of c, and cannot be told from it.
+  // Seeds 140 to 149 are in b.  Seed 150 is in b too, so the shard of c that begins with it is left
+  // out as a whole.
   const Merged three = merged({a, b, c});
   EXPECT_EQ(three.asked, 179u);
   EXPECT_THAT(three.overlapping,
@@ -230,7 +231,7 @@ TEST_F(Merging, RefusesWhatDoesNotAddUp) {
   other.core = "fedcba9876543210";
   const std::string b = begin("b", other);
   EXPECT_THAT(merge({a, b}).error(), AllOf(HasSubstr(a), HasSubstr(b), HasSubstr("core")));
-  // A file that was copied here, and one that was cut.
+  // The folder gets a file from another sweep, and a truncated file.
   put(a, result_of(other, 0, 50));
   EXPECT_EQ(write_file(finished_path(a, sweep_of(1, 100, 2), 1), "{\"schema\":"), "");
   put(a, result_of(sweep_of(1, 100, 2), 0, 50));

@@ -39,7 +39,7 @@ Sweep sweep_from(const Json& json) {
                     .shards = number_from(json.at("shards"), 10)}};
 }
 
-// Decision files lie in the folder of the sweep, wherever that is.
+// Returns the path of a plan file within `folder`, because a sweep's folder may have been moved.
 std::string file_in(const std::string& folder, const std::string& path) {
   return path.empty() ? "" : fmt::format("{}/{}", folder, fs::path(path).filename().string());
 }
@@ -84,7 +84,7 @@ void read_failures(const Json& json, Summary& account) {
       example.at("event").get_to(failed.event);
       example.at("text").get_to(failed.text);
       example.at("faults").get_to(failed.faults);
-      // Files of release 0.1.0 have none.
+      // The files of release 0.1.0 have no field "story".
       failed.story = example.value("story", "");
       example.at("file").get_to(example.at("shrunk").get<bool>() ? failed.small_file : failed.file);
     }
@@ -100,7 +100,7 @@ ShardResult shard_from(const Json& json) {
   return result;
 }
 
-// What in it cannot be, or nothing: bits rot, and people edit.
+// Returns why the sweep is impossible, or an empty string.  Its file may be damaged or edited.
 std::string contradiction_in(const Sweep& sweep) {
   const Seeds& seeds = sweep.seeds;
   if (seeds.count == 0) return "it has no seeds";
@@ -123,7 +123,7 @@ std::string contradiction_in(const ShardResult& result) {
   return failed == account.failed ? "" : "its failures do not add up";
 }
 
-// Reads a file whose content `parse` makes something of.
+// Reads a JSON file of the given schema, and converts it with `parse`.
 template <typename T>
 tl::expected<T, std::string> load(const std::string& path,
                                   std::string_view schema,
@@ -235,7 +235,7 @@ std::string save(const ShardResult& result) {
                      {"finished", result.finished},
                      {"sums", result.account},
                      {"failures", failures_json(result.account)}};
-  // What a crashed process wrote need not be UTF-8.
+  // The output of a crashed process need not be valid UTF-8.
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

@@ -84,7 +84,7 @@ TEST(Shard, ReadsBackWhatItWrote) {
   EXPECT_THAT(load_shard(folder.path("sweep.json")).error(), HasSubstr("schema"));
 }
 
-// As release 0.1.0 wrote it, with fewer faults and points.
+// Release 0.1.0 wrote this file; only the lists of faults and coverage points were shortened.
 constexpr const char* kReleased = R"({
 "schema": "holdfast-sim/shard/1",
 "sweep": {"core": "8878d49ae1aefe12", "scenario": "mesos_g1", "profile": "default",
@@ -117,7 +117,7 @@ TEST(Shard, ReadsAndWritesWhatTheFirstReleaseDid) {
 TEST(Shard, NamesAFileThatWasCut) {
   const TestFolder folder("shard");
   const std::string whole = save(example());
-  // The last byte is a line break.
+  // The last byte is a line break, without which the file is still valid.
   for (std::size_t size = 0; size + 1 < whole.size(); ++size) {
     std::ofstream(folder.path("x.json"), std::ios::trunc) << whole.substr(0, size);
     const auto refused = load_shard(folder.path("x.json"));

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 using Error = tl::unexpected<std::string>;
 using End = CampaignResult::End;
 
-// How many runs of a class are kept whole.
+// A shard keeps this many failed runs of each class of failure as examples.
 constexpr std::uint64_t kExamplesMax = 3;
 
 bool exists(const std::string& path) {
@@ -31,7 +31,8 @@ bool exists(const std::string& path) {
   return fs::exists(path, ignored);
 }
 
-// Empty, unless this process lacks the permission to write into the folder, or to make it.
+// Returns advice if this process may not write into the folder or create it, or else an empty
+// string.
 std::string permission_problem(const std::string& folder) {
   std::error_code ignored;
   fs::path nearest = fs::absolute(folder, ignored);
@@ -47,11 +48,13 @@ std::string permission_problem(const std::string& folder) {
       nearest.string());
 }
 
-// Compares the sweep with the one in the folder, or puts it there.  What is wrong, or nothing.
+// Writes the sweep's description into the folder, or compares it with the one that is there.
+// Returns an error message, or an empty string.
 std::string join(const std::string& folder, const Sweep& sweep) {
   const std::string path = sweep_path(folder);
   if (!exists(path)) {
-    // Others may do so at the same time.  Who is last has the say, so all look once more.
+    // Other processes may write the file at the same time.  The last write wins, so every process
+    // reads the file again below.
     if (std::string problem = write_file(path, save(sweep)); !problem.empty()) return problem;
   }
   const auto there = load_sweep(path);
@@ -78,7 +81,7 @@ class Shard {
     campaign_.examples_max = kExamplesMax;
     campaign_.out = plan_files_path(command.folder);
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
-    // What is lost when the machine goes.
+    // A shard loses at most this much work when its machine fails.
     campaign_.keep_every = Duration::seconds(3);
     campaign_.keep = [this](const CampaignResult& so_far) { return keep(so_far); };
   }
@@ -98,7 +101,7 @@ class Shard {
     print_banner(campaign_, text_);
     if (result_.account.seeds != 0) print_text("goes on after {}\n", came_out(result_.account));
     std::fflush(stdout);
-    // A folder that cannot be written is known before anything is played.
+    // This early write detects an unwritable folder before any seed is played.
     if (std::string problem = flush(); !problem.empty())
       return complain("sweep", problem + permission_problem(command_.folder));
     campaign_.seeds.done = result_.account.seeds;
@@ -125,7 +128,7 @@ class Shard {
   }
 
  private:
-  // What a file of this shard says, if it is one of this sweep.
+  // Loads a shard's file, and fails if the file belongs to another sweep or shard.
   tl::expected<ShardResult, std::string> load_own(const std::string& path) const {
     auto there = load_shard(path);
     if (!there) return there;
@@ -148,7 +151,8 @@ class Shard {
     return fmt::format("{} ({})", count_text(account.seeds, "seed"), outcome_text(account));
   }
 
-  // What is wrong, or nothing.  Another process on the same shard may be further.
+  // Saves the progress, unless another process on the same shard has saved more.  Returns an error
+  // message, or an empty string.
   std::string flush() const {
     if (exists(part_path_)) {
       const auto there = load_own(part_path_);
@@ -157,7 +161,7 @@ class Shard {
     return write_file(part_path_, save(result_));
   }
 
-  // False: it is finished, or cannot be kept.
+  // Saves the progress.  Returns false if another process has finished the shard, or on an error.
   bool keep(const CampaignResult& so_far) {
     overtaken_ = exists(finished_path_);
     problem_ = so_far.problem;
@@ -182,7 +186,7 @@ class Shard {
                         "the same command continues");
   }
 
-  // One example of each class.  False: that was cut short.
+  // Shrinks one example of each class of failure.  Returns false after an interrupt or an error.
   bool shrink_examples() {
     std::set<FailureClass> seen;
     for (FailedSeed& failed : result_.account.failures) {
@@ -193,7 +197,7 @@ class Shard {
           shrink_failure(small,
                          campaign_.choice,
                          {.jobs = campaign_.jobs, .budget = command_.shrink, .progress = false});
-      // It could have become smaller still.
+      // The result of an interrupted shrink is dropped, because the run could become smaller still.
       if (interrupt_signal() != 0) return false;
       if (!shrunk) {
         print_text("seed {} was not shrunk: {}\n", failed.seed, shrunk.error());
@@ -212,7 +216,7 @@ class Shard {
     return true;
   }
 
-  // The finished one counts, whether or not this goes.
+  // An error is ignored, because the finished file takes precedence over a leftover part.
   void remove_part() const {
     std::error_code ignored;
     fs::remove(part_path_, ignored);

@@ -1,5 +1,5 @@
-// The page: a template (page.html) with the picture in it as JSON.  Rows and messages are
-// columns of numbers, texts are listed once: 50,000 events are a few megabytes.
+// The HTML page is a template (page.html) with the picture embedded as JSON.  Rows and messages are
+// stored as columns of numbers, and each text only once, so 50,000 events take a few megabytes.
 
 #include <algorithm>
 #include <map>
@@ -21,7 +21,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Style for a subject whose nodes have no positions and no ballots.
+// This style hides the panels for positions and ballots, which only the log has.
 constexpr std::string_view kHideLogPanels =
     "#states, #position, #facts, #failure .sentence, label:has(#filter-position), "
     "label:has(#filter-ballot) { display: none; }\n";
@@ -31,7 +31,7 @@ Json or_none(const std::optional<Index>& index) {
   return index ? Json(*index) : Json(-1);
 }
 
-// Ballots, each listed once.
+// Gives each distinct ballot an index, so that the page stores its text only once.
 class Ballots {
  public:
   Json of(const std::optional<Ballot>& ballot) {
@@ -55,13 +55,13 @@ Json kinds_json(const Picture& picture) {
   return rows;
 }
 
-// One array per field; `range` has what concerns more than one position.
+// Stores the rows as one array per field.  `range` lists the rows that concern several positions.
 Json rows_json(const Picture& picture, Ballots& ballots) {
   Json time = Json::array(), step = Json::array(), node = Json::array(), peer = Json::array();
   Json kind = Json::array(), text = Json::array(), sequence = Json::array();
   Json position = Json::array(), ballot = Json::array(), message = Json::array();
   Json range = Json::array(), operation = Json::array();
-  // Times and steps as differences: shorter.
+  // Times and steps are stored as differences to the previous row, which have fewer digits.
   PictureRow last;
   for (std::size_t i = 0; i < picture.rows.size(); ++i) {
     const PictureRow& row = picture.rows[i];
@@ -148,7 +148,7 @@ std::string_view life_text(const MemberState& state) {
   return "down";
 }
 
-// Of a member that does not know itself yet, only that.
+// A member that is down or still opening its directory gets only its status, without log fields.
 Json states_json(const Picture& picture) {
   Json rows = Json::array();
   for (const PictureState& each : picture.states) {
@@ -197,7 +197,7 @@ Json found_json(const ViolationRecord& found, const scenarios::Subject& tested) 
   return json;
 }
 
-// The failure to show first: of the heaviest kind, the earliest.
+// Lists the violations of the most serious kind first, because the page opens at the first one.
 Json failures_json(const Picture& picture) {
   Json rows = Json::array();
   const std::string_view heaviest = exit_name(picture.result.exit_code());
@@ -250,8 +250,8 @@ Json picture_json(const Picture& picture) {
           {"records", records_json(picture)}};
 }
 
-// JSON for the inside of a <script>: no text can end the element, or begin a comment there.  In
-// JSON a '<' stands in strings only.
+// Serialises JSON for use inside a <script> element, so that no text can end the element or begin a
+// comment.  Escaping every '<' is safe, because JSON has that character only in strings.
 std::string script_safe(const Json& json) {
   const std::string text = json.dump(-1, ' ', false, Json::error_handler_t::replace);
   std::string safe;

@@ -1,6 +1,6 @@
-// A picture in Chrome's trace format ("JSON Array Format with metadata"): a process per replica and
-// per client, and one for faults.  Frames are slices joined by flows, other rows are instants, what
-// lasts is an asynchronous slice; a second track of a replica shows its status.
+// Writes a picture in Chrome's trace format ("JSON Array Format with metadata").  Each member and
+// client is a process, and the faults have one more.  Frames are slices joined by flows, other rows
+// are instants, and spans are asynchronous slices.  A member's second track shows its status.
 
 #include <algorithm>
 #include <array>
@@ -20,13 +20,13 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Processes: 1 to 255 are the replicas, clients come after them; viewers take 0 for the idle
-// process.
+// The process ids 1 to 255 belong to the members, and the clients come after them.  The id 0 is
+// avoided, because viewers take it for the idle process.
 constexpr int kClients = 1000;
 constexpr int kWorld = 2000;
 constexpr int kEvents = 1;
 constexpr int kStatus = 2;
-// Slices of no duration cannot carry flows.
+// A slice needs a duration above zero to carry a flow.
 constexpr std::int64_t kSliceNs = 1;
 
 class Trace {
@@ -55,7 +55,7 @@ class Trace {
     Json json;
   };
 
-  // Rows of one instant are told apart: each starts after the slice before it is over.
+  // Gives each row its own time, so that the slices of simultaneous rows do not overlap.
   void place_rows() {
     std::int64_t next = 0;
     for (const PictureRow& row : picture_.rows) {
@@ -143,7 +143,7 @@ class Trace {
     return row.message && picture_.messages[*row.message].from == row.node;
   }
 
-  // Both ends are shown, on two tracks.
+  // Returns whether both ends of a message are in the picture, so that a flow can join them.
   bool flows(const PictureMessage& message) const {
     return message.sent && message.ended && picture_.rows[*message.ended].node == message.to;
   }
@@ -195,7 +195,7 @@ class Trace {
     add("e", last + kSliceNs, process, kEvents, id);
   }
 
-  // The row at which a step was over.
+  // Returns the time of the last row that belongs to `step` or to an earlier step.
   std::int64_t time_of_step(std::uint64_t step) const {
     const auto after =
         std::upper_bound(picture_.rows.begin(),
@@ -248,7 +248,7 @@ class Trace {
   }
 
   const Picture& picture_;
-  // When each row is shown.
+  // `at_ns_` holds the time at which each row is shown.
   std::vector<std::int64_t> at_ns_;
   std::int64_t end_ns_ = 0;
   Json named_ = Json::array();

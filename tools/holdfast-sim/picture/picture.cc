@@ -10,7 +10,7 @@
 namespace holdfast::tools {
 namespace {
 
-// Enough for a story, and a page that opens at once.
+// The suggested window has enough events to explain a failure, yet its page opens at once.
 constexpr std::uint64_t kEventsAround = 2'000;
 
 std::string example_window(const Picture& picture) {

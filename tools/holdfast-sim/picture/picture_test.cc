@@ -59,7 +59,7 @@ std::size_t count_rows(const Picture& picture, PictureGroup group) {
       }));
 }
 
-// What the picture says of every member at a row, as --until prints it.
+// Returns the picture's state of every member at a row, in the format of `replay --until`.
 std::string states_at(const Picture& picture, const PictureRow& row) {
   std::map<NodeId, const MemberState*> latest;
   for (const PictureState& each : picture.states)
@@ -85,7 +85,7 @@ std::string states_until(const scenarios::RunPlan& plan, const PictureRow& row) 
   return text;
 }
 
-// The JSON inside of a page.
+// Extracts the JSON that is embedded in a page.
 Json data_of(const std::string& page) {
   const std::string begin = "<script id=\"data\" type=\"application/json\">";
   const std::size_t from = page.find(begin) + begin.size();
@@ -189,7 +189,7 @@ TEST(Picture, SaysWhyItCannotBeShown) {
   EXPECT_EQ(problem_of(picture), "--to 100000: the run has no such event; the last one is 99000");
 }
 
-// Frames and their fates, noted by hand.
+// This fixture tells the recorder by hand about frames and what happens to them.
 class FramesTest : public testing::Test {
  protected:
   using Moment = sim::FrameMoment;
@@ -198,7 +198,7 @@ class FramesTest : public testing::Test {
     recorder_.on_frame({Instant(), moment, NodeId{from}, NodeId{to}, frame});
   }
 
-  // An event of the world is over.
+  // Ends the current event of the simulator.
   void pass() { recorder_.on_world_event({.index = events_++}); }
 
   PictureRecorder recorder_{2, {}};
@@ -218,7 +218,7 @@ TEST_F(FramesTest, EndWhereTheyEnd) {
   ASSERT_EQ(picture.messages.size(), 3u);
   EXPECT_EQ(picture.messages[0].fate, Fate::kLost);
   EXPECT_EQ(picture.messages[1].fate, Fate::kCut);
-  // The first was cut off when it was sent, the other when it arrived.
+  // Message 1 was cut off when it was sent, and message 2 when it arrived.
   EXPECT_EQ(picture.rows[*picture.messages[1].ended].node, NodeId{1});
   EXPECT_EQ(picture.rows[*picture.messages[2].ended].node, NodeId{2});
 }
@@ -299,7 +299,7 @@ TEST(PicturePage, SaysWhatTheBrokenPropertySays) {
                           {.property = "agreement", .kind = "safety", .event = 7}};
   const Json failures = data_of(page_of(picture))["run"]["failures"];
   ASSERT_EQ(failures.size(), 2u);
-  // The heaviest first.
+  // The most serious failure comes first.
   EXPECT_EQ(failures[0]["property"], "agreement");
   EXPECT_THAT(failures[0]["statement"].get<std::string>(), HasSubstr("at most one value"));
 }
@@ -330,7 +330,7 @@ TEST(Perfetto, IsATraceThatBrowsersLoad) {
     EXPECT_GE(depth[track], 0);
     if (phase == "i") ++instants;
     if (phase == "s") begun[event["id"]] = last;
-    // A flow ends after it began, inside a slice, as it began.
+    // A flow must end after it began, and both of its ends must lie inside a slice.
     const bool flows = phase == "s" || phase == "f";
     EXPECT_TRUE(!flows || depth[track] == 1);
     if (phase == "f") {

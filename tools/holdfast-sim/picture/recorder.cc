@@ -21,7 +21,7 @@ namespace {
 using K = EventKind;
 using Fate = PictureMessage::Fate;
 
-// Of what members do.
+// This table assigns the members' kinds of events to the groups by which the page filters.
 constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
     {PictureGroup::kLife,
      {K::kBooted, K::kRestored, K::kRestoredLearned, K::kRestoredAction, K::kStopped}},
@@ -66,7 +66,7 @@ PictureGroup group_of(EventKind kind, const scenarios::Subject& tested) {
   return PictureGroup::kPoint;
 }
 
-// Whether a member may know something new of the position it names.
+// Returns whether an event of this kind may change the member's record at the event's position.
 bool changes_record(EventKind kind) {
   return kind == K::kPromised || kind == K::kAccepted || kind == K::kLearned ||
          kind == K::kRestoredAction;
@@ -94,7 +94,7 @@ Fate fate_of(sim::FrameMoment moment) {
   return Fate::kUnderWay;
 }
 
-// Whom a fault hits; none: the network as a whole, or everybody.
+// Returns the nodes that a fault hits.  The set is empty if it hits the network or all nodes.
 sim::NodeSet hit_by(const sim::FaultNote& note, int nodes) {
   sim::NodeSet hit;
   if (note.node != NodeId{0}) hit = sim::NodeSet::of(note.node);
@@ -106,7 +106,7 @@ sim::NodeSet hit_by(const sim::FaultNote& note, int nodes) {
   return hit == sim::NodeSet::first(nodes) && nodes > 1 ? sim::NodeSet() : hit;
 }
 
-// Whether an end of it is announced.
+// Returns whether the simulator reports the end of a fault of this kind.
 bool ends_by_itself(const sim::FaultInfo& info) {
   return info.lasts && info.fault_class != sim::FaultClass::kCrashes &&
          info.fault_class != sim::FaultClass::kWipes;
@@ -118,7 +118,8 @@ MemberState state_after(sim::LifeMoment moment) {
   MemberState state{.paused = moment == Moment::kPaused};
   if (state.paused || moment == Moment::kBooted || moment == Moment::kResumed) {
     state.life = MemberState::Life::kUp;
-    // This status has the plain band.
+    // The page draws a voting member with the plain band, which here only means that the node is
+    // up.
     state.status = Status::kVoting;
   }
   return state;
@@ -142,7 +143,8 @@ Picture PictureRecorder::take() {
   for (OpenSpan& each : std::exchange(open_, {}))
     picture_.spans.push_back(std::move(each.span));
   picture_.last_sequence = sequence_;
-  // Those that nobody was told the end of come last; a reader wants them by their beginning.
+  // Spans that never ended were added last, but the page needs all spans in order of their
+  // beginning.
   std::stable_sort(picture_.spans.begin(),
                    picture_.spans.end(),
                    [](const PictureSpan& a, const PictureSpan& b) { return a.first < b.first; });
@@ -183,7 +185,7 @@ void PictureRecorder::add(PictureRow row) {
   picture_.rows.push_back(std::move(row));
 }
 
-// What the window finds: the states of the members, and what they know of positions.
+// Records the members' states and their records at each position as the window begins.
 void PictureRecorder::open_window() {
   for (std::size_t i = 0; i < states_.size(); ++i) {
     picture_.states.push_back(
@@ -245,7 +247,7 @@ void PictureRecorder::on_life(const sim::LifeNote& note) {
        .node = note.node,
        .kind = kind_of(name_of(note.moment), PictureGroup::kLife),
        .text = text_of(fmt::format("boot {}", note.life))});
-  // A state holds from the end of the current step.
+  // A node's new state applies from the end of the current step, so the change is queued.
   if (!picture_.tested->runs_log()) changed_lives_.push_back(note);
   switch (note.moment) {
     case sim::LifeMoment::kPowerLost:
@@ -430,7 +432,7 @@ void PictureRecorder::on_frame(const sim::FrameNote& note) {
   }
 }
 
-// Whether the note is of the sender's step, or of an arrival.
+// Returns true if the note was made in the sender's step, and false if on the frame's arrival.
 bool PictureRecorder::at_sender(const sim::FrameNote& note) const {
   using Moment = sim::FrameMoment;
   switch (note.moment) {
@@ -445,14 +447,14 @@ bool PictureRecorder::at_sender(const sim::FrameNote& note) const {
     case Moment::kReceiverDown:
       return false;
     case Moment::kCut:
-      // A link is cut for what is sent and for what arrives.
+      // A cut link drops frames both when they are sent and when they arrive.
       return departing_ && departing_->flight == Flight{note.frame, note.from, note.to};
   }
   return false;
 }
 
-// Copies of one frame on one link cannot be told apart: the first sent is taken for the first to
-// arrive.
+// Finds the frame in flight that a note concerns.  Copies of one frame on one link cannot be told
+// apart, so they are assumed to arrive in the order in which they were sent.
 PictureRecorder::Flights::iterator PictureRecorder::copy_of(const sim::FrameNote& note) {
   const bool leaves = at_sender(note);
   const auto [first, last] = flights_.equal_range(
@@ -468,7 +470,7 @@ void PictureRecorder::note_sent(const sim::FrameNote& note) {
   flights_.emplace(departing_->flight, message);
 }
 
-// The row before is the one that says it was sent.
+// Records a duplicate of a frame.  The previous row is the one in which the original was sent.
 void PictureRecorder::note_copy(const sim::FrameNote& note) {
   const auto sent = here_ && *here_ > 0 ? std::optional(*here_ - 1) : std::nullopt;
   const auto message =
@@ -476,7 +478,7 @@ void PictureRecorder::note_copy(const sim::FrameNote& note) {
   flights_.emplace(Flight{note.frame, note.from, note.to}, message);
 }
 
-// The first copy, which was noted as sent, goes on as other bytes.
+// A damaged frame was already recorded as sent, and travels on with other bytes.
 void PictureRecorder::note_damage(const sim::FrameNote& note) {
   const auto copy = copy_of(note);
   if (copy == flights_.end()) return;

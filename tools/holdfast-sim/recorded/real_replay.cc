@@ -22,7 +22,7 @@ namespace {
 
 using real::ReplayReport;
 
-// What can be asked of runs of the simulator only; null: nothing is.
+// Returns the flags of `command` that work only for simulated runs, or null if it has none.
 const char* asked_in_vain(const ReplayCommand& command) {
   if (command.draws()) return "--html and --perfetto";
   if (command.until || command.break_at) return "--until and --break-at";

@@ -69,26 +69,26 @@ std::string end_text(const ProcessEnd& end) {
 
 enum class Deed : std::uint8_t { kCrash, kWipe, kDisk };
 
-// One line of the merged story.
+// A Happening is an event from a member's trace, or a line from a file of notes.
 struct Happening {
   std::int64_t at = 0;
   NodeId node;
-  // None: an event.
+  // `deed` is the fault that was injected, or nullopt if this is an event.
   std::optional<Deed> deed;
   EventKind kind{};
   std::vector<std::uint64_t> words;
   std::string bytes;
 };
 
-// Happenings by time.
+// A Source yields happenings in order of time.
 class Source {
  public:
   virtual ~Source() = default;
 
-  // False: there are no more, or error().
+  // Returns false at the end of the source, and after an error.
   virtual bool next(Happening& happening) = 0;
 
-  // Empty: none.
+  // Returns an empty string if there was no error.
   virtual std::string error() const = 0;
 };
 
@@ -121,7 +121,7 @@ std::optional<Deed> deed_named(std::string_view name) {
   return std::nullopt;
 }
 
-// Null: there is none.
+// Returns null if no event has this name.
 const EventInfo* event_named(std::string_view name) {
   for (const EventInfo& event : all_events())
     if (event.name == name) return &event;
@@ -165,7 +165,7 @@ class NoteSource final : public Source {
       }
       return false;
     }
-    // The count includes the newline.
+    // gcount() includes the newline, unless the file ends without one.
     line.assign(buffer_.data(), static_cast<std::size_t>(in_.gcount()) - (in_.eof() ? 0 : 1));
     constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
     if (line_ == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
@@ -202,7 +202,7 @@ class NoteSource final : public Source {
   std::string error_;
 };
 
-// Sources as one, by time; of equal times the source named first is first.
+// Merges several sources by time.  At equal times, the source that was added first comes first.
 class Merged {
  public:
   void add(std::unique_ptr<Source> source) {
@@ -248,7 +248,7 @@ properties::Members members_of(unsigned count) {
 
 enum class Input : std::uint8_t { kComplete, kIncomplete };
 
-// The judges that compare the log with what clients asked for and were told.
+// These judges compare the log with what clients asked for and were told, so they need notes.
 constexpr std::string_view kJudgesOfNotes[] = {"durability",
                                                "election_completeness",
                                                "validity",
@@ -258,11 +258,11 @@ constexpr std::string_view kJudgesOfNotes[] = {"durability",
                                                "history",
                                                "times"};
 
-// Lives are told apart by their first event; whoever boots again has died before, if nobody said
-// so.
+// Passes traces and notes to the judges.  If a member boots again and no note says that it crashed,
+// a crash is assumed.
 class TraceJudges {
  public:
-  // `traced` are the nodes of which there is a trace.
+  // `traced` lists the members that have a trace.
   TraceJudges(unsigned members, std::set<NodeId> traced)
       : judge_set_(members_of(members)),
         traced_(std::move(traced)) {
@@ -270,7 +270,7 @@ class TraceJudges {
       if (!traced_.contains(id)) untraced_.push_back(id.value);
   }
 
-  // What is wrong with it as an event; empty: nothing.
+  // Judges one happening.  Returns an error message if it is malformed, or else an empty string.
   std::string hear(const Happening& happening) {
     const NodeId node = happening.node;
     if (happening.deed) {
@@ -302,7 +302,7 @@ class TraceJudges {
     return "";
   }
 
-  // The last checks ask what was chosen, which only the votes of all members show.
+  // The final checks need to know what was chosen, which only the votes of all members show.
   void finish() {
     if (untraced_.empty()) judge_set_.finish();
   }
@@ -316,9 +316,9 @@ class TraceJudges {
     return all;
   }
 
-  // Whether the judge of it can tell anything here.  Reads are the clients', who have no replica
-  // (what they saw is judged by `history`); nobody says when all is healed, nor how often
-  // coordinators may change.
+  // Returns whether a property can be judged from traces.  Reads come from clients, which have no
+  // copy of the log, so only `history` judges them.  Traces also do not say when all faults are
+  // healed, or how often the coordinator may change.
   static bool applies(std::string_view property) {
     return property != "no_holes" && property != "refusals" && property != "progress" &&
            property != "steady";
@@ -336,7 +336,7 @@ class TraceJudges {
 
   const std::map<EventKind, std::uint64_t>& event_counts() const { return counts_; }
 
-  // The properties that apply, and whose judges have such input.
+  // Returns the properties that apply, and whose input is as complete as `input` says.
   std::vector<std::string> properties(Input input) const {
     std::vector<std::string> names;
     for (const properties::PropertyInfo* info : judge_set_.active_properties())
@@ -445,7 +445,7 @@ int flight_command(const FlightCommand& command) {
 
 int judge_command(const JudgeCommand& command) {
   Merged merged;
-  // Notes first: what was done to a member lies between its lives.
+  // Notes come first at equal times, because a fault must precede the boot that follows it.
   for (const std::string& path : command.notes)
     merged.add(std::make_unique<NoteSource>(path));
   std::set<NodeId> traced;

@@ -22,7 +22,7 @@ int compare(const std::string& file, const scenarios::script::Play& play) {
   return kExitSafety;
 }
 
-// Not even then may a judge object.
+// Rewrites a golden trace, but refuses if a judge has found a violation.
 int rewrite(const std::string& file, const scenarios::script::Play& play) {
   if (!play.violations.empty()) {
     print_text("{}", scenarios::script::describe(play, file));

@@ -69,7 +69,8 @@ class ExplorableRelease final : public Explorable {
                             kDefaultBudget)};
   }
 
-  // Members 2 and 3 differ in their ids only, but ids break ties.
+  // Every subset of upgraded members is searched.  Members 2 and 3 differ only in their ids, but
+  // they are not interchangeable, because ids break ties.
   std::vector<ModelSettings> searches(const ModelSettings& given) const override {
     if (given.has("upgraded")) return {given};
     std::vector<ModelSettings> all;
@@ -85,7 +86,7 @@ class ExplorableRelease final : public Explorable {
       return tl::unexpected(
           std::string("--upgraded takes members from 1 to 3, such as 1,3, or none"));
     }
-    // A schedule has the events of the script, and its budget counts them.
+    // A saved schedule includes the events of the start-up script, and its budget counts them.
     ModelSettings settings = given;
     settings.values["budget"] = given.is_replay ? "crash=0" : kDefaultBudget;
     for (const std::string& item : given.list("budget")) {

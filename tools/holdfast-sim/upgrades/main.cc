@@ -29,14 +29,14 @@ struct Listed {
   const char* commit;
 };
 
-// The list of scenarios/releases/CMakeLists.txt.  Each has a scenario, named by its version.
+// scenarios/releases/CMakeLists.txt lists the releases.  Each has a scenario, named by its version.
 constexpr auto kReleases = std::to_array<Listed>({HOLDFAST_RELEASE_ROWS});
 
 std::uint16_t version_of(std::string_view frame) {
   return real::version_of_kind(real::frame_kind(frame));
 }
 
-// Plug-ins are in the folder `releases`, beside the one with this program.
+// Loads a release's plug-in from the folder `releases`, which lies beside this program's folder.
 tl::expected<std::unique_ptr<Release>, std::string> load(const Listed& listed) {
   namespace fs = std::filesystem;
   const fs::path build = fs::read_symlink("/proc/self/exe").parent_path().parent_path();
