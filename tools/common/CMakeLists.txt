@@ -20,7 +20,8 @@ add_custom_command(
 
 # What programs share.  The code that needs CLI11 is in headers, and so is compiled in a unit that has CLI11 anyway.
 holdfast_layer(tool_common
-  HEADERS build.h build_stamp.h decimal.h files.h interrupt.h latency_histogram.h manual.h progress_line.h
+  HEADERS build.h build_stamp.h command_groups.h decimal.h files.h interrupt.h latency_histogram.h manual.h
+    progress_line.h
   SOURCES build.cc build_stamp.cc files.cc interrupt.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)

@@ -4,10 +4,12 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "sim/plan/text.h"
 
 #include "tools/common/build.h"
+#include "tools/common/command_groups.h"
 #include "tools/common/decimal.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
@@ -37,10 +39,19 @@ constexpr const char* kProtocolUsage = R"(examples:
 
 {1})";
 
+std::vector<CommandGroup> command_groups() {
+  return {{"Find failures", {"run", "explore", "list", "describe"}},
+          {"Understand a failure", {"replay", "shrink", "diff", "export"}},
+          {"Run very many seeds", {"soak", "sweep", "merge"}},
+          {"Examine real members", {"flight", "judge"}},
+          {"Develop holdfast itself", {"script", "calibrate"}}};
+}
+
 struct ListCommand {
   scenarios::Subjects subjects;
   bool json = false;
   bool names = false;
+  bool all = false;
 };
 
 void add_list(CommandLine& line, ListCommand& command) {
@@ -49,10 +60,13 @@ void add_list(CommandLine& line, ListCommand& command) {
   command.subjects = line.subjects;
   CLI::Option* json = list.add_flag("--json", command.json, "print JSON");
   list.add_flag("--names", command.names, "the names of the scenarios only")->excludes(json);
+  list.add_flag("--all", command.all, "print everything on a terminal too, not only the scenarios");
 }
 
 int list_command(const ListCommand& command) {
-  const auto list = command.names ? list_names : command.json ? list_json : list_text;
+  const bool is_brief = !command.all && ::isatty(STDOUT_FILENO) == 1;
+  const auto text = is_brief ? list_briefly : list_text;
+  const auto list = command.names ? list_names : command.json ? list_json : text;
   fmt::print("{}", list(command.subjects));
   return kExitPassed;
 }
@@ -172,6 +186,7 @@ int simulator_main(int argc,
   if (first.kind() == SubjectKind::kProtocol)
     app.footer(fmt::format(kProtocolUsage, name, kExitCodes));
   make_integers_decimal(app);
+  group_commands(app, command_groups());
   add_manual(app,
              {.section = 1,
               .description =

@@ -33,7 +33,8 @@ std::pair<std::string, std::string> setting_of(const std::string& flag, const st
 // The text at the end of the help of the commands that run simulations and report failures.
 inline constexpr const char* kExitCodes =
     "exit codes: 0 passed, 2 bad usage, 10 a process crashed or asserted, 11 liveness, 12 safety,\n"
-    "13 not deterministic, 15 coverage points missed or a call untested, 130 interrupted.\n"
+    "13 not deterministic, 14 unfinished (a limit ended a search, or too little was tested),\n"
+    "15 coverage points missed or a call untested, 130 interrupted.\n"
     "If several runs fail, the exit code is the first of 12, 13, 11 and 10 that applies.\n"
     "See test/simulator.md in /usr/share/doc/holdfast/, or in docs/ of the sources.";
 

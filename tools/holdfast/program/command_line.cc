@@ -4,6 +4,7 @@
 #include <functional>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <signal.h>
@@ -13,6 +14,7 @@
 #include "real/config/exit_code.h"
 
 #include "tools/common/build.h"
+#include "tools/common/command_groups.h"
 #include "tools/common/decimal.h"
 #include "tools/common/files.h"
 #include "tools/common/manual.h"
@@ -44,6 +46,24 @@ constexpr const char* kFooter =
     "disk failed, 11 the disk is full, 12 what was rescued contradicts itself, 13 doctor found\n"
     "a problem, 141 broken pipe on standard output.\n"
     "docs/reference/exit-codes.md says what to do.";
+
+std::vector<CommandGroup> command_groups() {
+  return {
+      {"Start a cluster", {"new-cluster", "init", "new-client", "import-mesos"}},
+      {"Use the log, or its service", {"append", "read", "tail", "truncate", "submit", "query"}},
+      {"Watch a cluster", {"status", "doctor", "listeners", "bench"}},
+      {"Change a cluster",
+       {"member",
+        "new-member",
+        "new-listener",
+        "hand-over",
+        "retention",
+        "roles",
+        "renew-certificates",
+        "upgrade"}},
+      {"Back up and restore", {"backup", "check-backup", "prepare-restore", "restore"}},
+      {"Examine and repair", {"check", "dump", "catchup", "rescue"}}};
+}
 
 Manual manual() {
   return {
@@ -101,6 +121,11 @@ int holdfast_main(int argc, char** argv) {
   add_doctor_command(app, done);
   add_manual(app, manual());
   make_integers_decimal(app);
+  group_commands(app, command_groups());
+  if (argc <= 1) {
+    std::fputs(app.help().c_str(), stderr);
+    return output.end(static_cast<int>(ExitCode::kUsage));
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
