@@ -1,6 +1,9 @@
 #include "scenarios/plan/plan_file.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -8,6 +11,8 @@
 
 #include "sim/plan/plan.h"
 #include "sim/plan/text.h"
+
+#include "scenarios/plan/shrink.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -233,6 +238,43 @@ class ScenarioLines {
   std::size_t trail_lines_ = 0;
 };
 
+// The sections of a saved file, in their order.
+enum class Section : std::uint8_t { kBasics, kChanged, kItems, kOtherSettings, kRecorded };
+
+constexpr std::string_view kSectionHeadings[] = {
+    "",
+    "\n# Settings that differ from their defaults\n",
+    "\n# Faults and operations\n",
+    "\n# All other settings, so that a new default cannot change this run\n",
+    "\n# The result of the run, with which a replay is compared\n"};
+
+Section section_of(std::string_view line, const std::set<std::string_view>& changed) {
+  if (line.starts_with("fault ") || line.starts_with("operation ")) return Section::kItems;
+  line.remove_prefix(line.find(' ') + 1);
+  const std::string_view key = line.substr(0, line.find(' '));
+  constexpr std::string_view kBasic[] = {
+      kName, kWith, "seed", "nodes", "quorum", "profile", "length", "store"};
+  if (std::ranges::count(kBasic, key) != 0) return Section::kBasics;
+  if (key.starts_with("recorded.")) return Section::kRecorded;
+  return changed.contains(key) ? Section::kChanged : Section::kOtherSettings;
+}
+
+// Arranges the lines of `plan` so that a reader finds the few important ones first.  Only the order
+// among faults, among operations and within the trail has a meaning, and that order is kept.
+std::string in_sections(std::span<const std::string> lines, const RunPlan& plan) {
+  const auto unusual = list_unusual_settings(plan);
+  std::set<std::string_view> changed;
+  for (const auto& [name, value] : unusual)
+    changed.insert(name);
+  std::map<Section, std::string> sections;
+  for (const std::string& line : lines)
+    sections[section_of(line, changed)].append(line).append("\n");
+  std::string text;
+  for (const auto& [section, its_lines] : sections)
+    text.append(kSectionHeadings[static_cast<std::size_t>(section)]).append(its_lines);
+  return text;
+}
+
 }  // namespace
 
 std::string save_plan_file(const RunPlan& plan,
@@ -262,9 +304,9 @@ std::string save_plan_file(const RunPlan& plan,
     text.append("# ").append(comment.substr(0, end)).append("\n");
     comment.remove_prefix(end == std::string_view::npos ? comment.size() : end + 1);
   }
-  std::string saved = sim::save_plan(out);
-  saved.insert(saved.find('\n') + 1, std::string(kAnnounced) + "\n");
-  return text + saved.append(kEnd.substr(1)).append("\n");
+  const std::vector<std::string> lines = split_lines(sim::save_plan(out));
+  text.append(lines.front()).append("\n").append(kAnnounced).append("\n");
+  return text.append(in_sections(std::span(lines).subspan(1), plan)).append(kEnd).append("\n");
 }
 
 tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects) {

@@ -76,6 +76,23 @@ RC_GTEST_PROP(PlanFile, ReadsBackWhatWasWritten, ()) {
   RC_ASSERT(!parsed->edited);
 }
 
+TEST(PlanFile, BeginsWithWhatMattersAndKeepsAllSettings) {
+  RunPlan plan = small_plan();
+  plan.cluster.canary = 1;
+  const std::string text = save_plan_file(plan, Recording{.core = 1});
+  std::size_t at = 0;
+  for (const char* line : {"\noption seed ",
+                           "\nscenario canary 1\n",
+                           "\nfault wipe ",
+                           "\noperation append ",
+                           "\noption network.",
+                           "\nscenario log.window ",
+                           "\nscenario recorded.core "}) {
+    at = text.find(line, at);
+    ASSERT_NE(at, std::string::npos) << line << " is missing or too early in\n" << text;
+  }
+}
+
 TEST(PlanFile, RefusesATrailWithAGap) {
   const std::string text =
       save_plan_file(small_plan(), Recording{.core = 1, .trail = std::string(200, 'x')});
