@@ -71,14 +71,15 @@ void RealTimeOrder::returned(const Event& e) {
 void RealTimeOrder::check_node_order(const Event& e, const Call& call, Position p) {
   std::optional<Latest>& latest = latest_[e.node.value];
   if (latest && (latest->number < call.number) != (latest->position < p)) {
-    violated(e,
-             fmt::format("call {} of this node landed at position {}, its call {} was acknowledged "
-                         "at position {}{}",
-                         call.number,
-                         p.value,
-                         latest->number,
-                         latest->position.value,
-                         at_event(latest->seq)));
+    violated(
+        e,
+        fmt::format("call {} of this machine landed at position {}, its call {} was acknowledged "
+                    "at position {}{}",
+                    call.number,
+                    p.value,
+                    latest->number,
+                    latest->position.value,
+                    at_event(latest->seq)));
   }
   if (!latest || latest->position < p)
     latest = Latest{.number = call.number, .position = p, .seq = e.seq};

@@ -18,7 +18,7 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "an append that begins after another was acknowledged gets a higher position; a node's "
+        "an append that begins after another was acknowledged gets a higher position; a machine's "
         "appends, and those that a stream sends once, land in the order of the calls; nothing is "
         "acknowledged above a position that is "
         "not chosen",

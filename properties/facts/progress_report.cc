@@ -51,7 +51,7 @@ std::string to_text(const std::vector<NodeReport>& report) {
   std::string text;
   for (const NodeReport& row : report) {
     text += fmt::format(
-        "  node {}: {}, {}, begin {}, learned below {}, last {} (#{}, {} ns), waits for {}\n",
+        "  member {}: {}, {}, begin {}, learned below {}, last {} (#{}, {} ns), waits for {}\n",
         row.node.value,
         row.live ? "up" : "down",
         status_name(row.status),

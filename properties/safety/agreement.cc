@@ -30,7 +30,7 @@ void Agreement::agree(const Event& e, Position p, ValueName value) {
   if (agreed.value.digest == value.digest && agreed.value.type() == value.type()) [[likely]]
     return;
   violated(e,
-           fmt::format("position {}: {} is {} here, but {} was reported by node {} at #{}",
+           fmt::format("position {}: {} is {} here, but {} was reported by member {} at #{}",
                        p.value,
                        show(value),
                        event_name(e.kind),

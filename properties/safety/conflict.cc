@@ -30,13 +30,14 @@ void Conflict::finish() {
       if (position < view.begin || !view.learned.contains(position)) continue;
       if (!first) first.emplace(node, value);
       if (first->second.digest == value.digest) continue;
-      return violated(node,
-                      fmt::format("position {}: this node has learned {} and node {} has learned "
-                                  "{}, and neither has detected the conflict",
-                                  position.value,
-                                  show(value),
-                                  first->first.value,
-                                  show(first->second)));
+      return violated(
+          node,
+          fmt::format("position {}: this member has learned {} and member {} has learned "
+                      "{}, and neither has detected the conflict",
+                      position.value,
+                      show(value),
+                      first->first.value,
+                      show(first->second)));
     }
   }
 }

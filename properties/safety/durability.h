@@ -13,8 +13,8 @@ inline constexpr PropertyInfo kDurability{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "an acknowledged entry is chosen at its position before the acknowledgement, no node ever "
-        "learns another value there, and a copy exists at the end of the run",
+        "an acknowledged entry is chosen at its position before the acknowledgement, no member "
+        "ever learns another value there, and a copy exists at the end of the run",
     .reference = "docs/internals/proofs.md 5, I13",
 };
 

@@ -16,7 +16,8 @@ void Feeds::on_event(const Event& e) {
     moved(e);
   } else if (e.word(0) > e.word(1)) {
     violated(
-        e, fmt::format("this node serves {} listeners, but its limit is {}", e.word(0), e.word(1)));
+        e,
+        fmt::format("this machine serves {} listeners, but its limit is {}", e.word(0), e.word(1)));
   }
   if (!circles_.empty()) look_at_circles();
 }

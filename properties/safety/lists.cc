@@ -35,11 +35,12 @@ void Lists::confirmed(const Event& e) {
   add({e.word(0)}, upto, e.node);
   const Position missing = std::max(view.learned.frontier(), view.begin);
   if (missing > upto) return;
-  violated(e,
-           fmt::format("this node confirmed that it has everything up to position {}, but has not "
-                       "learned position {}",
-                       upto.value,
-                       missing.value));
+  violated(
+      e,
+      fmt::format("this member confirmed that it has everything up to position {}, but has not "
+                  "learned position {}",
+                  upto.value,
+                  missing.value));
 }
 
 void Lists::add(Ballot ballot, Position upto, NodeId node) {
@@ -132,11 +133,12 @@ void Lists::voted(const Event& e) {
     return;
   const auto member = facts().member(e.node);
   if (member && facts().chosen().lists().at(version).members.contains(*member)) return;
-  violated(e,
-           fmt::format(
-               "this node votes under list {}, of which it is not a member; the list took effect{}",
-               version,
-               at_event(in_force_since(version))));
+  violated(
+      e,
+      fmt::format(
+          "this machine votes under list {}, of which it is not a member; the list took effect{}",
+          version,
+          at_event(in_force_since(version))));
 }
 
 }  // namespace holdfast::properties

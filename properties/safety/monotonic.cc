@@ -110,7 +110,7 @@ void Monotonic::live(const Event& e, NodeDisk& d) {
     // A report with a higher incarnation may be about a former machine with the same id.
     const ReplicaView& view = facts().replica(e.node);
     if (!view.may_be_copy && view.incarnation.value == e.word(1)) {
-      violated(e, "the node treats its directory as an old copy, but its disk has lost nothing");
+      violated(e, "the member treats its directory as an old copy, but its disk has lost nothing");
     }
   } else if (e.kind != EventKind::kKnown) {
     electing(e, d);
@@ -161,7 +161,7 @@ void Monotonic::restored(const Event& e, NodeDisk& d) {
   }
   if (d.voted && found.status != Status::kVoting) {
     violated(e,
-             fmt::format("the directory's status is {}, but the node was voting{}",
+             fmt::format("the directory's status is {}, but the member was voting{}",
                          status_name(found.status),
                          at_event(d.voted_seq)));
   }
@@ -249,11 +249,12 @@ void Monotonic::check_missed(NodeId node, const NodeDisk& d) {
   };
   for (Position p = from; p <= d.missed->last; p = p.next()) {
     if (is_there(p)) continue;
-    violated(node,
-             fmt::format("position {}: the directory says VOTING, but lacks an entry that the node "
-                         "had to learn before voting, as it reported{}",
-                         p.value,
-                         at_event(d.missed_seq)));
+    violated(
+        node,
+        fmt::format("position {}: the directory says VOTING, but lacks an entry that the member "
+                    "had to learn before voting, as it reported{}",
+                    p.value,
+                    at_event(d.missed_seq)));
     return;
   }
 }
@@ -383,7 +384,7 @@ void Monotonic::compare(const Event& e, const Proposal& before, const Vote& vote
   if (before.ballot != vote.ballot) return;
   if (before.digest == vote.value.digest && before.by == e.node) return;
   violated(e,
-           fmt::format("position {}: {} is proposed at ballot {}, under which node {} proposed "
+           fmt::format("position {}: {} is proposed at ballot {}, under which member {} proposed "
                        "{:016x}{}",
                        vote.position.value,
                        show(vote.value),
@@ -401,7 +402,7 @@ void Monotonic::electing(const Event& e, NodeDisk& d) {
   }
   if (const Election* before = elections_.find(ballot.value)) {
     violated(e,
-             fmt::format("elect() uses ballot {}, which an election of node {} used{}",
+             fmt::format("elect() uses ballot {}, which an election of member {} used{}",
                          show(ballot),
                          before->by.value,
                          at_event(before->seq)));

@@ -23,7 +23,7 @@ inline constexpr PropertyInfo kMonotonic{
     .modality = Modality::kAlways,
     .order = Order::kPerNode,
     .statement =
-        "the promises, votes, learned marks, rounds, incarnations and status that a node has "
+        "the promises, votes, learned marks, rounds, incarnations and status that a member has "
         "reported are on its disk at its next boot, as is everything it had to learn before voting "
         "again; no vote is below a promise; a ballot belongs to one proposer and has one value per "
         "position",

@@ -8,10 +8,11 @@ NoAbort::NoAbort(const JudgeContext& context) : Judge(kNoAbort, {EventKind::kSto
 
 void NoAbort::on_event(const Event& e) {
   if (excused_.test(e.node.value)) return;
-  violated(e,
-           fmt::format("the node stopped for storage failure {} ({}), but its storage never failed",
-                       e.word(0),
-                       e.bytes));
+  violated(
+      e,
+      fmt::format("the member stopped for storage failure {} ({}), but its storage never failed",
+                  e.word(0),
+                  e.bytes));
 }
 
 void NoAbort::on_storage_fault(NodeId node) {

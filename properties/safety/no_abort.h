@@ -13,7 +13,7 @@ inline constexpr PropertyInfo kNoAbort{
     .modality = Modality::kAlways,
     .order = Order::kPerNode,
     .failure = FailureClass::kCrash,
-    .statement = "a node whose storage never failed does not stop by itself",
+    .statement = "a member whose storage never failed does not stop by itself",
     .reference = "docs/internals/proofs.md 1, I8",
 };
 

@@ -15,7 +15,7 @@ inline constexpr PropertyInfo kTruncation{
     .order = Order::kTotal,
     .statement =
         "begin moves only forward, across crashes too, and only as far as a chosen "
-        "TRUNCATE; a TRUNCATE reaches no further than what is chosen below it; no node "
+        "TRUNCATE; a TRUNCATE reaches no further than what is chosen below it; no member "
         "votes for, or learns, what it has truncated",
     .reference = "docs/internals/proofs.md 4, I5, I6, I16",
 };

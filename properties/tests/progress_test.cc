@@ -138,7 +138,7 @@ TEST(ProgressReport, NamesStateLastEventAndWhatIsWaitedFor) {
   EXPECT_FALSE(report[1].live);
   EXPECT_EQ(report[2].waits_for, "catch-up of [0, 9]");
   EXPECT_EQ(report[2].last_event, "catching_up");
-  EXPECT_THAT(to_text(report), HasSubstr("node 2: down, VOTING"));
+  EXPECT_THAT(to_text(report), HasSubstr("member 2: down, VOTING"));
 }
 
 }  // namespace

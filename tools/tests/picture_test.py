@@ -131,7 +131,7 @@ class Page:
         return self.run("return picture.selected < 0 ? null : picture.model.event[picture.selected]")
 
     def states(self):
-        """The table of replicas: node to its cells."""
+        """The table of members: node to its cells."""
         rows = self.run("return [...document.querySelectorAll('#states tbody tr')]"
                         ".map((row) => [...row.cells].map((cell) => cell.innerText))")
         return {int(cells[0]): cells[1:] for cells in rows}
@@ -141,7 +141,7 @@ def states_until(folder, run, event):
     """The same, as `--until` prints it."""
     out = call("replay", *run, "--until", event, cwd=folder, code=None).stdout
     states = {}
-    for node, text in re.findall(r"^  node (\d+): (.*)$", out, re.M):
+    for node, text in re.findall(r"^  (?:member|node) (\d+): (.*)$", out, re.M):
         found = re.match(r"(?:paused, )?(\w+), promised (\S+), begin (\d+), end (\w+), learned (\d[\d,-]*\d|\d|nothing)", text)
         states[int(node)] = found.groups() if found else text
     return states
@@ -150,7 +150,7 @@ def states_until(folder, run, event):
 def compare_states(page, expected):
     """What the page says at its cursor is what `--until` says."""
     shown = page.states()
-    check(shown.keys() == expected.keys(), f"every replica is shown: {shown}")
+    check(shown.keys() == expected.keys(), f"every member is shown: {shown}")
     for node, (status, promised, begin, end, learned) in shown.items():
         word = status.split("\n")[0]
         if isinstance(expected[node], str):

@@ -109,7 +109,7 @@ def replay(folder):
     stopped = call("replay", 3, "--scenario", "duel", "--trace", "--until", number, cwd=folder)
     expect_exit(stopped, 0)
     check(f"#{number} " in stopped.stdout and f"#{number + 1} " not in stopped.stdout, "it stops there", stopped)
-    check(re.search(r"node 1: VOTING, promised .*begin \d+, end", stopped.stdout), "every node is shown", stopped)
+    check(re.search(r"member 1: VOTING, promised .*begin \d+, end", stopped.stdout), "every member is shown", stopped)
 
 
 def decision_files(folder):

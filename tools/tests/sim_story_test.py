@@ -174,7 +174,7 @@ def debugger(folder):
     expect_exit(stopped, 0)
     check(stopped.stdout.startswith(f"stopped at #{event[1]} ") and f"learned position {event[2]}" in stopped.stdout,
           "it says where it stands", stopped)
-    check(len(re.findall(r"^  node [123]: .*promised", stopped.stdout, re.M)) == 3, "the state of each member", stopped)
+    check(len(re.findall(r"^  member [123]: .*promised", stopped.stdout, re.M)) == 3, "the state of each member", stopped)
     running = re.findall(r"fiber (\d)\.\d+, running\n((?:    #.*\n)+)", stopped.stdout)
     check(len(running) == 1 and re.match(r" +#0 holdfast::Replica::\w+ at protocol/replica/replica\.cc:\d+\n", running[0][1]),
           "the newest frame of the one that runs is the line that recorded the event", stopped)
@@ -217,7 +217,7 @@ def prompt(folder):
     check("stopped at #500" in text and "holdfast-fibers [NODE] shows" in text, "it stops and says what there is" + text)
     check(re.search(r"fiber 2\.1, waiting\n    #0 holdfast::Event::wait", text), "fibers of a node" + text)
     check("jump_fcontext" in text or "fiber_entry" in text, "every frame of one fiber" + text)
-    check(len(re.findall(r"^  node \d: .*promised", text, re.M)) == 3, "the members once" + text)
+    check(len(re.findall(r"^  member \d: .*promised", text, re.M)) == 3, "the members once" + text)
     check("'x' is not a node" in text and "the run is over" in text, "errors say what to do" + text)
 
 

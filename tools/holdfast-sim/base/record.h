@@ -99,6 +99,9 @@ struct SeedRecord {
   // False if the worker crashed while generating the plan.  The parent process sets this field, and
   // save() does not store it.
   bool has_plan = true;
+  // Reports call the nodes up to this id members (see member_count() in text.h).  The parent
+  // process sets this field when it has the plan, and save() does not store it.
+  int members = 0;
   // True if the run was interrupted, so that its result is meaningless.
   bool interrupted = false;
 

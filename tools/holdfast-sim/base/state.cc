@@ -89,7 +89,7 @@ std::string state_text(scenarios::Cluster& cluster) {
   for (unsigned i = 0; i < static_cast<unsigned>(world.options().nodes); ++i) {
     const NodeId id = sim::node_at(i);
     const MemberState state = state_of(cluster, id);
-    text += fmt::format("  node {}: {}", id.value, to_text(state));
+    text += fmt::format("  {}: {}", machine_text(id.value, cluster.members()), to_text(state));
     if (state.life != MemberState::Life::kDown) {
       text += fmt::format(", its clock shows {}", seconds_text(world.local_time(id).ns()));
     }

@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/base/text.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <sstream>
 
@@ -41,13 +42,13 @@ std::string indented(const std::string& text, std::string_view by) {
   return out;
 }
 
-std::string found_text(const ViolationRecord& found) {
+std::string found_text(const ViolationRecord& found, int members) {
   return fmt::format("  {} ({}) at event {}, {}, {}\n{}    check {}\n",
                      found.property,
                      found.kind,
                      found.event,
                      seconds_text(found.time_ns),
-                     found.node == 0 ? "no single node" : fmt::format("node {}", found.node),
+                     found.node == 0 ? "no single machine" : machine_text(found.node, members),
                      indented(found.text, "    "),
                      found.check);
 }
@@ -71,6 +72,20 @@ std::string seconds_text(std::int64_t ns) {
   return fmt::format("{}.{:06}s", ns / kSecond, ns % kSecond / 1000);
 }
 
+std::string rounded_time_text(std::uint64_t ns, std::string_view adjective) {
+  double amount = static_cast<double>(ns) / kSecond;
+  std::string_view unit = "seconds";
+  for (const std::string_view larger : {"minutes", "hours"}) {
+    if (amount < 120) break;
+    amount /= 60;
+    unit = larger;
+  }
+  const std::string number = amount < 9.95
+                                 ? fmt::format("{:.{}f}", amount, amount < 1 ? 2 : 1)
+                                 : grouped(static_cast<std::uint64_t>(std::llround(amount)));
+  return fmt::format("{} {}{}", number, adjective, unit);
+}
+
 std::string grouped(std::uint64_t value) {
   std::string text = std::to_string(value);
   for (std::size_t at = text.size(); at > 3;)
@@ -80,6 +95,21 @@ std::string grouped(std::uint64_t value) {
 
 std::string count_text(std::uint64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", grouped(count), noun, count == 1 ? "" : "s");
+}
+
+int member_count(const scenarios::RunPlan& plan) {
+  if (!subject_of(plan).runs_log()) return 0;
+  return static_cast<int>(plan.world.nodes) - (plan.cluster.clients.on != 0 ? 1 : 0);
+}
+
+std::string machine_text(int id, int members) {
+  return fmt::format("{} {}", id <= members ? "member" : "node", id);
+}
+
+std::string machines_text(const scenarios::RunPlan& plan) {
+  const int members = member_count(plan);
+  return members > 0 ? count_text(static_cast<std::uint64_t>(members), "member")
+                     : count_text(static_cast<std::uint64_t>(plan.world.nodes), "node");
 }
 
 std::string shell_word(std::string_view text) {
@@ -151,11 +181,11 @@ std::string account_of(const SeedRecord& record, int exit_code) {
   if (!record.crash.empty()) text += indented("the process died: " + record.crash, "  ");
   if (!record.divergence.empty()) text += indented(record.divergence, "  ");
   const ViolationRecord* worst = worst_of(record);
-  if (worst != nullptr) text += found_text(*worst);
+  if (worst != nullptr) text += found_text(*worst, record.members);
   constexpr std::size_t kShown = 5;
   std::size_t others = 0;
   for (const ViolationRecord& found : record.found)
-    if (&found != worst && ++others <= kShown) text += found_text(found);
+    if (&found != worst && ++others <= kShown) text += found_text(found, record.members);
   if (others > kShown) text += fmt::format("  and {} more violations\n", others - kShown);
   if (!record.note.empty()) text += indented(record.note, "  ");
   if (!record.story.empty())

@@ -15,6 +15,10 @@ namespace holdfast::tools {
 // Formats nanoseconds as seconds, for example "14.318221s".
 std::string seconds_text(std::int64_t ns);
 
+// Formats nanoseconds for a person, for example "91 seconds" or "3.6 hours".  `adjective` is put
+// before the unit, and must be empty or end with a space.
+std::string rounded_time_text(std::uint64_t ns, std::string_view adjective = "");
+
 // Returns amount / real_ns, or 0 if no time has passed.
 double ratio_of(double amount, std::int64_t real_ns);
 
@@ -23,6 +27,16 @@ std::string grouped(std::uint64_t value);
 
 // Formats a number with its noun, for example "1 seed" or "1,000 seeds".
 std::string count_text(std::uint64_t count, std::string_view noun);
+
+// Returns how many nodes of a plan are machines of the log; they have the lowest ids.  The machine
+// of the clients is not one of them, and a user's protocol or program has none.
+int member_count(const scenarios::RunPlan& plan);
+
+// Returns "member 3" if `id` is at most `members`, and otherwise "node 3".
+std::string machine_text(int id, int members);
+
+// Returns the size of a plan, such as "3 members", or "3 nodes" for a user's protocol or program.
+std::string machines_text(const scenarios::RunPlan& plan);
 
 // Formats `text` as one shell argument.  It is quoted only if necessary, and written as $'...' if
 // it has unprintable characters.

@@ -6,6 +6,7 @@
 
 #include "protocol/model/events.h"
 
+#include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/text.h"
 
@@ -24,19 +25,20 @@ char byte_of(const sim::TraceEvent& event) {
 
 }  // namespace
 
-std::string event_line(const sim::TraceEvent& event, const scenarios::Subject& subject) {
-  if (const auto text = subject.event_text(event)) {
-    return fmt::format("{}{} node {} {} {}",
+std::string event_line(const sim::TraceEvent& event, const scenarios::RunPlan& plan) {
+  const std::string machine = machine_text(event.node.value, member_count(plan));
+  if (const auto text = subject_of(plan).event_text(event)) {
+    return fmt::format("{}{} {} {} {}",
                        text->is_numbered ? fmt::format("#{} ", event.sequence) : "",
                        seconds_text(event.at.ns()),
-                       event.node.value,
+                       machine,
                        text->name,
                        text->details);
   }
-  return fmt::format("#{} {} node {} {} {}",
+  return fmt::format("#{} {} {} {} {}",
                      event.sequence,
                      seconds_text(event.at.ns()),
-                     event.node.value,
+                     machine,
                      event_name(event.kind),
                      words_text(event.kind, {event.words.begin(), event.words.end()}));
 }
@@ -48,11 +50,11 @@ void TrailRecorder::on_event(const sim::TraceEvent& event) {
 void TrailFollower::on_event(const sim::TraceEvent& event) {
   if (here_ || next_ >= trail_.size()) return;
   if (trail_[next_++] != byte_of(event)) {
-    here_ = event_line(event, subject_);
+    here_ = event_line(event, plan_);
     return;
   }
   if (before_.size() == kBefore) before_.erase(before_.begin());
-  before_.push_back(event_line(event, subject_));
+  before_.push_back(event_line(event, plan_));
 }
 
 std::string TrailFollower::difference() const {

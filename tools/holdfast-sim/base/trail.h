@@ -12,15 +12,15 @@
 
 #include "sim/observer.h"
 
-#include "scenarios/plan/subject.h"
+#include "scenarios/plan/run_plan.h"
 
 namespace holdfast::tools {
 
 // The maximum number of events in a trail.  Later events are not recorded.
 inline constexpr std::size_t kTrailMax = 20'000;
 
-// Formats an event, for example as "#17 0.000201s node 1 restored VOTING, promised 0".
-std::string event_line(const sim::TraceEvent& event, const scenarios::Subject& subject);
+// Formats an event, for example as "#17 0.000201s member 1 restored VOTING, promised 0".
+std::string event_line(const sim::TraceEvent& event, const scenarios::RunPlan& plan);
 
 // A base class for observers that need only protocol events, and ignore all other notifications.
 class EventWatcher : public sim::Observer {
@@ -47,9 +47,10 @@ class TrailRecorder final : public EventWatcher {
 // Compares the events of a run with a recorded trail.
 class TrailFollower final : public EventWatcher {
  public:
-  TrailFollower(std::string trail, const scenarios::Subject& subject)
+  // `plan` must outlive this object.
+  TrailFollower(std::string trail, const scenarios::RunPlan& plan)
       : trail_(std::move(trail)),
-        subject_(subject) {}
+        plan_(plan) {}
 
   void on_event(const sim::TraceEvent& event) override;
 
@@ -61,7 +62,7 @@ class TrailFollower final : public EventWatcher {
   static constexpr std::size_t kBefore = 5;
 
   std::string trail_;
-  const scenarios::Subject& subject_;
+  const scenarios::RunPlan& plan_;
   std::uint64_t next_ = 0;
   std::vector<std::string> before_;
   std::optional<std::string> here_;

@@ -125,7 +125,7 @@ void BreakPoint::attach(scenarios::Cluster& cluster) {
 void BreakPoint::on_event(const sim::TraceEvent& event) {
   last_ = std::max(last_, event.sequence);
   if (event.sequence != event_) return;
-  debugged.event = event_line(event, subject_);
+  debugged.event = event_line(event, plan_);
   holdfast_sim_break();
 }
 

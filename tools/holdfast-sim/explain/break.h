@@ -24,9 +24,8 @@ namespace holdfast::tools {
 // (protocol/model/events.h) with a given number.
 class BreakPoint final : public EventWatcher {
  public:
-  BreakPoint(std::uint64_t event, const scenarios::Subject& subject)
-      : event_(event),
-        subject_(subject) {}
+  // `plan` must outlive this object.
+  BreakPoint(std::uint64_t event, const scenarios::RunPlan& plan) : event_(event), plan_(plan) {}
 
   ~BreakPoint() override;
 
@@ -41,7 +40,7 @@ class BreakPoint final : public EventWatcher {
 
  private:
   std::uint64_t event_;
-  const scenarios::Subject& subject_;
+  const scenarios::RunPlan& plan_;
   std::uint64_t last_ = 0;
 };
 

@@ -102,11 +102,11 @@ class Replayer {
     }
     std::optional<TrailFollower> trail;
     if (file_.recording && !file_.recording->trail.empty() && !command_.until) {
-      watchers_.add(trail.emplace(file_.recording->trail, subject_of(plan_)));
+      watchers_.add(trail.emplace(file_.recording->trail, plan_));
     }
     std::optional<BreakPoint> stop;
     if (command_.break_at) {
-      watchers_.add(stop.emplace(*command_.break_at, subject_of(plan_)));
+      watchers_.add(stop.emplace(*command_.break_at, plan_));
       hooks.at_start = [&stop](scenarios::Cluster& cluster) { stop->attach(cluster); };
     }
     hooks.watcher = &watchers_;
@@ -176,6 +176,7 @@ class Replayer {
     picture.scenario = plan_.scenario;
     picture.profile = name_of(plan_.world.profile);
     picture.seed = plan_.world.seed;
+    picture.members = member_count(plan_);
     picture.quorum = static_cast<int>(plan_.world.quorum);
     picture.replay = replay_line_of(command_);
     picture.result = record;
@@ -229,8 +230,8 @@ std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
 std::string unusual_text(const RunPlan& plan) {
   constexpr std::size_t kItemsMax = 12;
   std::string text = fmt::format(
-      "{} nodes, {} faults, {} operations; settings that are not listed have their defaults\n",
-      plan.world.nodes,
+      "{}, {} faults, {} operations; settings that are not listed have their defaults\n",
+      machines_text(plan),
       plan.faults.size(),
       plan.operations.size());
   text += settings_text(plan);
@@ -242,7 +243,7 @@ std::string unusual_text(const RunPlan& plan) {
 
 void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& file) {
   const std::uint64_t digest = subject_of(file.plan).code_digest();
-  print_text("{}\nscenario {}, profile {}, seed {}\n",
+  print_text("{} (a hash of the simulated code)\nscenario {}, profile {}, seed {}\n",
              program_line(digest),
              file.plan.scenario,
              name_of(file.plan.world.profile),
@@ -285,6 +286,7 @@ int replay_command(const ReplayCommand& command) {
     return 128 + interrupt_signal();
   }
   if (!record->invalid.empty()) return complain("replay", record->invalid);
+  record->members = member_count(file->plan);
   print_error("{}", record->output);
   if (command.draws() && !record->crash.empty()) {
     print_error("{} replay: {}\n", simulator_name(), kNoPicture);

@@ -213,7 +213,7 @@ std::string size_lines(const Shrunk& shrunk) {
   std::string text = fmt::format("shrunk: from {} to {}, on {}\n",
                                  items_text(shrunk.before),
                                  items_text(shrunk.after),
-                                 count_text(shrunk.after.members, "node"));
+                                 machines_text(shrunk.plan));
   constexpr std::size_t kSettingsMax = 4;
   const auto settings = scenarios::list_unusual_settings(shrunk.plan);
   if (settings.empty()) return text;

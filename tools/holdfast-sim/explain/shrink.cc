@@ -84,6 +84,7 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
   const auto last = plan_runner.play(shrunk.plan, PlanRunner::Until::kEnd);
   if (!last) return tl::unexpected<std::string>("interrupted");
   shrunk.record = *last;
+  shrunk.record.members = member_count(shrunk.plan);
   shrunk.events = std::exchange(shrunk.record.telling, "");
   shrunk.after = size_of(shrunk.plan, shrunk.record);
   if (options.explain) {

@@ -25,7 +25,7 @@ class Controls {
   // A switch for a value of a set; Alt shows this one alone, or all again.
   chip(text, set, value, group) {
     const box = element("input", { type: "checkbox", checked: true });
-    const chip = element("label", { className: "chip", title: (group ? GROUPS[group] : "node " + text) + " (Alt-click: only this)" }, box);
+    const chip = element("label", { className: "chip", title: (group ? GROUPS[group] : this.app.model.machineName(value)) + " (Alt-click: only this)" }, box);
     if (group) chip.append(element("canvas", { width: 14, height: 14 }));
     chip.append(text);
     chip.dataset.group = group || "";
@@ -286,7 +286,7 @@ class Controls {
   }
 
   fillHelp(dialog) {
-    const keys = [["→ ←", "next, previous event"], ["Shift + → ←, n N", "next, previous event of the same node"], ["Alt + → ←, p P", "next, previous event of the same position"],
+    const keys = [["→ ←", "next, previous event"], ["Shift + → ←, n N", "next, previous event of the same machine"], ["Alt + → ←, p P", "next, previous event of the same position"],
       ["o O", "next, previous event of the same operation"], ["m", "to the other end of a frame"], ["f", "to the failure; again: to the next"], ["Home End", "first, last event"],
       ["wheel, + -", "zoom"], ["drag, Shift + wheel, a d", "move"], ["0", "the whole run"], ["t", "order or time"], ["/", "search"],
       ["Esc", "no cursor"], ["Alt + click on a chip", "only this one"]];

@@ -26,20 +26,20 @@ class Lanes {
     let height = 6;
     for (const lane of shown) {
       lane.top = height;
-      if (lane.kind === "replica") height += LANE_LABELS + LANE_BAND + (lane.faultRows || 0) * SPAN_ROW + 12;
+      if (lane.kind === "machine") height += LANE_LABELS + LANE_BAND + (lane.faultRows || 0) * SPAN_ROW + 12;
       else if (lane.kind === "network") height += Math.max(lane.faultRows || 0, 1) * SPAN_ROW + 14;
       else height += Math.max(lane.operationRows || 0, 1) * (SPAN_ROW + 2) + 8;
       lane.bottom = height;
     }
-    // Room that is left goes between replicas, where the arrows are.
-    const replicas = shown.filter((lane) => lane.kind === "replica").length;
-    const room = replicas ? Math.min(Math.max(this.scroll.clientHeight - height - 4, 0) / replicas, 70) : 0;
+    // Room that is left goes between machines, where the arrows are.
+    const machines = shown.filter((lane) => lane.kind === "machine").length;
+    const room = machines ? Math.min(Math.max(this.scroll.clientHeight - height - 4, 0) / machines, 70) : 0;
     let shift = 0;
     for (const lane of shown) {
       lane.top += shift;
-      if (lane.kind === "replica") shift += room;
+      if (lane.kind === "machine") shift += room;
       lane.bottom += shift;
-      lane.middle = lane.kind === "replica" ? lane.top + LANE_LABELS + LANE_BAND / 2 : lane.top + SPAN_ROW / 2 + 1;
+      lane.middle = lane.kind === "machine" ? lane.top + LANE_LABELS + LANE_BAND / 2 : lane.top + SPAN_ROW / 2 + 1;
     }
     this.layout = shown;
     this.byIndex = new Map(shown.map((lane) => [lane.index, lane]));
@@ -93,7 +93,7 @@ class Lanes {
     draw.clip();
     this.drawMarks();
     for (const lane of this.layout) {
-      if (lane.kind === "replica") this.drawBand(lane);
+      if (lane.kind === "machine") this.drawBand(lane);
       this.drawSpans(lane);
     }
     const near = view.spacing >= SPACING_OF_SIGNS;
@@ -254,7 +254,7 @@ class Lanes {
       draw.fillRect(x0, lane.middle + LANE_BAND / 2 - 3, x1 - x0, 3);
     } else {
       const isFault = span.kind === "fault";
-      const y = isFault && lane.kind === "replica"
+      const y = isFault && lane.kind === "machine"
         ? lane.middle + LANE_BAND / 2 + 14 + span.depth[lane.index] * SPAN_ROW
         : lane.top + 1 + span.depth[lane.index] * (isFault ? SPAN_ROW : SPAN_ROW + 2);
       const outcome = span.outcome.split(",")[0];
@@ -447,8 +447,8 @@ class Lanes {
       const stacks = counts.lanes.get(lane.index);
       // Of clients the operations say enough.
       if (!stacks || lane.kind === "client") continue;
-      const height = lane.kind === "replica" ? LANE_LABELS + LANE_BAND / 2 : SPAN_ROW;
-      const base = lane.kind === "replica" ? lane.middle + LANE_BAND / 2 : lane.top + SPAN_ROW;
+      const height = lane.kind === "machine" ? LANE_LABELS + LANE_BAND / 2 : SPAN_ROW;
+      const base = lane.kind === "machine" ? lane.middle + LANE_BAND / 2 : lane.top + SPAN_ROW;
       for (const [bucket, stack] of stacks) {
         const total = stack.reduce((sum, [, count]) => sum + count, 0);
         let y = base;
@@ -494,7 +494,7 @@ class Lanes {
   drawLandmarks() {
     const { model, view, filter } = this.app;
     for (const lane of this.layout) {
-      if (lane.kind !== "replica") continue;
+      if (lane.kind !== "machine") continue;
       let free = -Infinity;
       for (const group of ["life", "election", "truncation"]) {
         free = -Infinity;

@@ -62,11 +62,14 @@ class Model {
     }
   }
 
-  // The network, then replicas, then the clients that did something.
+  // The machine of the clients is not a member, and a user's protocol has only nodes.
+  machineName(node) { return (node <= this.run.members ? "member " : "node ") + node; }
+
+  // The network, then the machines, then the clients that did something.
   addLanes() {
     this.lanes = [{ kind: "network", node: 0, name: "network", note: "and faults" }];
     for (let node = 1; node <= this.run.nodes; ++node) {
-      this.lanes.push({ kind: "replica", node, name: "replica " + node, note: "" });
+      this.lanes.push({ kind: "machine", node, name: this.machineName(node), note: "" });
     }
     const clients = new Set();
     for (let row = 0; row < this.count; ++row) if (this.group(row) === "client") clients.add(this.node[row]);

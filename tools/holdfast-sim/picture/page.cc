@@ -219,6 +219,7 @@ Json run_json(const Picture& picture) {
           {"seed", std::to_string(picture.seed)},
           {"title", picture.title()},
           {"nodes", picture.nodes},
+          {"members", picture.members},
           {"quorum", picture.quorum},
           {"program", program_line(picture.tested->code_digest())},
           {"core", hex16(source_hash(picture.tested->code_digest()))},

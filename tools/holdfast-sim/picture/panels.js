@@ -37,7 +37,7 @@ class Panels {
     const number = (count) => count.toLocaleString("en");
     const part = run.from > 0 || run.to >= 0 ? `events ${run.from} to ${run.to < 0 ? run.last_event : run.to} of ${run.last_event}` : "";
     document.getElementById("facts").textContent = [
-      `${run.nodes} replica${run.nodes === 1 ? "" : "s"}, quorum ${run.quorum}`, `profile ${run.profile}`, number(model.count) + " lines", part,
+      `${run.members} member${run.members === 1 ? "" : "s"}, quorum ${run.quorum}`, `profile ${run.profile}`, number(model.count) + " lines", part,
       secondsText(run.simulated_ns) + " simulated", "fingerprint " + run.fingerprint, run.program,
     ].filter((text) => text).join(" · ");
     document.getElementById("replay").textContent = run.replay;
@@ -51,7 +51,7 @@ class Panels {
   }
 
   failureLine(failure) {
-    const where = failure.node ? ", node " + failure.node : "";
+    const where = failure.node ? ", " + this.app.model.machineName(failure.node) : "";
     return element("span", {}, element("b", { textContent: failure.property }), ` (${failure.kind}) at `,
       this.link("#" + failure.event, failure.row, failure.row < 0 ? "not on this page" : "go there"),
       ` ${secondsText(failure.time_ns)}${where}: ${failure.text}`);
@@ -128,7 +128,7 @@ class Panels {
     const add = (text, fits) => {
       links.append(this.link("◀ " + text, filter.next(row, -1, fits)), this.link(text + " ▶", filter.next(row, 1, fits)));
     };
-    if (model.node[row] > 0) add("node " + model.node[row], (other) => model.node[other] === model.node[row]);
+    if (model.node[row] > 0) add(model.machineName(model.node[row]), (other) => model.node[other] === model.node[row]);
     if (this.app.position !== null) add("position " + this.app.position, (other) => model.concerns(other, this.app.position));
     return links;
   }
@@ -145,7 +145,7 @@ class Panels {
     for (let node = 1; node <= model.run.nodes; ++node) body.append(this.stateRow(node, step, model.node[row] === node));
     table.append(body);
     const rest = element("p", { className: "quiet", textContent: "Shaded: changed by this step." });
-    this.states.replaceChildren(element("h2", { textContent: "Replicas " + (selected >= 0 ? event : "at the end") }), table, rest);
+    this.states.replaceChildren(element("h2", { textContent: "Members " + (selected >= 0 ? event : "at the end") }), table, rest);
   }
 
   stateRow(node, step, here) {

@@ -165,6 +165,8 @@ struct Picture {
   const scenarios::Subject* tested = &scenarios::log_subject();
   std::string title() const;
   int nodes = 0;
+  // The nodes up to this id are machines of the log, and the picture calls them members.
+  int members = 0;
   int quorum = 0;
   // The command line that replays the run.
   std::string replay;

@@ -136,6 +136,7 @@ PictureRecorder::PictureRecorder(int nodes, PictureWindow window, const scenario
       states_(static_cast<std::size_t>(nodes)) {
   picture_.tested = &tested;
   picture_.nodes = nodes;
+  picture_.members = tested.runs_log() ? nodes : 0;
   picture_.window = window;
 }
 

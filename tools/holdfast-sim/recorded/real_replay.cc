@@ -112,7 +112,7 @@ int replay_recording_command(const ReplayCommand& command) {
   }
   if (const auto& other = report->divergence) {
     if (!quiet)
-      print_text("step {}, {} after the node started, at {}: {}\n",
+      print_text("step {}, {} after the member started, at {}: {}\n",
                  grouped(other->step),
                  seconds_text(other->after.ns()),
                  other->given,

@@ -279,7 +279,7 @@ class TraceJudges {
     }
     const EventInfo* const event = find_event(happening.kind);
     if (event == nullptr || event->words.size() != happening.words.size()) {
-      return fmt::format("node {} at {} ns: event {} with {} words",
+      return fmt::format("member {} at {} ns: event {} with {} words",
                          node.value,
                          happening.at,
                          static_cast<unsigned>(happening.kind),

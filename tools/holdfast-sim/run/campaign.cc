@@ -300,6 +300,7 @@ class Loop {
     if (!failed.record.has_plan) return;
     const auto plan = plan_of(campaign_.choice, failed.seed);
     if (!plan) return;
+    failed.record.members = member_count(*plan);
     failed.faults = fault_set(*plan);
     const std::string about = fmt::format(
         "{0} replay [--trace] THIS_FILE repeats this run, and so does\n"
@@ -350,7 +351,7 @@ CampaignResult play(const Campaign& campaign, Summary before) {
 }
 
 void print_banner(const Campaign& campaign, std::string_view seeds) {
-  print_text("{}\nscenario {}, profile {}, {}, {} job{}\n",
+  print_text("{} (a hash of the simulated code)\nscenario {}, profile {}, {}, {} job{}\n",
              program_line(campaign.choice.subject->code_digest()),
              campaign.choice.scenario->name,
              name_of(campaign.choice.profile),

@@ -9,6 +9,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/pool.h"
+#include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -63,6 +64,7 @@ std::optional<std::vector<PastRun>> play_past(std::vector<PastPlanFile> capsules
       PastRun& run = past.emplace_back();
       run.capsule = std::move(capsules[record->index]);
       run.record = std::move(*record);
+      run.record.members = member_count(run.capsule.file.plan);
       told(run);
     }
     if (interrupt_signal() == 0) continue;

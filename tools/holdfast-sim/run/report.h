@@ -39,6 +39,10 @@ std::string failure_text(const FailedSeed& failed,
                          const Choice& choice,
                          Detail detail = Detail::kWhole);
 
+// Returns the result of a successful command in one line, such as "1,000 clusters passed: 3.6
+// simulated hours in 91 seconds".
+std::string success_text(const Summary& account, const scenarios::Subject& subject);
+
 // With Detail::kShort, the summary has statistics only if no failure counts.
 std::string summary_text(const Summary& account, Detail detail);
 

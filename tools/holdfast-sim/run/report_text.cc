@@ -90,9 +90,8 @@ Rows short_figures_of(const Summary& account) {
   }
   Rows rows{
       {"simulated time",
-       fmt::format("{} in {}, {} times as fast as real time",
-                   seconds_text(account.simulated_ns),
-                   seconds_text(account.real_ns),
+       fmt::format("{}, {} times as fast as real time",
+                   rounded_time_text(account.simulated_ns),
                    speed(account))},
       {"events",
        fmt::format(
@@ -102,7 +101,8 @@ Rows short_figures_of(const Summary& account) {
            "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
   if (!account.points.empty()) {
     rows.emplace_back("coverage points",
-                      points_reached(account) + " (--verbose lists faults and coverage points)");
+                      points_reached(account) +
+                          " rare paths of the code were reached; --verbose lists the others");
   }
   return rows;
 }
@@ -182,8 +182,8 @@ Rows figures_of(const Summary& account, std::string_view real_time) {
                    grouped(account.messages_delivered))},
       {"operations", grouped(account.operations)},
       {"boots", fmt::format("{}, {} crashes", grouped(account.boots), grouped(account.crashes))},
-      {"simulated time", seconds_text(account.simulated_ns)},
-      {std::string(real_time), seconds_text(account.real_ns)},
+      {"simulated time", rounded_time_text(account.simulated_ns)},
+      {std::string(real_time), rounded_time_text(account.real_ns)},
       {"simulated/real", speed(account)},
       {"seeds/s", rate(account.seeds, account)},
       {"events/s", rate(account.events, account)},
@@ -198,6 +198,13 @@ std::string whole_text(const Summary& account, std::string_view real_time) {
          points_text(account);
 }
 
+std::string success_text(const Summary& account, const scenarios::Subject& subject) {
+  return fmt::format("{} passed: {} in {}\n",
+                     count_text(account.passed, subject.runs_log() ? "cluster" : "run"),
+                     rounded_time_text(account.simulated_ns, "simulated "),
+                     rounded_time_text(account.real_ns));
+}
+
 std::string summary_text(const Summary& account, Detail detail) {
   if (detail == Detail::kShort && account.failed > account.quarantined) {
     return fmt::format("summary: {}; --verbose adds statistics and later violations\n",
@@ -206,7 +213,9 @@ std::string summary_text(const Summary& account, Detail detail) {
   return "summary\n" +
          (detail == Detail::kWhole ? whole_text(account, "real time")
                                    : seeds_line(account) + to_text(short_figures_of(account))) +
-         "fingerprint " + hex16(account.fingerprint) + "\n";
+         "the same seeds always give the same events, and so this hash of them:\n"
+         "fingerprint " +
+         hex16(account.fingerprint) + "\n";
 }
 
 }  // namespace holdfast::tools

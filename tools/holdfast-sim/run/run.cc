@@ -8,7 +8,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/input.h"
@@ -361,6 +360,14 @@ class Session {
     return text;
   }
 
+  // These lines precede the summary, because scripts may expect the fingerprint in the last line.
+  void print_success(const Summary& account) const {
+    const Choice& choice = campaign_.choice;
+    if (account.failed == 0) print_text("{}", success_text(account, *choice.subject));
+    if (!choice.scenario->planted && choice.subject->kind() == scenarios::Subject::Kind::kLog)
+      print_text("next, see what a failure looks like: {} run canary\n", campaign_.program);
+  }
+
   int conclude(const CampaignResult& result) {
     const Summary& account = result.account;
     int code = heavier_exit(exit_code_of(past_), account.exit_code());
@@ -380,16 +387,13 @@ class Session {
         print_text("seed {} is undecided: {}\n", campaign_.seeds.first, reason);
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
+    if (code == kExitPassed && account.seeds > 1) print_success(account);
     print_text("{}", summary_text(account, command_.detail));
     print_text("{}", judges_off_line(*choice.subject, name_of(choice.profile)));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
     if (command_.gate_features && command_.detail == Detail::kWhole)
       print_text("{}", features_.counts_text());
     print_text("{}", missed);
-    if (code == kExitPassed && campaign_.seeds.count > 1 && !choice.scenario->planted &&
-        choice.subject->kind() == scenarios::Subject::Kind::kLog && ::isatty(STDOUT_FILENO) == 1) {
-      print_text("to see what a failure looks like: {} run canary\n", campaign_.program);
-    }
     const RunResult all{.command = command_,
                         .seeds = result,
                         .past = past_,
