@@ -245,7 +245,7 @@ void Node::set_unfit(bool is_unfit) {
 
 // Returns true if `message` must be dropped because the disk is overloaded.  These kinds of message
 // occupy memory until a batch is durable.  To the sender, the frame looks lost.
-bool Node::is_too_much(const Message& message) const {
+bool Node::must_drop_for_overload(const Message& message) const {
   const bool is_kept = std::holds_alternative<PromiseRequest>(message) ||
                        std::holds_alternative<WriteRequest>(message) ||
                        std::holds_alternative<RecoverRequest>(message) ||
@@ -294,7 +294,7 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
     feeds_.heard_coordinator();
   if (is_fenced(envelope) || !witness_.admits(envelope, frame)) return;
   const Asker asker{envelope.sender, envelope.boot, envelope.request};
-  const bool must_drop = is_too_much(envelope.body);
+  const bool must_drop = must_drop_for_overload(envelope.body);
   const auto reply = [&](auto&) {
     // A reply that echoes no boot cannot belong to a request of this process.
     if (envelope.echo == BootNonce{}) {

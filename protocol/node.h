@@ -269,7 +269,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
   void on_opened(StoreResult<Restored> restored);
   void become_ready();
-  bool is_too_much(const Message& message) const;
+  bool must_drop_for_overload(const Message& message) const;
   void receive(const Frame& frame, bool may_hold);
   void dispatch(Envelope& envelope, const Frame& frame);
   void hear_chosen(const ChosenUpto& chosen);

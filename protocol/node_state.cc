@@ -82,7 +82,7 @@ void Peers::add_state(StateHash& hash) const {
   hash.add(incarnation_);
   add_to(hash, known_);
   add_to(hash, seen_);
-  add_to(hash, spoken_);
+  add_to(hash, heard_from_);
   for (const NodeId id : of_another_log_)
     hash.add(id);
   add_to(hash, chosen_);

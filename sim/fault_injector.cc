@@ -176,7 +176,7 @@ NodeId FaultInjector::resolve(const Fault& fault) {
   return chosen;
 }
 
-bool FaultInjector::can_suffer(const Fault& fault, NodeId node) {
+bool FaultInjector::applies_to(const Fault& fault, NodeId node) {
   if (node == NodeId{0}) return false;
   WorldMachine& machine = machine_of(node);
   if (is_crash(fault.kind)) return machine.up() && active_on(node).armed == nullptr;
@@ -202,7 +202,7 @@ bool FaultInjector::begin_fault(const QueuedEvent& event) {
   recorder_.open(now(), event, identity(fault));
   if (info(fault.kind).targeted) {
     const NodeId node = resolve(fault);
-    if (!can_suffer(fault, node)) {
+    if (!applies_to(fault, node)) {
       note_fault(FaultMoment::kSkippedForTarget, scheduled);
       return true;
     }

@@ -139,7 +139,7 @@ class FaultInjector {
 
   void schedule_one(const Fault& fault, FaultOrigin origin);
   NodeId resolve(const Fault& fault);
-  bool can_suffer(const Fault& fault, NodeId node);
+  bool applies_to(const Fault& fault, NodeId node);
   bool affordable(const Fault& fault, NodeId node);
   bool dispensable(const Fault& fault, NodeId node);
   LinkSet links_of(const Fault& fault, NodeId node) const;

@@ -163,10 +163,10 @@ void World::run_one() {
   const Duration rekey_at = options_.rekey_at;
   if (rekey_at != Duration() && context_.now >= Instant() + rekey_at) rekey();
   QueuedEvent event = queue_.pop();
-  if (happen(event)) recorder_.close();
+  if (handle_event(event)) recorder_.close();
 }
 
-bool World::happen(QueuedEvent& event) {
+bool World::handle_event(QueuedEvent& event) {
   switch (event.kind) {
     case WorldEventKind::kDelivery:
       return deliver(event);
@@ -192,10 +192,10 @@ bool World::happen(QueuedEvent& event) {
   HOLDFAST_UNREACHABLE("an event of no kind");
 }
 
-void World::keep_no_account(const Unaccounted& key) {
+void World::stop_recording(const Unaccounted& key) {
   recorder_.turn_off();
   for (WorldMachine& machine : machines_)
-    machine.node().disk().keep_no_account(key);
+    machine.node().disk().stop_recording(key);
 }
 
 // --- The handlers of events.

@@ -173,7 +173,7 @@ class World final : private DiskHost, private FaultHost {
   // Stops updating fingerprint(), recent_events() and each disk's hash of its changes
   // (SimDisk::digest()).  Only benchmarks use this, to measure what the recording costs
   // (sim/unaccounted_bench.h).  Requires: no event sink is set.
-  void keep_no_account(const Unaccounted& key);
+  void stop_recording(const Unaccounted& key);
 
  private:
   // The implementation of DiskHost.
@@ -203,7 +203,7 @@ class World final : private DiskHost, private FaultHost {
 
   // Each of these handles an event.  It returns false if the event was obsolete, or was postponed
   // because its node is paused; such an event is neither counted nor recorded.
-  bool happen(QueuedEvent& event);
+  bool handle_event(QueuedEvent& event);
   bool deliver(QueuedEvent& event);
   bool ring(QueuedEvent& event);
   bool finish_job(QueuedEvent& event);

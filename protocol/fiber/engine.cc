@@ -181,7 +181,7 @@ std::shared_ptr<FiberState> Engine::spawn(std::function<void()> body) {
   youngest_ = fiber.get();
   ++fibers_;
   if (watch_) [[unlikely]]
-    note_birth(*fiber);
+    hash_spawn(*fiber);
   make_ready(*fiber);
   return fiber;
 }
@@ -236,12 +236,12 @@ HOLDFAST_ACROSS_SWITCH void Engine::run_one(FiberState& fiber) {
   if (!fiber.started() && !start(fiber)) return;
   fiber.phase = Phase::kRunning;
   if (watch_) [[unlikely]]
-    note_turn(fiber);
+    hash_resumption(fiber);
   current_ = &fiber;
   fiber.context.resume(*exceptions_);
   current_ = nullptr;
   if (watch_) [[unlikely]]
-    note_turn_over(fiber);
+    hash_into_ancestors(fiber);
   if (!fiber.started()) finish(fiber);
 }
 

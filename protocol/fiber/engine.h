@@ -72,7 +72,7 @@ struct FiberState : Timer {
   // determine the contents of this fiber's stack.
   StateName history;
   StateName history_before_turn;
-  bool turn_in_vain = false;
+  bool resumed_only_to_wait = false;
   std::weak_ptr<FiberState> parent;
   // The innermost StackNote or NotedWait on this fiber's stack, or null.  These objects declare
   // which local variables the model checker must hash (stack_note.h).
@@ -144,9 +144,9 @@ class Engine {
   void run_one(FiberState& fiber);
   bool start(FiberState& fiber);
   void rethrow_failure();
-  void note_birth(FiberState& fiber);
-  void note_turn(FiberState& fiber);
-  void note_turn_over(FiberState& fiber);
+  void hash_spawn(FiberState& fiber);
+  void hash_resumption(FiberState& fiber);
+  void hash_into_ancestors(FiberState& fiber);
   static StateName stack_name(const FiberState& fiber);
   void set_alarm();
   static void run_fiber(void* fiber);

@@ -41,7 +41,7 @@ void Engine::rest(std::string_view site) {
   current_->history = hash.name();
 }
 
-void Engine::note_birth(FiberState& fiber) {
+void Engine::hash_spawn(FiberState& fiber) {
   fiber.history = moment();
   if (current_) fiber.parent = current_->self;
 }
@@ -71,25 +71,25 @@ void Engine::leave(StackNoteBase& note) {
   note.fiber_->note = note.outer_;
 }
 
-void Engine::note_turn(FiberState& fiber) {
+void Engine::hash_resumption(FiberState& fiber) {
   StateHash hash;
   hash.add(stack_name(fiber));
   watch_->add_surroundings(hash);
   fiber.history_before_turn = std::exchange(fiber.history, hash.name());
-  fiber.turn_in_vain = false;
+  fiber.resumed_only_to_wait = false;
 }
 
 // The fiber only found that it must keep waiting, so this resumption is left out of its history.
 void Engine::still_waiting() {
   if (!watch_) return;
   current_->history = current_->history_before_turn;
-  current_->turn_in_vain = true;
+  current_->resumed_only_to_wait = true;
 }
 
 // The fiber may have written to its ancestors' local variables, so their histories include this
 // resumption.  An ancestor in a NotedWait is skipped, because its notes hash the current values.
-void Engine::note_turn_over(FiberState& fiber) {
-  if (fiber.turn_in_vain) return;
+void Engine::hash_into_ancestors(FiberState& fiber) {
+  if (fiber.resumed_only_to_wait) return;
   for (auto parent = fiber.parent.lock(); parent; parent = parent->parent.lock())
     if (parent->history != FiberState::kNoted) {
       parent->history = chained(parent->history, stack_name(fiber));

@@ -144,13 +144,13 @@ ChangeResult Changer::begin(MemberList& list, Duration patience) {
     hash.add(deadline);
   });
   while (true) {
-    const std::vector<MachineStatus> standing = look(list, deadline);
-    MemberStep step = next_step(list, standing, w_.options.self);
-    if (std::string why = missing_newcomer(list, standing); !why.empty()) {
+    const std::vector<MachineStatus> statuses = look(list, deadline);
+    MemberStep step = next_step(list, statuses, w_.options.self);
+    if (std::string why = missing_newcomer(list, statuses); !why.empty()) {
       step = {.kind = MemberStep::Kind::kWait, .next = {}, .why = std::move(why)};
     }
     waits_for_ = step.why;
-    if (std::ranges::any_of(standing, &MachineStatus::hopeless)) {
+    if (std::ranges::any_of(statuses, &MachineStatus::hopeless)) {
       return {.failure = Failure::kBadMembers, .why = std::move(step.why)};
     }
     if (step.kind != MemberStep::Kind::kWait) return take(std::move(step), list);
@@ -176,8 +176,8 @@ void Changer::drive() {
     {
       const Stepping stepping(*this);
       MemberList list = w_.members.describe();
-      const std::vector<MachineStatus> standing = look(list, Instant::never());
-      MemberStep step = next_step(list, standing, w_.options.self);
+      const std::vector<MachineStatus> statuses = look(list, Instant::never());
+      MemberStep step = next_step(list, statuses, w_.options.self);
       waits_for_ = step.why;
       if (step.kind != MemberStep::Kind::kWait) {
         ChangeResult taken = take(std::move(step), list);

@@ -293,8 +293,8 @@ void Coordinator::open_request() {
         if (auto* written = std::get_if<WriteReply>(&reply)) on_write_reply(from.node, *written);
       },
       [this](NodeId member) { forget_votes(member); },
-      // A new member list needs no action here, because on_members_changed() and go_on_with()
-      // handle it.
+      // A new member list needs no action here, because on_members_changed() and
+      // continue_under_list() handle it.
       [] {});
 }
 
@@ -426,7 +426,7 @@ void Coordinator::on_write_reply(NodeId from, WriteReply& reply) {
       w_.ports.tracer.reach(Point::kStepDownRejected);
       w_.ballots.observe(reply.ballot);
       if (w_.options.mesos_compat.d3) {
-        go_on_as(reply.ballot);
+        continue_under_ballot(reply.ballot);
       } else {
         step_down(Failure::kRejected);
       }
@@ -496,7 +496,7 @@ void Coordinator::acknowledge() {
   // The local replica learns first, so that a client reads its own writes.
   decided_list_ = list != nullptr;
   w_.replica.on_chosen({ballot_, acknowledged_});
-  if (list) go_on_with(list);
+  if (list) continue_under_list(list);
   for (std::size_t i = 0; i < done.size(); ++i) {
     finish(*done[i], Outcome::kOk, Failure::kNone, first + i);
   }
@@ -506,7 +506,7 @@ void Coordinator::acknowledge() {
 
 // Continues the term under the new member list.  No election is needed, because a quorum of the
 // previous list has promised the ballot (docs/internals/proofs.md, 12).
-void Coordinator::go_on_with(const MemberListPtr& list) {
+void Coordinator::continue_under_list(const MemberListPtr& list) {
   // The local replica may not have voted for the list, in which case on_chosen() has not made it
   // learn the list.
   w_.replica.take_over(list);
@@ -548,7 +548,7 @@ void Coordinator::step_down(Failure reason) {
 
 // Imitates Mesos (MesosCompat::d3): after a rejection the coordinator gives up its writes, but
 // stays elected and continues under the winner's ballot.
-void Coordinator::go_on_as(Ballot winner) {
+void Coordinator::continue_under_ballot(Ballot winner) {
   give_up_writes(Failure::kRejected);
   w_.requests.close(request_);
   open_request();

@@ -277,7 +277,7 @@ class Coordinator {
   void forget_votes(NodeId member);
   Slot* slot_at(Position position);
   void acknowledge();
-  void go_on_with(const MemberListPtr& list);
+  void continue_under_list(const MemberListPtr& list);
 
   // Returns how long drive() sleeps between two checks.
   Duration poll_interval() const {
@@ -287,7 +287,7 @@ class Coordinator {
   void resend_overdue(Instant now);
   void step_down(Failure reason);
   void give_up_writes(Failure reason);
-  void go_on_as(Ballot winner);
+  void continue_under_ballot(Ballot winner);
   WriteResult not_elected(std::uint64_t term) const;
   void finish(Pending& pending, Outcome outcome, Failure failure, Position position);
 

@@ -22,9 +22,9 @@ std::string name_of(const ListedMember& member) {
 
 class Steps {
  public:
-  Steps(const MemberList& now, const std::vector<MachineStatus>& standing, NodeId self)
+  Steps(const MemberList& now, const std::vector<MachineStatus>& statuses, NodeId self)
       : now_(now),
-        standing_(standing),
+        standing_(statuses),
         self_(self) {}
 
   MemberStep next() {
@@ -56,8 +56,8 @@ class Steps {
 
  private:
   std::string why_not(const ListedMember& newcomer) const {
-    const MachineStatus standing = status_of_machine(newcomer);
-    return name_of(newcomer) + " " + (standing.why.empty() ? "is not ready" : standing.why);
+    const MachineStatus statuses = status_of_machine(newcomer);
+    return name_of(newcomer) + " " + (statuses.why.empty() ? "is not ready" : statuses.why);
   }
 
   MachineStatus status_of_machine(const ListedMember& member) const {
@@ -164,14 +164,14 @@ bool is_same(const ListedMember& a, const ListedMember& b) {
   return a.directory != DirectoryId{} || a.id == b.id;
 }
 
-std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& standing) {
-  return Steps(now, standing, NodeId{}).missing_newcomer();
+std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& statuses) {
+  return Steps(now, statuses, NodeId{}).missing_newcomer();
 }
 
 MemberStep next_step(const MemberList& now,
-                     const std::vector<MachineStatus>& standing,
+                     const std::vector<MachineStatus>& statuses,
                      NodeId self) {
-  return Steps(now, standing, self).next();
+  return Steps(now, statuses, self).next();
 }
 
 void seal(MemberList& next, const MemberList& before, const Incarnations& seen) {

@@ -60,12 +60,12 @@ bool give_ids(MemberList& list);
 // members are removed, with `self` last.  No step leads to a list in which fewer than a quorum are
 // ready.
 MemberStep next_step(const MemberList& now,
-                     const std::vector<MachineStatus>& standing,
+                     const std::vector<MachineStatus>& statuses,
                      NodeId self);
 
 // Returns a message about the first newcomer in the goal that is not ready, or an empty string if
 // all are ready.
-std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& standing);
+std::string missing_newcomer(const MemberList& now, const std::vector<MachineStatus>& statuses);
 
 // Sets the incarnation numbers in the list `next` before it is written.  An incarnation number
 // distinguishes the data directories used under one member id, and only the votes of the highest

@@ -23,12 +23,12 @@ MemberList list(std::vector<ListedMember> members, std::vector<ListedMember> goa
 }
 
 std::vector<MachineStatus> all_ready(const MemberList& list) {
-  std::vector<MachineStatus> standing;
+  std::vector<MachineStatus> statuses;
   for (const auto* members : {&list.members, &list.goal}) {
     for (const ListedMember& each : *members)
-      standing.push_back({.id = each.id, .directory = each.directory, .ready = true});
+      statuses.push_back({.id = each.id, .directory = each.directory, .ready = true});
   }
-  return standing;
+  return statuses;
 }
 
 std::vector<int> ids(const MemberList& list) {
@@ -60,10 +60,10 @@ TEST(MemberSteps, newcomers_come_before_others_leave) {
 TEST(MemberSteps, silent_members_leave_first) {
   const MemberList now =
       list({member(1), member(2), member(3)}, {member(1), member(2), member(4, 9)});
-  auto standing = all_ready(now);
-  standing[2].ready = false;
-  standing[2].silent = true;
-  const MemberStep step = next_step(now, standing, {1});
+  auto statuses = all_ready(now);
+  statuses[2].ready = false;
+  statuses[2].silent = true;
+  const MemberStep step = next_step(now, statuses, {1});
   ASSERT_EQ(step.kind, StepKind::kWrite) << step.why;
   EXPECT_THAT(ids(step.next), ElementsAre(1, 2));
 }
@@ -72,20 +72,20 @@ TEST(MemberSteps, silent_members_leave_first) {
 // members.
 TEST(MemberSteps, no_step_leads_to_a_list_without_a_quorum_that_votes) {
   const MemberList now = list({member(1), member(2), member(3)}, {member(1), member(2)});
-  auto standing = all_ready(now);
-  standing[0].ready = false;
-  const MemberStep step = next_step(now, standing, {2});
+  auto statuses = all_ready(now);
+  statuses[0].ready = false;
+  const MemberStep step = next_step(now, statuses, {2});
   EXPECT_EQ(step.kind, StepKind::kWait);
   EXPECT_THAT(step.why, HasSubstr("member 1"));
 }
 
 TEST(MemberSteps, newcomers_are_waited_for) {
   const MemberList now = list({member(1)}, {member(1), member(2, 8)});
-  const std::vector<MachineStatus> standing{
+  const std::vector<MachineStatus> statuses{
       {.id = {1}, .directory = {}, .ready = true},
       {.id = {2}, .directory = {8}, .silent = true, .why = "does not answer"}};
-  EXPECT_EQ(missing_newcomer(now, standing), "member 2 does not answer");
-  const MemberStep step = next_step(now, standing, {1});
+  EXPECT_EQ(missing_newcomer(now, statuses), "member 2 does not answer");
+  const MemberStep step = next_step(now, statuses, {1});
   EXPECT_EQ(step.kind, StepKind::kWait);
   EXPECT_EQ(step.why, "member 2 does not answer");
 }

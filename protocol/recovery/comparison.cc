@@ -41,7 +41,7 @@ void Comparison::run() {
     }
     const Position last = std::min(chosen.upto, missing.previous());
     const std::uint64_t more = std::min(kPositions - 1, last.value - begin.value);
-    switch (compare_often(Position{last.value - more}, last)) {
+    switch (compare_with_retries(Position{last.value - more}, last)) {
       case Result::kSame:
         compared_ = chosen.ballot;
         break;
@@ -58,7 +58,7 @@ void Comparison::run() {
 
 // Every round compares the same positions.  Later ones would hide the difference, because a
 // catch-up copies them from the other members.
-Comparison::Result Comparison::compare_often(Position first, Position last) {
+Comparison::Result Comparison::compare_with_retries(Position first, Position last) {
   for (int round = 1;; ++round) {
     const Result result = compare(first, last);
     if (result != Result::kDiffers || round == kRounds) return result;

@@ -37,7 +37,7 @@ class Comparison {
     kDiffers,
   };
 
-  Result compare_often(Position first, Position last);
+  Result compare_with_retries(Position first, Position last);
   Result compare(Position first, Position last);
   // Compares this member's log records, `own`, with the records in the replies of the other
   // members.

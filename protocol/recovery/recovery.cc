@@ -212,13 +212,13 @@ Recovery::Current Recovery::ask_whether_current() {
 // of them.
 void Recovery::renumber() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
-  if (too_often()) return;
+  if (give_up_if_outnumbered()) return;
   w_.ports.tracer.reach(Point::kRenumberedVoting);
   const Incarnation seen = w_.peers.seen().of(w_.options.self);
   // If the highest known incarnation is the one that an earlier attempt began to register, this
   // attempt uses it again.
   if (seen != next_) {
-    if (!countable(seen)) return;
+    if (!has_next_incarnation(seen)) return;
     next_ = {static_cast<std::uint16_t>(seen.value + 1)};
   }
   if (!register_twice(next_) || is_over() || w_.peers.seen().of(w_.options.self) > next_) return;
@@ -260,14 +260,14 @@ bool Recovery::register_twice(Incarnation number) {
 // lack promises, so the member recovers as if it had lost its disk.
 void Recovery::start_over() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
-  if (too_often()) return;
+  if (give_up_if_outnumbered()) return;
   w_.ports.tracer.reach(Point::kStaleDirectory);
   ++outnumbered_times_;
   coordinator_.on_vote_lost();
   w_.replica.become_recovering(w_.replica.image().metadata().incarnation);
 }
 
-bool Recovery::too_often() {
+bool Recovery::give_up_if_outnumbered() {
   if (outnumbered_times_ < kOutnumberedMax) return false;
   give_up("another process is running as member " + std::to_string(w_.options.self.value) +
           " (the cluster knows its incarnation " +
@@ -276,7 +276,7 @@ bool Recovery::too_often() {
   return true;
 }
 
-bool Recovery::countable(Incarnation above) {
+bool Recovery::has_next_incarnation(Incarnation above) {
   if (above.value < std::numeric_limits<std::uint16_t>::max()) return true;
   give_up("member " + std::to_string(w_.options.self.value) +
           " has lost its directory 65535 times, the most that incarnations can count: give it a "
@@ -301,7 +301,7 @@ void Recovery::take_number() {
   }
   const Incarnation above =
       std::max(w_.replica.image().metadata().incarnation, w_.peers.seen().of(w_.options.self));
-  if (!countable(above)) return;
+  if (!has_next_incarnation(above)) return;
   w_.ports.tracer.reach(Point::kRecoveryBegins);
   w_.replica.become_recovering({static_cast<std::uint16_t>(above.value + 1)});
 }

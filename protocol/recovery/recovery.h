@@ -134,8 +134,8 @@ class Recovery {
   void renumber();
   void start_over();
   void take_number();
-  bool too_often();
-  bool countable(Incarnation above);
+  bool give_up_if_outnumbered();
+  bool has_next_incarnation(Incarnation above);
   void give_up(std::string why);
   void recover();
   bool learn_up_to(Position end);

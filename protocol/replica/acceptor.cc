@@ -123,8 +123,9 @@ WriteStep on_write(const AcceptorView& view, const WriteRequest& request) {
     // the acceptor may repeat its vote.  Otherwise the reply carries the learned action and is not
     // a vote (D6).
     step.reply.answer = Answer::kAccept;
-    const bool stolen = view.mesos.d3 && *view.action->value != request.value;
-    if (view.action->performed != request.ballot || stolen) step.reply.learned = view.action;
+    const bool has_other_value = view.mesos.d3 && *view.action->value != request.value;
+    if (view.action->performed != request.ballot || has_other_value)
+      step.reply.learned = view.action;
     return step;
   }
   const Ballot promised = view.action ? view.action->promised : view.promised;

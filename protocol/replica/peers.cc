@@ -10,7 +10,7 @@ namespace {
 
 // Returns true if `message` is valid only while its sender keeps the same disk, as a vote or a
 // promise is.  Other replies, such as learned values and IGNORED, are true in any incarnation.
-bool speaks_for_its_disk(const Message& message) {
+bool depends_on_senders_disk(const Message& message) {
   if (const auto* promise = std::get_if<PromiseReply>(&message)) {
     return promise->answer != Answer::kIgnored;
   }
@@ -57,7 +57,7 @@ void Peers::see(const Incarnations& known) {
 }
 
 bool Peers::counts(NodeId member, Incarnation incarnation, const Message& answer) const {
-  return !outdated(member, incarnation) || !speaks_for_its_disk(answer);
+  return !outdated(member, incarnation) || !depends_on_senders_disk(answer);
 }
 
 Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) const {
@@ -151,13 +151,13 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
     return std::nullopt;
   }
   see(envelope.known);
-  spoken_.raise(envelope.sender, envelope.incarnation);
+  heard_from_.raise(envelope.sender, envelope.incarnation);
   if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
     ports_.tracer.reach(Point::kFormerIncarnation);
     // Tell the sender that it is outdated, unless its newer incarnation has already been heard
     // from.  In that case this frame is merely late.
-    if (outdated(envelope.sender, spoken_.of(envelope.sender))) {
-      tell_of_succession(envelope.sender);
+    if (outdated(envelope.sender, heard_from_.of(envelope.sender))) {
+      tell_outdated(envelope.sender);
     }
     if (!std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
   }
@@ -197,7 +197,7 @@ void Peers::settle_lists(const Envelope& envelope) {
 // `member` may still be voting without knowing that a higher incarnation is registered for it,
 // because the members that know this may be down or have nothing to send to it.  The notice never
 // counts as a reply, so it may carry `seen_`, which is second-hand and not durable.
-void Peers::tell_of_succession(NodeId member) {
+void Peers::tell_outdated(NodeId member) {
   HOLDFAST_REQUIRE(member != options_.self, member);
   Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});
   notice.known = seen_;

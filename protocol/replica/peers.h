@@ -118,7 +118,7 @@ class Peers {
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
   void broadcast(const Envelope& envelope);
   void see(const Incarnations& known);
-  void tell_of_succession(NodeId member);
+  void tell_outdated(NodeId member);
   void refuse_another_log(const Envelope& envelope);
 
   const NodeOptions& options_;
@@ -130,7 +130,7 @@ class Peers {
   Incarnations known_;
   Incarnations seen_;
   // For each member, the highest incarnation from which this process has received a frame.
-  Incarnations spoken_;
+  Incarnations heard_from_;
   std::set<NodeId> of_another_log_;
   std::function<void(NodeId)> succeeded_;
   std::function<std::optional<std::uint64_t>()> count_;

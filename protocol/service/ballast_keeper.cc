@@ -78,18 +78,18 @@ std::uint64_t BallastKeeper::balance(std::uint64_t free) {
     const int error = files_.remove(path_);
     // The ballast counts as gone even if it cannot be removed, so that the error is logged only
     // once.
-    cannot_ = error != 0 && error != ENOENT;
-    given_back_ = cannot_ ? 0 : bytes;
+    has_failed_ = error != 0 && error != ENOENT;
+    given_back_ = has_failed_ ? 0 : bytes;
     journal_.say(Level::kError,
                  "ballast_removed",
                  {{"free_bytes", std::to_string(free)},
                   {"given_back", std::to_string(given_back_)},
                   {"next", "free space: when the disk is full, this member stops"}});
-  } else if (bytes_ < sizes_.bytes_max() && !cannot_ && free > sizes_.made_above()) {
+  } else if (bytes_ < sizes_.bytes_max() && !has_failed_ && free > sizes_.made_above()) {
     const bool is_roomy = free + bytes_ > sizes_.made_above() + sizes_.bytes;
     const std::uint64_t bytes = is_roomy ? sizes_.bytes_max() : sizes_.bytes;
-    cannot_ = !make(bytes);
-    bytes_ = cannot_ ? 0 : bytes;
+    has_failed_ = !make(bytes);
+    bytes_ = has_failed_ ? 0 : bytes;
     given_back_ = 0;
   }
   return free - std::min(free, given_back_);

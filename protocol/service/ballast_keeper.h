@@ -67,7 +67,7 @@ class BallastKeeper {
   // ballast is created again.
   std::uint64_t given_back_ = 0;
   // True if creating or deleting the file has failed.
-  bool cannot_ = false;
+  bool has_failed_ = false;
 };
 
 // A file system wrapper: when a write finds the disk full, it calls a function that frees space,

@@ -14,7 +14,7 @@ namespace {
 
 // Members that forward writes name themselves in their hellos, and keep their connections for a
 // long time.  Up to this many such connections do not count towards `connections_max`.
-constexpr std::size_t kMembersLinesMax = 16;
+constexpr std::size_t kMemberConnectionsMax = 16;
 
 // Polls are refused at most this often.  `holdfast tail` of releases up to 0.2.0 leaves a machine
 // after one error, but exits if errors continue.
@@ -109,7 +109,7 @@ class ClientConnections::Caller {
 
  private:
   void on_frame(const Frame& frame) {
-    if (!stranger_) return port_.take(*this, frame);
+    if (!awaits_hello_) return port_.take(*this, frame);
     const auto hello = decode_hello(*frame);
     says_it_is_member_ = hello && hello->sender != NodeId{};
     const Verdict verdict = port_.admit(number_, hello);
@@ -119,7 +119,7 @@ class ClientConnections::Caller {
                           version.value_or(port_.options_.hello.version_max)};
     connection_->send(frame_of(encode(welcome)));
     if (verdict == Verdict::kWelcome) {
-      stranger_ = false;
+      awaits_hello_ = false;
       version_ = welcome.version;
       peer_ = std::make_shared<const Peer>(connection_->peer());
       deadline_.cancel();
@@ -136,7 +136,7 @@ class ClientConnections::Caller {
   }
 
   void gone(const std::string& why) {
-    if (stranger_) port_.refusals_.note(*connection_, "silence", why);
+    if (awaits_hello_) port_.refusals_.note(*connection_, "silence", why);
     port_.drop(number_);
   }
 
@@ -145,7 +145,7 @@ class ClientConnections::Caller {
   ConnectionPtr connection_;
   std::shared_ptr<const Peer> peer_;
   const std::shared_ptr<const int> life_ = std::make_shared<const int>();
-  bool stranger_ = true;
+  bool awaits_hello_ = true;
   bool says_it_is_member_ = false;
   bool has_written_ = false;
   // These two hold the start of the last read, and whether the last response was an empty page.
@@ -210,7 +210,7 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
       clients >= options_.connections_max) {
     const auto lines = std::ranges::count_if(
         callers_, [](const auto& caller) { return caller.second->says_it_is_member(); });
-    if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMembersLinesMax))
+    if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMemberConnectionsMax))
       return Verdict::kFull;
   }
   pending_.erase(number);

@@ -191,7 +191,7 @@ void Forwarder::advance() {
   }
   if (wanted != target_ || is_refused_) {
     if (unanswered_ > 0) return;
-    begin_again();
+    resend_refused();
   }
   if (wanted != target_) {
     target_ = wanted;
@@ -235,7 +235,7 @@ void Forwarder::guess_again(std::optional<NodeId> named) {
 
 // Prepares to send the refused writes again.  A write fails instead if a later write may be in the
 // log, because sending it would break the order.
-void Forwarder::begin_again() {
+void Forwarder::resend_refused() {
   HOLDFAST_REQUIRE(unanswered_ == 0, unanswered_);
   const auto is_overtaken = [this](std::uint64_t number, const Write&) {
     return number < last_written_;

@@ -88,7 +88,7 @@ class Forwarder {
   void schedule_check(Instant then);
   void expire();
   void advance();
-  void begin_again();
+  void resend_refused();
   bool is_reached();
   bool send(std::uint64_t number, Write& write);
   void split(std::uint64_t number);

@@ -15,7 +15,7 @@ constexpr std::uint64_t kRoundsPerSeedCall = 2;
 
 }  // namespace
 
-bool knows_nothing(const Node& node) {
+bool has_empty_directory(const Node& node) {
   return node.image().metadata().status == Status::kEmpty && !node.image().end() &&
          !node.members().list();
 }
@@ -38,7 +38,7 @@ FoundersInquiry::FoundersInquiry(Host host, Differs differs)
 }
 
 void FoundersInquiry::ask() {
-  if (is_settled_ || !knows_nothing(host_.node)) return port_.close();
+  if (is_settled_ || !has_empty_directory(host_.node)) return port_.close();
   round_.set(host_.loop.now() + kRound);
   const Config& config = host_.config;
   const auto links = host_.mesh.links();

@@ -23,7 +23,7 @@
 namespace holdfast::real {
 
 // Returns true if the node's directory is EMPTY, and has neither a record nor a list of members.
-bool knows_nothing(const Node& node);
+bool has_empty_directory(const Node& node);
 
 // Asks once a second, until a member agrees or the node knows something.
 class FoundersInquiry {

@@ -321,7 +321,7 @@ void Member::on_ready() {
     on_members();
     look_at_addresses();
   }
-  if (knows_nothing(node_)) {
+  if (has_empty_directory(node_)) {
     const auto call = [this](const Address& to, const auto& limits, Connection::Events events) {
       return dial_any(loop_, to, limits, std::move(events), security_.members);
     };
@@ -386,7 +386,7 @@ void Member::on_other_founders(const Membership& founders) {
 // The store forgets the founders before `identity` gets the new ones, so that after a crash in
 // between the member asks again.
 StoreResult<void> Member::take_other_founders() {
-  if (!other_founders_ || failure_ || !knows_nothing(node_)) return {};
+  if (!other_founders_ || failure_ || !has_empty_directory(node_)) return {};
   if (auto forgotten = store_->write({.metadata = Metadata(), .actions = {}}); !forgotten)
     return forgotten;
   directory_.note_list();

@@ -153,7 +153,7 @@ FlightRecord::FlightRecord(const std::string& folder) : path_(folder + "/flight"
 }
 
 void FlightRecord::begin(TraceHead head, Journal& journal) {
-  if (former_ && former_->kind != ProcessEnd::Kind::kEnded) keep_former(journal);
+  if (former_ && former_->kind != ProcessEnd::Kind::kEnded) keep_previous_record(journal);
   head.crashes = crashes_;
   auto file = TraceFile::create(path_, head, kSize);
   if (file) {
@@ -183,7 +183,7 @@ std::string FlightRecord::keep_crashed(std::error_code& error) const {
   return kept;
 }
 
-void FlightRecord::keep_former(Journal& journal) const {
+void FlightRecord::keep_previous_record(Journal& journal) const {
   const bool aborted = former_->kind == ProcessEnd::Kind::kAborted;
   std::error_code error;
   std::string record = path_ + ".killed";

@@ -46,7 +46,7 @@ class FlightRecord {
  private:
   class Saver;
 
-  void keep_former(Journal& journal) const;
+  void keep_previous_record(Journal& journal) const;
   std::string keep_crashed(std::error_code& error) const;
 
   std::string path_;

@@ -102,7 +102,7 @@ ReplayVerdict try_events(const Configuration& configuration,
   JudgedReplay judged_replay(node_factory_options, profile_of(configuration));
   ReplayVerdict tried;
   for (const explore::SystemEvent& event : events) {
-    const auto happened = happen(system, event);
+    const auto happened = play_event(system, event);
     if (!happened) break;
     judged_replay.hear(*happened);
     ++tried.events;

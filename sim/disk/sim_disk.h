@@ -133,7 +133,7 @@ class SimDisk final : public Disk {
 
   // Stops updating digest(), so that a benchmark can measure what the hashing costs
   // (sim/unaccounted_bench.h).
-  void keep_no_account(const Unaccounted& key) { port_.keep_no_account(key); }
+  void stop_recording(const Unaccounted& key) { port_.stop_recording(key); }
 
   // Returns the number of successful modifying file operations, across all boots.
   std::uint64_t file_changes() const { return port_.changes(); }

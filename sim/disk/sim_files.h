@@ -95,7 +95,7 @@ class SimFiles final : public Files {
 
   // Stops updating digest(), so that a benchmark can measure what the hashing costs
   // (sim/unaccounted_bench.h).
-  void keep_no_account(const Unaccounted&) { accounts_ = false; }
+  void stop_recording(const Unaccounted&) { accounts_ = false; }
 
   // --- The Files interface.
   int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) override;

@@ -49,7 +49,7 @@ Fingerprint FairRun::name_of(const Now& now) const {
 }
 
 // Applies the event.  Returns false if the node did not change, sent nothing and recorded nothing.
-bool FairRun::happen(Now& now, Node node, LocalEvent event) {
+bool FairRun::execute(Now& now, Node node, LocalEvent event) {
   ++steps_;
   const Reaction& reaction = members_.react(now.locals[node], event);
   if (members_.nothing(now.locals[node], reaction)) return false;
@@ -69,12 +69,13 @@ bool FairRun::settle(Now& now) {
     for (Node node = 0; node < now.locals.size(); ++node) {
       const Local& local = members_.local(now.locals[node]);
       if (!local.up) {
-        any = happen(now, node, {LocalEventKind::kBoot, 0}) || any;
+        any = execute(now, node, {LocalEventKind::kBoot, 0}) || any;
         continue;
       }
       const EnabledEvents standing = local.standing;
       for (std::uint32_t lane = 0; lane < standing.jobs.size(); ++lane)
-        if (standing.jobs[lane]) any = happen(now, node, {LocalEventKind::kFinishJob, lane}) || any;
+        if (standing.jobs[lane])
+          any = execute(now, node, {LocalEventKind::kFinishJob, lane}) || any;
     }
     if (any) continue;
     if (now.flying.empty()) return true;
@@ -82,7 +83,7 @@ bool FairRun::settle(Now& now) {
     now.flying.erase(now.flying.begin());
     const Node to = members_.message(message).to;
     if (members_.local(now.locals[to]).standing.hears) {
-      happen(now, to, {LocalEventKind::kDeliver, message});
+      execute(now, to, {LocalEventKind::kDeliver, message});
     }
   }
   return false;
@@ -111,7 +112,7 @@ void FairRun::work(Now& now) {
     now.asked = true;
     now.worker = node;
     now.quiet = 0;
-    happen(now, node, LocalEvent::of({.kind = kind, .serial = kSerial}));
+    execute(now, node, LocalEvent::of({.kind = kind, .serial = kSerial}));
     return;
   }
   // No node can perform the operation any more, so the run repeats the previous stage.
@@ -122,7 +123,7 @@ void FairRun::work(Now& now) {
 void FairRun::ring(Now& now) {
   for (Node node = 0; node < now.locals.size(); ++node)
     if (members_.local(now.locals[node]).standing.alarm)
-      happen(now, node, {LocalEventKind::kRing, 0});
+      execute(now, node, {LocalEventKind::kRing, 0});
 }
 
 }  // namespace holdfast::explore

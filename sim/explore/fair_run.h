@@ -83,7 +83,7 @@ class FairRun {
   bool reached(const Now& now) const { return now.work == goal_.works.size() + 1; }
 
   Fingerprint name_of(const Now& now) const;
-  bool happen(Now& now, Node node, LocalEvent event);
+  bool execute(Now& now, Node node, LocalEvent event);
   bool settle(Now& now);
   void work(Now& now);
   void ring(Now& now);

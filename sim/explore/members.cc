@@ -172,7 +172,7 @@ void Members::audit_event(LocalState local, OtherWay way, LocalEvent event) {
   const Local before = locals_[way.before];
   auto life =
       before.up
-          ? live_again(way.before)
+          ? replay_to(way.before)
           : std::make_unique<NodeProcess>(
                 node_factory_, before.node, before.past.lives + 1, images_[before.image], terms_);
   apply(*life, before.node, way.event);
@@ -232,11 +232,11 @@ const std::vector<Reaction>& Members::interrupted(LocalState local, LocalEvent e
   const auto known = known_interruptions_.find(key);
   if (known != known_interruptions_.end()) return known->second;
   const Local now = locals_[local];
-  const std::unique_ptr<NodeProcess> whole = live_again(local);
+  const std::unique_ptr<NodeProcess> whole = replay_to(local);
   apply(*whole, now.node, event);
   std::vector<Reaction> all;
   for (unsigned jobs = 0; jobs < whole->jobs_run(); ++jobs) {
-    const std::unique_ptr<NodeProcess> life = live_again(local);
+    const std::unique_ptr<NodeProcess> life = replay_to(local);
     life->fail_after(jobs);
     const Effects effects = apply(*life, now.node, event);
     for (const Image& image : life->crash({})) {
@@ -267,13 +267,13 @@ std::uint32_t Members::index_of(LocalState local, LocalEvent event) const {
 // state, so no process is cached while audits are on.
 std::unique_ptr<NodeProcess> Members::life_at(LocalState local) {
   std::unique_ptr<NodeProcess> kept = spares_.take(local);
-  return kept ? std::move(kept) : live_again(local);
+  return kept ? std::move(kept) : replay_to(local);
 }
 
 // Replays the events that led to `local`.  The effects are compared after each step.  Without
 // audits the state's hash is compared only at the end, because it costs nearly half as much as a
 // step.
-std::unique_ptr<NodeProcess> Members::live_again(LocalState local) {
+std::unique_ptr<NodeProcess> Members::replay_to(LocalState local) {
   const Local now = locals_[local];
   auto life = std::make_unique<NodeProcess>(
       node_factory_, now.node, now.past.lives, images_[now.image], terms_);
@@ -348,7 +348,7 @@ const std::vector<LocalState>& Members::crashed(LocalState local) {
   HOLDFAST_REQUIRE(now.up, local);
   std::vector<LocalState> all;
   for (const Cut& cut : cuts(now.standing)) {
-    for (const Image& image : live_again(local)->crash(cut)) {
+    for (const Image& image : replay_to(local)->crash(cut)) {
       const LocalState next = down(now.node, now.past, images_.number_of(image));
       if (std::find(all.begin(), all.end(), next) == all.end()) all.push_back(next);
     }

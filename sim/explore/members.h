@@ -200,7 +200,7 @@ class Members {
   Message number_of(Node from, std::uint32_t life, const Sent& sent);
   std::vector<LocalEvent> history(LocalState local) const;
   std::unique_ptr<NodeProcess> life_at(LocalState local);
-  std::unique_ptr<NodeProcess> live_again(LocalState local);
+  std::unique_ptr<NodeProcess> replay_to(LocalState local);
   Effects apply(NodeProcess& life, Node node, LocalEvent event);
   Deaf deaf_to(const NodeProcess& life, LocalEvent event) const;
   Reaction numbered(LocalState next, std::uint32_t life, const Effects& effects);

@@ -187,10 +187,10 @@ std::size_t System::variants(const SystemEvent& event) const {
       return survivors(event.node).size();
     case Kind::kCrashAtDelivery: {
       const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
-      return interruptions(found->sent.to, deed_of(event)).size();
+      return interruptions(found->sent.to, step_of(event)).size();
     }
     case Kind::kCrashAtOperation:
-      return interruptions(event.node, deed_of(event)).size();
+      return interruptions(event.node, step_of(event)).size();
     default:
       return 1;
   }
@@ -203,7 +203,7 @@ bool System::is_possible(const SystemEvent& event) const {
 
 bool System::apply(const SystemEvent& event) {
   if (!is_possible(event)) return false;
-  happen(event);
+  execute(event);
   died_.clear();
   if (!reductions_.dead_frames) return true;
   for (const Flying& frame : flying_)
@@ -214,14 +214,14 @@ bool System::apply(const SystemEvent& event) {
 }
 
 void System::repeat(const SystemEvent& event, std::span<const Origin> died) {
-  happen(event);
+  execute(event);
   died_.assign(died.begin(), died.end());
   const std::size_t gone = std::erase_if(
       flying_, [&](const Flying& frame) { return std::ranges::count(died, frame.origin) > 0; });
   HOLDFAST_CHECK(gone == died.size(), gone, died.size());
 }
 
-void System::happen(const SystemEvent& event) {
+void System::execute(const SystemEvent& event) {
   switch (event.kind) {
     case Kind::kDeliver:
     case Kind::kDuplicate:
@@ -232,7 +232,7 @@ void System::happen(const SystemEvent& event) {
     case Kind::kPerform:
     case Kind::kBoot:
     case Kind::kDiskError:
-      happen_to(event);
+      execute_at_node(event);
       break;
     case Kind::kCrash:
     case Kind::kWipe:
@@ -268,7 +268,7 @@ void System::deliver(const SystemEvent& event) {
   take(sent.to, fingerprint_of_frame(sent.to, *sent.frame));
 }
 
-void System::happen_to(const SystemEvent& event) {
+void System::execute_at_node(const SystemEvent& event) {
   Machine& machine = machines_[event.node];
   SystemEvent given = event;
   switch (event.kind) {
@@ -355,7 +355,7 @@ void System::fail(const SystemEvent& event) {
            .seen = {}});
 }
 
-System::StepFunction System::deed_of(const SystemEvent& event) const {
+System::StepFunction System::step_of(const SystemEvent& event) const {
   if (is_delivery(event.kind)) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
     HOLDFAST_REQUIRE(found != flying_.end());
@@ -388,7 +388,7 @@ std::vector<System::Interruption> System::interruptions(Node node, const StepFun
 
 void System::fail_in(const SystemEvent& event) {
   Node node = event.node;
-  const StepFunction deed = deed_of(event);
+  const StepFunction deed = step_of(event);
   if (event.kind == Kind::kCrashAtDelivery) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
     node = found->sent.to;

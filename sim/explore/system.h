@@ -143,9 +143,9 @@ class System {
 
   bool may_fail_in_step() const { return budget_.crashes > 0 && terms_.disks == Disks::kEager; }
 
-  void happen(const SystemEvent& event);
+  void execute(const SystemEvent& event);
   void deliver(const SystemEvent& event);
-  void happen_to(const SystemEvent& event);
+  void execute_at_node(const SystemEvent& event);
   void fail(const SystemEvent& event);
   void fail_in(const SystemEvent& event);
   void take(Node node, const Fingerprint& input);
@@ -160,7 +160,7 @@ class System {
   };
 
   std::vector<Interruption> interruptions(Node node, const StepFunction& deed) const;
-  StepFunction deed_of(const SystemEvent& event) const;
+  StepFunction step_of(const SystemEvent& event) const;
   void send(Node node, std::vector<Sent> sent);
   Fingerprint name_of_node(Node node) const;
   bool is_dead(const Flying& frame) const;

@@ -53,7 +53,7 @@ Work& Work::operator+=(const Work& other) {
 SteadyAppends::SteadyAppends(scenarios::StoreKind store, StackPool& stacks, Account account)
     : cluster_(quiet_world(5), cluster_of(store), stacks) {
   sim::World& world = cluster_.world();
-  if (account == Account::kNone) world.keep_no_account(sim::Unaccounted());
+  if (account == Account::kNone) world.stop_recording(sim::Unaccounted());
   world.run_until(world.now() + Duration::seconds(1));
   elect(cluster_);
   world.run_until(world.now() + Duration::seconds(1));

@@ -31,7 +31,7 @@
 #include "tools/holdfast/catchup.h"
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/directory.h"
-#include "tools/holdfast/others.h"
+#include "tools/holdfast/new_cluster_check.h"
 
 namespace holdfast::tools {
 namespace {
@@ -310,7 +310,8 @@ int restore(const RestoreArguments& arguments) {
   // would mean nothing.
   const auto fits = real::check_restored_cluster(arguments.input, *config, progress_of("checking"));
   if (!fits) return complain(fits.error().text, real::exit_code_of(fits.error().kind));
-  if (const auto refused = refuse_to_make(*config, arguments.never_started)) return *refused;
+  if (const auto refused = refuse_if_cluster_in_use(*config, arguments.never_started))
+    return *refused;
   const auto made = real::restore(arguments.input, *config, progress_of("restoring"));
   if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
   give_to_owner_of_parent(config->self->data_directory);
@@ -340,7 +341,8 @@ int restore(const RestoreArguments& arguments) {
 int import(const RestoreArguments& arguments) {
   const auto config = load_member_or_complain(arguments.config);
   if (!config) return static_cast<int>(ExitCode::kUsage);
-  if (const auto refused = refuse_to_make(*config, arguments.never_started)) return *refused;
+  if (const auto refused = refuse_if_cluster_in_use(*config, arguments.never_started))
+    return *refused;
   const auto made = real::import_mesos(arguments.input, *config);
   if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
   give_to_owner_of_parent(config->self->data_directory);

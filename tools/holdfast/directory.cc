@@ -26,7 +26,7 @@
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
-#include "tools/holdfast/others.h"
+#include "tools/holdfast/new_cluster_check.h"
 
 namespace holdfast::tools {
 namespace {

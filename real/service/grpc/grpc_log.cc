@@ -94,22 +94,22 @@ void GrpcLog::hear(const std::string& place, const std::string& message) {
 
 void GrpcLog::note_caller(const Address& from) {
   const Instant now = loop_.now();
-  if (lately_.size() >= kCallersKept) {
-    std::erase_if(lately_, [now](const auto& each) { return now - each.second > kLately; });
+  if (recent_callers_.size() >= kCallersKept) {
+    std::erase_if(recent_callers_, [now](const auto& each) { return now - each.second > kLately; });
   }
-  if (lately_.size() < kCallersKept) lately_.insert_or_assign(from.host, now);
+  if (recent_callers_.size() < kCallersKept) recent_callers_.insert_or_assign(from.host, now);
 }
 
 void GrpcLog::note_failed_handshake(const std::string& why) {
   const Instant now = loop_.now();
-  std::erase_if(lately_, [now](const auto& each) { return now - each.second > kLately; });
+  std::erase_if(recent_callers_, [now](const auto& each) { return now - each.second > kLately; });
   refusals_.note(Address{.host = callers()}, "handshake", why);
 }
 
 std::string GrpcLog::callers() const {
-  if (lately_.empty() || lately_.size() > kCallersNamed) return "somebody";
+  if (recent_callers_.empty() || recent_callers_.size() > kCallersNamed) return "somebody";
   std::string hosts;
-  for (const auto& [host, when] : lately_)
+  for (const auto& [host, when] : recent_callers_)
     hosts += (hosts.empty() ? "" : "|") + host;
   return hosts;
 }

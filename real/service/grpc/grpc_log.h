@@ -55,7 +55,7 @@ class GrpcLog {
   EventLoop& loop_;
   RefusalLog refusals_;
   // The time of the latest connection from each host.
-  std::map<std::string, Instant> lately_;
+  std::map<std::string, Instant> recent_callers_;
 
   Journal& journal_;
   // The rate limiter for gRPC's messages.  Only hear() uses it.

@@ -339,7 +339,7 @@ bool SchedulePlayer::play(const FoundEvent& found) {
     if (same == flying.end()) return false;
     event.frame = same->origin;
   }
-  std::optional<PlayedEvent> happened = happen(system_, event);
+  std::optional<PlayedEvent> happened = play_event(system_, event);
   if (happened) events_.push_back(std::move(*happened));
   return happened.has_value();
 }

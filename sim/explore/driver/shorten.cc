@@ -90,7 +90,7 @@ class Shortening {
     for (std::size_t i = 0; i < events.size() && system.violation().empty(); ++i) {
       const auto event = event_here(system, events[i]);
       if (!event) continue;
-      if (auto entry = happen(system, *event)) done.push_back(std::move(*entry));
+      if (auto entry = play_event(system, *event)) done.push_back(std::move(*entry));
     }
     if (system.violation().empty()) return false;
     if (!property_.empty() &&
@@ -117,7 +117,7 @@ std::vector<SystemEvent> events_of(const std::vector<PlayedEvent>& all) {
   return events;
 }
 
-std::optional<PlayedEvent> happen(System& system, const SystemEvent& event) {
+std::optional<PlayedEvent> play_event(System& system, const SystemEvent& event) {
   const std::vector<System::Flying> before = system.flying();
   PlayedEvent entry{
       .event = event, .frame = {}, .to = event.node, .observed = {}, .sent = {}, .gone = {}};

@@ -40,7 +40,7 @@ std::vector<SystemEvent> events_of(const std::vector<PlayedEvent>& all);
 
 // Applies the event to `system` and returns its effects.  Returns nullopt if the event is not
 // possible in the current state.
-std::optional<PlayedEvent> happen(System& system, const SystemEvent& event);
+std::optional<PlayedEvent> play_event(System& system, const SystemEvent& event);
 
 struct Shortened {
   std::vector<PlayedEvent> events;

@@ -104,10 +104,10 @@ struct Pool::Worker {
   bool killed = false;
 };
 
-Pool::Pool(const Options& options, Work work, MakeCrashRecord bury)
+Pool::Pool(const Options& options, Work work, MakeCrashRecord record_death)
     : options_(options),
       work_(std::move(work)),
-      bury_(std::move(bury)) {
+      bury_(std::move(record_death)) {
   HOLDFAST_REQUIRE(options.jobs >= 1 && options.jobs <= kJobsMax, options.jobs);
   void* memory =
       ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -73,7 +73,7 @@ class Pool {
   // Creates the record of a run whose worker died.  Called in the parent process.
   using MakeCrashRecord = std::function<SeedRecord(const Death& death)>;
 
-  Pool(const Options& options, Work work, MakeCrashRecord bury);
+  Pool(const Options& options, Work work, MakeCrashRecord record_death);
   ~Pool();
 
   Pool(const Pool&) = delete;

@@ -98,7 +98,7 @@ class Merger {
     // Among results that begin at the same seed, the result with the most seeds comes first.
     std::stable_sort(results_.begin(), results_.end(), [](const Result& a, const Result& b) {
       if (a.range.first != b.range.first) return a.range.first < b.range.first;
-      return a.shard.account.seeds > b.shard.account.seeds;
+      return a.shard.totals.seeds > b.shard.totals.seeds;
     });
     for (const Result& result : results_)
       take(result);
@@ -130,13 +130,13 @@ class Merger {
 
   // Adds a result to the totals, unless some of its seeds were already counted.
   void take(const Result& result) {
-    const Summary& account = result.shard.account;
-    if (account.seeds == 0) return;
+    const Summary& totals = result.shard.totals;
+    if (totals.seeds == 0) return;
     if (last_ != nullptr && result.range.first < covered_) {
       merged_.overlapping.push_back(
           fmt::format("'{}' has seeds of '{}', which are counted there", result.path, last_->path));
       const bool same = result.range == last_->range && result.shard.finished;
-      if (same && account.digest != last_->shard.account.digest) {
+      if (same && totals.digest != last_->shard.totals.digest) {
         merged_.contradictions.push_back(
             fmt::format("'{}' and '{}' cover the same seeds, but have different results",
                         last_->path,
@@ -145,9 +145,9 @@ class Merger {
       return;
     }
     last_ = &result;
-    counted_.push_back({.first = result.range.first, .count = account.seeds});
+    counted_.push_back({.first = result.range.first, .count = totals.seeds});
     covered_ = end_of(counted_.back());
-    merged_.account += account;
+    merged_.totals += totals;
   }
 
   // Returns how many seeds of `range` were counted.
@@ -197,24 +197,24 @@ tl::expected<Merged, std::string> merge(const std::vector<std::string>& paths) {
   }
   merged.sweep = folders.front().sweep;
   Merger(merged).run(std::move(folders));
-  std::ranges::stable_sort(merged.account.failures, {}, &FailedSeed::seed);
+  std::ranges::stable_sort(merged.totals.failures, {}, &FailedSeed::seed);
   return merged;
 }
 
 int exit_code_of(const Merged& merged) {
   const int code =
-      heavier_exit(merged.account.exit_code(),
+      heavier_exit(merged.totals.exit_code(),
                    merged.contradictions.empty() ? kExitPassed : kExitNotDeterministic);
   if (code != kExitPassed) return code;
-  const bool is_complete = merged.account.seeds == merged.asked;
+  const bool is_complete = merged.totals.seeds == merged.asked;
   if (!is_complete || !why_untested(merged).empty()) return kExitUnfinished;
-  return calls_without_success(merged.account).empty() ? kExitPassed : kExitPoints;
+  return calls_without_success(merged.totals).empty() ? kExitPassed : kExitPoints;
 }
 
 std::string why_untested(const Merged& merged) {
   const bool is_beyond = merged.sweep.profile == name_of(sim::Profile::kBeyond);
   return why_untested(
-      merged.account, *merged.subject, is_beyond ? sim::Profile::kBeyond : sim::Profile::kDefault);
+      merged.totals, *merged.subject, is_beyond ? sim::Profile::kBeyond : sim::Profile::kDefault);
 }
 
 int merge_command(const MergeCommand& command) {

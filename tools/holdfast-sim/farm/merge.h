@@ -26,7 +26,7 @@ struct Merged {
   std::uint64_t asked = 0;
   std::uint64_t shards = 0;
   std::uint64_t shards_finished = 0;
-  Summary account;
+  Summary totals;
 
   // One message for each shard that has no result, and for each shard that is unfinished.
   std::vector<std::string> missing;
@@ -57,7 +57,7 @@ std::string why_untested(const Merged& merged);
 // different sets probably mean different bugs.  The example for each group is the failure with the
 // lowest seed.  If any failures of the class were shrunk (minimised), only those are considered,
 // because only a shrunk run shows which faults it needs.
-std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure);
+std::vector<FailedSeed> stories_of(const Summary& totals, const FailureClass& failure);
 
 // summary_text() formats the result as plain text, and report_of() builds the report for JSON,
 // JUnit XML and Markdown.  The report's JSON has the schema "holdfast-sim/merge/1".

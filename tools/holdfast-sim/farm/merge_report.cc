@@ -26,7 +26,7 @@ std::vector<Notes> notes_of(const Merged& merged) {
       {Level::kNotice, "", "counted once", merged.overlapping}};
   if (const std::string untested = why_untested(merged); !untested.empty())
     all.push_back({Level::kError, "", "tested too little", {untested}});
-  all.push_back({Level::kError, "", "untested calls", calls_without_success(merged.account)});
+  all.push_back({Level::kError, "", "untested calls", calls_without_success(merged.totals)});
   std::erase_if(all, [](const Notes& notes) { return notes.lines.empty(); });
   for (Notes& notes : all)
     notes.topic = "sweep: " + notes.title;
@@ -50,7 +50,7 @@ std::string class_text(const Merged& merged,
                        std::string_view program) {
   std::string text = fmt::format("FAILED: {}: {} seeds\n", to_string(what), grouped(seeds)) +
                      impact_text(what.name.property, *merged.subject);
-  for (const FailedSeed& story : stories_of(merged.account, what)) {
+  for (const FailedSeed& story : stories_of(merged.totals, what)) {
     text += fmt::format("  {}: seed {}, event {}: {}\n    replay: {}\n",
                         needs_text(story),
                         story.seed,
@@ -68,9 +68,9 @@ Rows rows_of(const Merged& merged) {
            fmt::format("{} of {} finished, {} of {} seeds",
                        grouped(merged.shards_finished),
                        grouped(merged.shards),
-                       grouped(merged.account.seeds),
+                       grouped(merged.totals.seeds),
                        grouped(merged.asked))},
-          {"digest", hex16(merged.account.digest)}};
+          {"digest", hex16(merged.totals.digest)}};
 }
 
 constexpr std::string_view kRealTime = "time of all shards";
@@ -91,16 +91,16 @@ Json json_of(const Merged& merged) {
           {"overlapping", merged.overlapping},
           {"refused", merged.refused},
           {"contradictions", merged.contradictions},
-          {"sums", merged.account},
+          {"sums", merged.totals},
           {"failures", Json::array()}};
 }
 
 }  // namespace
 
-std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& failure) {
+std::vector<FailedSeed> stories_of(const Summary& totals, const FailureClass& failure) {
   std::vector<FailedSeed> stories;
   const FailedSeed* first = nullptr;
-  for (const FailedSeed& failed : account.failures) {
+  for (const FailedSeed& failed : totals.failures) {
     if (failed.what != failure) continue;
     if (first == nullptr) first = &failed;
     const bool known = std::any_of(stories.begin(), stories.end(), [&](const FailedSeed& story) {
@@ -114,11 +114,11 @@ std::vector<FailedSeed> stories_of(const Summary& account, const FailureClass& f
 
 std::string summary_text(const Merged& merged, std::string_view program) {
   std::string text = program_line(merged.subject->code_digest()) + "\n";
-  for (const auto& [what, count] : merged.account.classes)
+  for (const auto& [what, count] : merged.totals.classes)
     text += class_text(merged, what, count.seeds, program);
   for (const Notes& notes : notes_of(merged))
     text += fmt::format("{}:\n", notes.title) + bulleted(notes.lines, "  ");
-  return text + "summary\n" + to_text(rows_of(merged)) + whole_text(merged.account, kRealTime) +
+  return text + "summary\n" + to_text(rows_of(merged)) + whole_text(merged.totals, kRealTime) +
          judges_off_line(*merged.subject, merged.sweep.profile);
 }
 
@@ -128,17 +128,17 @@ Report report_of(const Merged& merged, std::string_view program) {
                 .scenario = merged.sweep.scenario,
                 .profile = merged.sweep.profile,
                 .exit_code = exit_code_of(merged),
-                .real_ns = merged.account.real_ns,
+                .real_ns = merged.totals.real_ns,
                 .rows = rows_of(merged),
                 .notes = notes_of(merged),
-                .unreached = suspect_points(merged.account),
+                .unreached = suspect_points(merged.totals),
                 .json = json_of(merged)};
-  report.rows.emplace_back("result", outcome_text(merged.account));
-  for (auto& row : figures_of(merged.account, kRealTime))
+  report.rows.emplace_back("result", outcome_text(merged.totals));
+  for (auto& row : figures_of(merged.totals, kRealTime))
     report.rows.push_back(std::move(row));
-  for (const auto& [what, count] : merged.account.classes) {
+  for (const auto& [what, count] : merged.totals.classes) {
     Json stories = Json::array();
-    for (const FailedSeed& story : stories_of(merged.account, what)) {
+    for (const FailedSeed& story : stories_of(merged.totals, what)) {
       const std::string replay = replay_of(merged, story, program);
       stories.push_back({{"faults", story.faults},
                          {"shrunk", !story.small_file.empty()},

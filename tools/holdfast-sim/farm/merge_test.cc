@@ -43,23 +43,23 @@ FailureClass failure_at(const std::string& check) {
 // Returns the result of a shard whose first `seeds` seeds have passed.
 ShardResult result_of(const Sweep& sweep, std::uint64_t shard, std::uint64_t seeds) {
   ShardResult result{.sweep = sweep, .shard = shard};
-  result.account.seeds = seeds;
-  result.account.passed = seeds;
+  result.totals.seeds = seeds;
+  result.totals.passed = seeds;
   const SeedRange range = range_of(sweep, shard);
   for (std::uint64_t seed = range.first; seed < range.first + seeds; ++seed)
-    result.account.digest += mix(seed, seed);
+    result.totals.digest += mix(seed, seed);
   result.finished = seeds == range.count;
   return result;
 }
 
 // Turns one passed seed of `result` into a failed one, and keeps `failed` as an example.
 void fail(ShardResult& result, const FailedSeed& failed) {
-  --result.account.passed;
-  ++result.account.failed;
-  ClassCount& count = result.account.classes[failed.what];
+  --result.totals.passed;
+  ++result.totals.failed;
+  ClassCount& count = result.totals.classes[failed.what];
   count.exit_code = 12;
   ++count.seeds;
-  result.account.failures.push_back(failed);
+  result.totals.failures.push_back(failed);
 }
 
 // This fixture builds the folders of sweeps file by file.
@@ -104,8 +104,8 @@ TEST_F(Merging, CountsEverySeedOnce) {
   // The leftover part of a shard that another process has finished must be ignored.
   put(folder, result_of(sweep, 3, 5));
   const Merged all = merged({folder});
-  EXPECT_EQ(all.account.seeds, 100u);
-  EXPECT_EQ(all.account.digest, digest_of(1, 100));
+  EXPECT_EQ(all.totals.seeds, 100u);
+  EXPECT_EQ(all.totals.digest, digest_of(1, 100));
   EXPECT_EQ(all.shards_finished, 7u);
   EXPECT_THAT(all.missing, IsEmpty());
   EXPECT_THAT(all.overlapping, IsEmpty());
@@ -131,7 +131,7 @@ void draw_folder(const std::string& folder, std::set<std::uint64_t>& asked) {
     if (!played) continue;
     ShardResult result = result_of(sweep, shard, *played);
     for (std::uint64_t seed = range.first; seed < range.first + *played; ++seed)
-      result.account.points.emplace_back(std::to_string(seed), 1);
+      result.totals.points.emplace_back(std::to_string(seed), 1);
     const std::string path =
         result.finished ? finished_path(folder, sweep, shard) : part_path(folder, sweep, shard);
     std::ofstream(path) << save(result);
@@ -149,17 +149,17 @@ RC_GTEST_PROP(MergingAnything, CountsASeedAtMostOnceAndHidesNothing, ()) {
   const auto merged = merge(folders);
   RC_ASSERT(merged.has_value());
   RC_ASSERT(merged->asked == asked.size());
-  RC_ASSERT(merged->account.points.size() == merged->account.seeds);
+  RC_ASSERT(merged->totals.points.size() == merged->totals.seeds);
   std::uint64_t digest = 0;
-  for (const auto& [seed, times] : merged->account.points) {
+  for (const auto& [seed, times] : merged->totals.points) {
     RC_ASSERT(times == 1u);
     RC_ASSERT(asked.contains(std::stoull(seed)));
     digest += digest_of(std::stoull(seed), 1);
   }
-  RC_ASSERT(merged->account.digest == digest);
+  RC_ASSERT(merged->totals.digest == digest);
   RC_ASSERT(merged->missing.size() + merged->unfinished.size() + merged->shards_finished ==
             merged->shards);
-  RC_ASSERT((exit_code_of(*merged) == 0) == (merged->account.seeds == asked.size()));
+  RC_ASSERT((exit_code_of(*merged) == 0) == (merged->totals.seeds == asked.size()));
   RC_ASSERT(merged->contradictions.empty());
   RC_ASSERT(merged->refused.empty());
 }
@@ -170,7 +170,7 @@ TEST_F(Merging, NamesWhatIsMissingAndWhatIsUnfinished) {
   put(folder, result_of(sweep, 0, 25));
   put(folder, result_of(sweep, 2, 10));
   const Merged all = merged({folder});
-  EXPECT_EQ(all.account.seeds, 35u);
+  EXPECT_EQ(all.totals.seeds, 35u);
   EXPECT_THAT(all.missing,
               ElementsAre("shard 1/4 (seeds 26 to 50)", "shard 3/4 (seeds 76 to 100)"));
   EXPECT_THAT(all.unfinished, ElementsAre("shard 2/4 (seeds 51 to 75): 10 of 25 seeds"));
@@ -186,18 +186,18 @@ TEST_F(Merging, TheSameShardOfTwoFoldersCountsOnce) {
   put(a, result_of(sweep, 1, 20));
   for (const auto& folders : {std::vector{a, b}, std::vector{b, a}}) {
     const Merged all = merged(folders);
-    EXPECT_EQ(all.account.digest, digest_of(1, 100));
+    EXPECT_EQ(all.totals.digest, digest_of(1, 100));
     EXPECT_THAT(all.overlapping, ElementsAre(HasSubstr("shard-1-of-2.part.json")));
     EXPECT_EQ(exit_code_of(all), 0);
   }
   ShardResult other = result_of(sweep, 0, 50);
   put(b, other);
   EXPECT_THAT(merged({a, b}).contradictions, IsEmpty());
-  ++other.account.digest;
+  ++other.totals.digest;
   put(b, other);
   const Merged differs = merged({a, b});
   EXPECT_THAT(differs.contradictions, ElementsAre(AllOf(HasSubstr(a), HasSubstr(b))));
-  EXPECT_EQ(differs.account.seeds, 100u);
+  EXPECT_EQ(differs.totals.seeds, 100u);
   EXPECT_EQ(exit_code_of(differs), kExitNotDeterministic);
 }
 
@@ -211,7 +211,7 @@ TEST_F(Merging, SweepsOfOtherSeedsAddUp) {
     for (std::uint64_t shard = 0; shard < sweep.seeds.shards; ++shard)
       put(folder, result_of(sweep, shard, range_of(sweep, shard).count));
   const Merged two = merged({a, b});
-  EXPECT_EQ(two.account.digest, digest_of(1, 150));
+  EXPECT_EQ(two.totals.digest, digest_of(1, 150));
   EXPECT_EQ(two.asked, 150u);
   EXPECT_EQ(exit_code_of(two), 0);
   // Seeds 140 to 149 are in b.  Seed 150 is in b too, so the shard of c that begins with it is left
@@ -221,7 +221,7 @@ TEST_F(Merging, SweepsOfOtherSeedsAddUp) {
   EXPECT_THAT(three.overlapping,
               ElementsAre(HasSubstr("shard-0-of-4.json"), HasSubstr("shard-1-of-4.json")));
   EXPECT_THAT(three.unfinished, ElementsAre("shard 1/4 (seeds 150 to 159): 1 of 10 seeds"));
-  EXPECT_EQ(three.account.digest, digest_of(1, 150) + digest_of(160, 20));
+  EXPECT_EQ(three.totals.digest, digest_of(1, 150) + digest_of(160, 20));
   EXPECT_EQ(exit_code_of(three), kExitUnfinished);
 }
 
@@ -272,9 +272,9 @@ TEST_F(Merging, FailuresOfOneClassAreOneAndTheirStoriesGoByFaults) {
     put(folder, result);
   }
   const Merged all = merged({folder});
-  ASSERT_EQ(all.account.classes.size(), 2u);
-  EXPECT_EQ(all.account.classes.at(here).seeds, 8u);
-  const std::vector<FailedSeed> stories = stories_of(all.account, here);
+  ASSERT_EQ(all.totals.classes.size(), 2u);
+  EXPECT_EQ(all.totals.classes.at(here).seeds, 8u);
+  const std::vector<FailedSeed> stories = stories_of(all.totals, here);
   ASSERT_EQ(stories.size(), 2u);
   EXPECT_THAT(stories[0].faults, ElementsAre("cut", "freeze"));
   EXPECT_EQ(stories[0].seed, 5u);

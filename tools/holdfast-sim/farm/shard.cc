@@ -44,11 +44,11 @@ std::string file_in(const std::string& folder, const std::string& path) {
   return path.empty() ? "" : fmt::format("{}/{}", folder, fs::path(path).filename().string());
 }
 
-Json failures_json(const Summary& account) {
+Json failures_json(const Summary& totals) {
   Json rows = Json::array();
-  for (const auto& [what, count] : account.classes) {
+  for (const auto& [what, count] : totals.classes) {
     Json examples = Json::array();
-    for (const FailedSeed& failed : account.failures) {
+    for (const FailedSeed& failed : totals.failures) {
       if (failed.what != what) continue;
       examples.push_back({{"seed", std::to_string(failed.seed)},
                           {"event", failed.event},
@@ -69,16 +69,16 @@ Json failures_json(const Summary& account) {
   return rows;
 }
 
-void read_failures(const Json& json, Summary& account) {
+void read_failures(const Json& json, Summary& totals) {
   for (const Json& row : json) {
     const FailureClass what{.name = {.kind = row.at("kind").get<std::string>(),
                                      .property = row.at("property").get<std::string>(),
                                      .check = row.at("check").get<std::string>()},
                             .event_kind = row.at("event_kind").get<std::string>()};
-    account.classes[what] = {.exit_code = row.at("exit_code").get<int>(),
-                             .seeds = row.at("seeds").get<std::uint64_t>()};
+    totals.classes[what] = {.exit_code = row.at("exit_code").get<int>(),
+                            .seeds = row.at("seeds").get<std::uint64_t>()};
     for (const Json& example : row.at("examples")) {
-      FailedSeed& failed = account.failures.emplace_back();
+      FailedSeed& failed = totals.failures.emplace_back();
       failed.seed = number_from(example.at("seed"), 10);
       failed.what = what;
       example.at("event").get_to(failed.event);
@@ -94,9 +94,9 @@ void read_failures(const Json& json, Summary& account) {
 ShardResult shard_from(const Json& json) {
   ShardResult result{.sweep = sweep_from(json.at("sweep")),
                      .shard = number_from(json.at("shard"), 10),
-                     .account = json.at("sums").get<Summary>(),
+                     .totals = json.at("sums").get<Summary>(),
                      .finished = json.at("finished").get<bool>()};
-  read_failures(json.at("failures"), result.account);
+  read_failures(json.at("failures"), result.totals);
   return result;
 }
 
@@ -111,16 +111,16 @@ std::string contradiction_in(const Sweep& sweep) {
 std::string contradiction_in(const ShardResult& result) {
   if (std::string problem = contradiction_in(result.sweep); !problem.empty()) return problem;
   if (result.shard >= result.sweep.seeds.shards) return "the sweep has no such shard";
-  const Summary& account = result.account;
+  const Summary& totals = result.totals;
   const std::uint64_t all = range_of(result.sweep, result.shard).count;
-  if (account.passed + account.failed + account.undecided != account.seeds || account.seeds > all) {
+  if (totals.passed + totals.failed + totals.undecided != totals.seeds || totals.seeds > all) {
     return "its seeds do not add up";
   }
-  if (result.finished && account.seeds != all) return "it is finished without all its seeds";
+  if (result.finished && totals.seeds != all) return "it is finished without all its seeds";
   std::uint64_t failed = 0;
-  for (const auto& [what, count] : account.classes)
+  for (const auto& [what, count] : totals.classes)
     failed += count.seeds;
-  return failed == account.failed ? "" : "its failures do not add up";
+  return failed == totals.failed ? "" : "its failures do not add up";
 }
 
 // Reads a JSON file of the given schema, and converts it with `parse`.
@@ -233,8 +233,8 @@ std::string save(const ShardResult& result) {
                      {"sweep", sweep_json(result.sweep)},
                      {"shard", std::to_string(result.shard)},
                      {"finished", result.finished},
-                     {"sums", result.account},
-                     {"failures", failures_json(result.account)}};
+                     {"sums", result.totals},
+                     {"failures", failures_json(result.totals)}};
   // The output of a crashed process need not be valid UTF-8.
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -247,7 +247,7 @@ tl::expected<ShardResult, std::string> load_shard(const std::string& path) {
   auto result = load<ShardResult>(path, kShardSchema, shard_from);
   if (!result) return result;
   const std::string capsules = plan_files_path(fs::path(path).parent_path().string());
-  for (FailedSeed& failed : result->account.failures) {
+  for (FailedSeed& failed : result->totals.failures) {
     failed.file = file_in(capsules, failed.file);
     failed.small_file = file_in(capsules, failed.small_file);
   }

@@ -54,9 +54,9 @@ struct ShardResult {
   Sweep sweep;
   // The index of the shard, counted from 0.
   std::uint64_t shard = 0;
-  // The summary of the seeds played so far.  These are always the first `account.seeds` seeds of
+  // The summary of the seeds played so far.  These are always the first `totals.seeds` seeds of
   // the shard.
-  Summary account;
+  Summary totals;
   // True if the shard is finished, so that this result is final.
   bool finished = false;
 };

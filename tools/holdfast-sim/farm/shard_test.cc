@@ -30,22 +30,22 @@ Sweep sweep_with(std::uint64_t first_seed, std::uint64_t seeds, std::uint64_t sh
 
 ShardResult example() {
   ShardResult result{.sweep = sweep_with(kMax - 9, 10, 2), .shard = 1};
-  Summary& account = result.account;
-  account = {.seeds = 5, .passed = 2, .failed = 2, .undecided = 1};
-  account.undecided_reasons = {{"lost \"too\" much", 1}};
-  account.digest = kMax - 1;
-  account.faults = {{"cut", 7}};
+  Summary& totals = result.totals;
+  totals = {.seeds = 5, .passed = 2, .failed = 2, .undecided = 1};
+  totals.undecided_reasons = {{"lost \"too\" much", 1}};
+  totals.digest = kMax - 1;
+  totals.faults = {{"cut", 7}};
   const FailureClass what{.name = {.kind = "safety",
                                    .property = "agreement",
                                    .check = "properties/safety/agreement.cc:32"},
                           .event_kind = "accepted"};
-  account.classes[what] = {.exit_code = 12, .seeds = 2};
-  account.failures.push_back({.seed = kMax - 1,
-                              .what = what,
-                              .event = 17,
-                              .text = "two values",
-                              .faults = {"cut", "freeze"},
-                              .small_file = "capsules/wipes-7.small.plan"});
+  totals.classes[what] = {.exit_code = 12, .seeds = 2};
+  totals.failures.push_back({.seed = kMax - 1,
+                             .what = what,
+                             .event = 17,
+                             .text = "two values",
+                             .faults = {"cut", "freeze"},
+                             .small_file = "capsules/wipes-7.small.plan"});
   result.finished = true;
   return result;
 }
@@ -78,7 +78,7 @@ TEST(Shard, ReadsBackWhatItWrote) {
   const auto again = load_shard(folder.path("x.json"));
   ASSERT_TRUE(again.has_value()) << again.error();
   EXPECT_EQ(save(*again), save(result));
-  EXPECT_EQ(again->account.failures.front().small_file, folder.path("capsules/wipes-7.small.plan"));
+  EXPECT_EQ(again->totals.failures.front().small_file, folder.path("capsules/wipes-7.small.plan"));
   ASSERT_EQ(write_file(folder.path("sweep.json"), save(result.sweep)), "");
   EXPECT_EQ(load_sweep(folder.path("sweep.json")), result.sweep);
   EXPECT_THAT(load_shard(folder.path("sweep.json")).error(), HasSubstr("schema"));
@@ -135,12 +135,12 @@ TEST(Shard, NamesFiguresThatCannotBe) {
     const auto loaded = load_shard(folder.path("x.json"));
     return loaded ? "no error" : loaded.error();
   };
-  EXPECT_THAT(error_of([](ShardResult& r) { ++r.account.passed; }), HasSubstr("do not add up"));
-  EXPECT_THAT(error_of([](ShardResult& r) { r.account.classes.clear(); }), HasSubstr("failures"));
+  EXPECT_THAT(error_of([](ShardResult& r) { ++r.totals.passed; }), HasSubstr("do not add up"));
+  EXPECT_THAT(error_of([](ShardResult& r) { r.totals.classes.clear(); }), HasSubstr("failures"));
   EXPECT_THAT(error_of([](ShardResult& r) { r.shard = 2; }), HasSubstr("no such shard"));
   EXPECT_THAT(error_of([](ShardResult& r) { r.sweep.seeds.shards = 11; }),
               HasSubstr("more shards"));
-  EXPECT_THAT(error_of([](ShardResult& r) { --r.account.seeds, --r.account.passed; }),
+  EXPECT_THAT(error_of([](ShardResult& r) { --r.totals.seeds, --r.totals.passed; }),
               HasSubstr("without all its seeds"));
 }
 

@@ -99,14 +99,14 @@ class Shard {
       result_ = std::move(*there);
     }
     print_banner(campaign_, text_);
-    if (result_.account.seeds != 0) print_text("goes on after {}\n", came_out(result_.account));
+    if (result_.totals.seeds != 0) print_text("goes on after {}\n", came_out(result_.totals));
     std::fflush(stdout);
     // This early write detects an unwritable folder before any seed is played.
     if (std::string problem = flush(); !problem.empty())
       return complain("sweep", problem + permission_problem(command_.folder));
-    campaign_.seeds.done = result_.account.seeds;
+    campaign_.seeds.done = result_.totals.seeds;
     if (campaign_.seeds.left().count != 0) {
-      CampaignResult played = play(campaign_, std::move(result_.account));
+      CampaignResult played = play(campaign_, std::move(result_.totals));
       if (played.end == End::kInvalid) return complain("sweep", played.problem);
       if (overtaken_) {
         print_text("another process has finished {}\n", text_);
@@ -115,8 +115,8 @@ class Shard {
       }
       if (problem_.empty()) problem_ = played.problem;
       if (!problem_.empty()) return give_up(problem_);
-      result_.account = std::move(played.account);
-      campaign_.seeds.done = result_.account.seeds;
+      result_.totals = std::move(played.totals);
+      campaign_.seeds.done = result_.totals.seeds;
       if (campaign_.seeds.left().count != 0) {
         return leave_unfinished(played.end == End::kInterrupted ? 128 + interrupt_signal()
                                                                 : kExitUnfinished);
@@ -143,12 +143,12 @@ class Shard {
   int leave_finished() const {
     const auto there = load_own(finished_path_);
     if (!there) return complain("sweep", there.error());
-    print_text("{} is finished already: {}\n", text_, came_out(there->account));
+    print_text("{} is finished already: {}\n", text_, came_out(there->totals));
     return kExitPassed;
   }
 
-  static std::string came_out(const Summary& account) {
-    return fmt::format("{} ({})", count_text(account.seeds, "seed"), outcome_text(account));
+  static std::string came_out(const Summary& totals) {
+    return fmt::format("{} ({})", count_text(totals.seeds, "seed"), outcome_text(totals));
   }
 
   // Saves the progress, unless another process on the same shard has saved more.  Returns an error
@@ -156,7 +156,7 @@ class Shard {
   std::string flush() const {
     if (exists(part_path_)) {
       const auto there = load_own(part_path_);
-      if (there && there->account.seeds > result_.account.seeds) return "";
+      if (there && there->totals.seeds > result_.totals.seeds) return "";
     }
     return write_file(part_path_, save(result_));
   }
@@ -166,15 +166,14 @@ class Shard {
     overtaken_ = exists(finished_path_);
     problem_ = so_far.problem;
     if (overtaken_ || !problem_.empty()) return false;
-    result_.account = so_far.account;
+    result_.totals = so_far.totals;
     problem_ = flush();
     return problem_.empty();
   }
 
   int leave_unfinished(int code) const {
     if (std::string problem = flush(); !problem.empty()) return give_up(problem);
-    print_text(
-        "{} is unfinished: {}; the same command goes on\n", text_, came_out(result_.account));
+    print_text("{} is unfinished: {}; the same command goes on\n", text_, came_out(result_.totals));
     return code;
   }
 
@@ -189,7 +188,7 @@ class Shard {
   // Shrinks one example of each class of failure.  Returns false after an interrupt or an error.
   bool shrink_examples() {
     std::set<FailureClass> seen;
-    for (FailedSeed& failed : result_.account.failures) {
+    for (FailedSeed& failed : result_.totals.failures) {
       if (!command_.shrink || !seen.insert(failed.what).second) continue;
       if (failed.file.empty() || !failed.small_file.empty()) continue;
       FailedSeed small = failed;
@@ -228,7 +227,7 @@ class Shard {
       return give_up(problem);
     }
     remove_part();
-    print_text("{} is finished: {}\n", text_, came_out(result_.account));
+    print_text("{} is finished: {}\n", text_, came_out(result_.totals));
     return kExitPassed;
   }
 

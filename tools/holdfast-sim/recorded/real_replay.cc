@@ -23,7 +23,7 @@ namespace {
 using real::ReplayReport;
 
 // Returns the flags of `command` that work only for simulated runs, or null if it has none.
-const char* asked_in_vain(const ReplayCommand& command) {
+const char* unsupported_flags(const ReplayCommand& command) {
   if (command.draws()) return "--html and --perfetto";
   if (command.until || command.break_at) return "--until and --break-at";
   if (!command.save_events.empty() || !command.compare_events.empty()) {
@@ -68,7 +68,7 @@ void print_report(const ReplayReport& report) {
 }  // namespace
 
 int replay_recording_command(const ReplayCommand& command) {
-  if (const char* flags = asked_in_vain(command)) {
+  if (const char* flags = unsupported_flags(command)) {
     print_error(
         "holdfast-sim replay: {} are for runs of the simulator; {} is a recording of "
         "holdfastd\n",

@@ -11,7 +11,7 @@ add_custom_command(
   VERBATIM
   COMMENT "Finding the points")
 
-# Many runs, and their account for people and for CI.
+# Many runs, and their summary for people and for CI.
 holdfast_layer(sim_run PARSED tool
   HEADERS
     summary.h campaign.h date.h plan_scorer.h guide.h ledger.h past.h points.h quarantine.h report.h run.h seeds.h

@@ -133,7 +133,7 @@ class Loop {
           [this](std::uint64_t index, Pool::Dispatcher& dispatcher) {
             return play(index, dispatcher);
           },
-          [this](const Pool::Death& death) { return bury(death); });
+          [this](const Pool::Death& death) { return record_death(death); });
       end = play_stretch();
       before_stretch_ += count;
     }
@@ -161,7 +161,7 @@ class Loop {
         take(std::move(*record));
         if (too_many_failed()) return End::kFailures;
       }
-      if (line_->is_due()) line_->show(progress_text(so_far().account));
+      if (line_->is_due()) line_->show(progress_text(so_far().totals));
       if (!keep() && end == End::kAll) {
         end = End::kStopped;
         pool_->stop();
@@ -193,7 +193,7 @@ class Loop {
     return scenarios::run(plan, stacks, hooks);
   }
 
-  SeedRecord bury(const Pool::Death& death) const {
+  SeedRecord record_death(const Pool::Death& death) const {
     // If generating a plan has killed the worker, the parent must not call the guide's seed_of(),
     // which would generate that plan again.
     const std::uint64_t seed =
@@ -216,10 +216,10 @@ class Loop {
   }
 
   CampaignResult so_far() const {
-    CampaignResult result{.end = end_, .account = account_, .problem = problem_};
-    result.account.add(figures_);
-    if (!campaign_.choice.subject->runs_log()) result.account.points.clear();
-    result.account.real_ns += static_cast<std::uint64_t>(real_ns());
+    CampaignResult result{.end = end_, .totals = account_, .problem = problem_};
+    result.totals.add(figures_);
+    if (!campaign_.choice.subject->runs_log()) result.totals.points.clear();
+    result.totals.real_ns += static_cast<std::uint64_t>(real_ns());
     return result;
   }
 
@@ -342,7 +342,7 @@ class Loop {
 }  // namespace
 
 int CampaignResult::exit_code() const {
-  const int code = account.exit_code();
+  const int code = totals.exit_code();
   return code == kExitPassed && end == End::kInterrupted ? 128 + interrupt_signal() : code;
 }
 

@@ -76,7 +76,7 @@ struct CampaignResult {
   enum class End : std::uint8_t { kAll, kBudget, kFailures, kStopped, kInterrupted, kInvalid };
 
   End end = End::kAll;
-  Summary account;
+  Summary totals;
   // After End::kInvalid, says what is wrong with Campaign::choice.  Otherwise says why a plan file
   // could not be written, or is empty if there was no problem.
   std::string problem;

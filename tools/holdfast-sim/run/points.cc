@@ -79,10 +79,10 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
 
 // Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt
 // if the point is unrelated to all failures.
-std::optional<std::size_t> distance_of(const PointInfo& point, const Summary& account) {
+std::optional<std::size_t> distance_of(const PointInfo& point, const Summary& totals) {
   const std::string part = fmt::format(" {} ", point.text.substr(0, point.text.find(':')));
   std::optional<std::size_t> least;
-  for (const auto& [what, count] : account.classes) {
+  for (const auto& [what, count] : totals.classes) {
     for (const auto& [property, keepers] : kKeepers) {
       if (property != what.name.property) continue;
       const std::size_t at = fmt::format(" {} ", keepers).find(part);
@@ -96,22 +96,22 @@ std::optional<std::size_t> distance_of(const PointInfo& point, const Summary& ac
 
 }  // namespace
 
-std::vector<Unreached> unreached_points(const Summary& account) {
+std::vector<Unreached> unreached_points(const Summary& totals) {
   std::vector<Unreached> all;
   for (const PointInfo& point : holdfast::points()) {
-    if (account.seeds == 1 || number_of(account.points, point.name, 1) != 0) continue;
-    all.push_back({.point = &point, .related = distance_of(point, account).has_value()});
+    if (totals.seeds == 1 || number_of(totals.points, point.name, 1) != 0) continue;
+    all.push_back({.point = &point, .related = distance_of(point, totals).has_value()});
   }
   std::ranges::stable_sort(all, {}, [&](const Unreached& each) {
     return std::tuple(
-        !each.related, each.related && each.point->rare, distance_of(*each.point, account));
+        !each.related, each.related && each.point->rare, distance_of(*each.point, totals));
   });
   return all;
 }
 
-std::vector<std::string> suspect_points(const Summary& account) {
+std::vector<std::string> suspect_points(const Summary& totals) {
   std::vector<std::string> lines;
-  for (const auto& [point, related] : unreached_points(account))
+  for (const auto& [point, related] : unreached_points(totals))
     if (related && !point->rare) lines.push_back(fmt::format("{} ({})", point->text, point->name));
   return lines;
 }

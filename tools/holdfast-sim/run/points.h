@@ -43,9 +43,9 @@ struct Unreached {
 // rare ones.  Within each of these two groups, points in the code that matters most for the
 // violated property come first.  Returns an empty list for a single seed, because one run misses
 // most points anyway.
-std::vector<Unreached> unreached_points(const Summary& account);
+std::vector<Unreached> unreached_points(const Summary& totals);
 
 // Returns one line for each unreached point that is related to a failure and is not rare.
-std::vector<std::string> suspect_points(const Summary& account);
+std::vector<std::string> suspect_points(const Summary& totals);
 
 }  // namespace holdfast::tools

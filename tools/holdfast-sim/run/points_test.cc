@@ -41,11 +41,11 @@ TEST(SimPoints, ASoakOfAnotherScenarioMissesItsOwn) {
 }
 
 Summary failed_without(std::string property, std::initializer_list<Point> unreached) {
-  Summary account{.seeds = 50, .points = all_but(Point::kCount)};
+  Summary totals{.seeds = 50, .points = all_but(Point::kCount)};
   for (const Point point : unreached)
-    account.points[static_cast<std::size_t>(point)].second = 0;
-  account.classes[{.name = {.property = std::move(property)}}] = {.exit_code = 12, .seeds = 1};
-  return account;
+    totals.points[static_cast<std::size_t>(point)].second = 0;
+  totals.classes[{.name = {.property = std::move(property)}}] = {.exit_code = 12, .seeds = 1};
+  return totals;
 }
 
 TEST(SimPoints, ThoseNearTheFailureComeFirst) {
@@ -67,10 +67,10 @@ TEST(SimPoints, ThoseNearTheFailureComeFirst) {
 
 TEST(SimPoints, EveryPropertyHasPointsNearIt) {
   for (const properties::CatalogEntry& entry : properties::catalog()) {
-    Summary account = failed_without(std::string(entry.info->name), {});
-    for (auto& [name, count] : account.points)
+    Summary totals = failed_without(std::string(entry.info->name), {});
+    for (auto& [name, count] : totals.points)
       count = 0;
-    EXPECT_TRUE(unreached_points(account).front().related) << entry.info->name;
+    EXPECT_TRUE(unreached_points(totals).front().related) << entry.info->name;
   }
 }
 

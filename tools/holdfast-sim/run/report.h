@@ -22,7 +22,7 @@ enum class Detail : std::uint8_t {
 };
 
 // Returns the progress line that is shown while seeds run, such as "412 seeds, 206.0 seeds/s, ...".
-std::string progress_text(const Summary& account);
+std::string progress_text(const Summary& totals);
 
 // Returns the command line that replays a failure, from its plan file (the saved settings, faults
 // and operations of the run) if it has one, and otherwise from its seed.  `program` is the name
@@ -41,10 +41,10 @@ std::string failure_text(const FailedSeed& failed,
 
 // Returns the result of a successful command in one line, such as "1,000 clusters passed: 3.6
 // simulated hours in 91 seconds".
-std::string success_text(const Summary& account, const scenarios::Subject& subject);
+std::string success_text(const Summary& totals, const scenarios::Subject& subject);
 
 // With Detail::kShort, the summary has statistics only if no failure counts.
-std::string summary_text(const Summary& account, Detail detail);
+std::string summary_text(const Summary& totals, Detail detail);
 
 // A table with a label and a value in each row.  to_text() prints one line per row.
 using Rows = std::vector<std::pair<std::string, std::string>>;
@@ -53,18 +53,18 @@ std::string to_text(const Rows& rows);
 
 // Returns the counts of outcomes, such as "1,199 passed, 1 failed, 0 undecided".  An undecided run
 // neither passed nor failed, for example because it reached its limit of events.
-std::string outcome_text(const Summary& account);
+std::string outcome_text(const Summary& totals);
 
 // Returns a row for each kind of call to a user's state machine, with the counts of its outcomes.
-Rows call_rows(const Summary& account);
+Rows call_rows(const Summary& totals);
 
 // Returns the statistics of the summary, except for the counts of seeds.  `real_time` is the label
 // for the row with the elapsed real time.
-Rows figures_of(const Summary& account, std::string_view real_time);
+Rows figures_of(const Summary& totals, std::string_view real_time);
 
 // Returns all statistics, with a line for each kind of fault and for each coverage point that was
 // not reached.
-std::string whole_text(const Summary& account, std::string_view real_time);
+std::string whole_text(const Summary& totals, std::string_view real_time);
 
 // One failure in a report.
 struct Incident {

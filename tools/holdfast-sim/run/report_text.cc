@@ -21,44 +21,44 @@ std::string decimal(double value) {
 }
 
 // Formats `count` per second of real time.
-std::string rate(std::uint64_t count, const Summary& account) {
-  return decimal(ratio_of(static_cast<double>(count) * kSecond, account.real_ns));
+std::string rate(std::uint64_t count, const Summary& totals) {
+  return decimal(ratio_of(static_cast<double>(count) * kSecond, totals.real_ns));
 }
 
-std::string speed(const Summary& account) {
-  return decimal(ratio_of(static_cast<double>(account.simulated_ns), account.real_ns));
+std::string speed(const Summary& totals) {
+  return decimal(ratio_of(static_cast<double>(totals.simulated_ns), totals.real_ns));
 }
 
-std::string points_reached(const Summary& account) {
-  const auto reached = std::count_if(account.points.begin(),
-                                     account.points.end(),
+std::string points_reached(const Summary& totals) {
+  const auto reached = std::count_if(totals.points.begin(),
+                                     totals.points.end(),
                                      [](const auto& point) { return point.second != 0; });
-  return fmt::format("{} of {}", reached, account.points.size());
+  return fmt::format("{} of {}", reached, totals.points.size());
 }
 
-std::string seeds_line(const Summary& account) {
+std::string seeds_line(const Summary& totals) {
   std::string text =
-      to_text({{"seeds", fmt::format("{} ({})", grouped(account.seeds), outcome_text(account))}});
-  if (account.quarantined != 0) {
-    text += fmt::format("    quarantined: {} of the failed seeds\n", grouped(account.quarantined));
+      to_text({{"seeds", fmt::format("{} ({})", grouped(totals.seeds), outcome_text(totals))}});
+  if (totals.quarantined != 0) {
+    text += fmt::format("    quarantined: {} of the failed seeds\n", grouped(totals.quarantined));
   }
-  for (const auto& [reason, count] : account.undecided_reasons)
+  for (const auto& [reason, count] : totals.undecided_reasons)
     text += fmt::format("    undecided: {} of them because {}\n", grouped(count), reason);
-  return text + to_text(call_rows(account));
+  return text + to_text(call_rows(totals));
 }
 
-std::string faults_text(const Summary& account) {
+std::string faults_text(const Summary& totals) {
   std::string text = fmt::format("  {:<34}{:>14}", "faults", "injected");
   // The files of shards do not store the counts of skipped faults.
-  if (!account.faults_over_budget.empty()) {
+  if (!totals.faults_over_budget.empty()) {
     text += fmt::format("{:>14}{:>14}", "over budget", "no target");
   }
   text += "\n";
-  for (const auto& [name, injected] : account.faults) {
-    const std::uint64_t over_budget = number_of(account.faults_over_budget, name);
-    const std::uint64_t without_target = number_of(account.faults_without_target, name);
+  for (const auto& [name, injected] : totals.faults) {
+    const std::uint64_t over_budget = number_of(totals.faults_over_budget, name);
+    const std::uint64_t without_target = number_of(totals.faults_without_target, name);
     // A single run lacks most kinds of faults, so its table omits the rows that are all zero.
-    if (account.seeds == 1 && injected + over_budget + without_target == 0) continue;
+    if (totals.seeds == 1 && injected + over_budget + without_target == 0) continue;
     text += fmt::format("  {:<34}{:>14}", name, grouped(injected));
     if (over_budget + without_target != 0) {
       text += fmt::format("{:>14}{:>14}", grouped(over_budget), grouped(without_target));
@@ -68,10 +68,10 @@ std::string faults_text(const Summary& account) {
   return text;
 }
 
-std::string points_text(const Summary& account) {
-  if (account.points.empty()) return "";
-  std::string text = to_text({{"coverage points", points_reached(account)}});
-  for (const auto& [point, related] : unreached_points(account)) {
+std::string points_text(const Summary& totals) {
+  if (totals.points.empty()) return "";
+  std::string text = to_text({{"coverage points", points_reached(totals)}});
+  for (const auto& [point, related] : unreached_points(totals)) {
     text += fmt::format("    not reached{}{}: {} ({})\n",
                         point->rare ? ", rare" : "",
                         related ? ", near the failure" : "",
@@ -81,27 +81,27 @@ std::string points_text(const Summary& account) {
   return text;
 }
 
-Rows short_figures_of(const Summary& account) {
+Rows short_figures_of(const Summary& totals) {
   std::uint64_t injected = 0;
   std::uint64_t kinds = 0;
-  for (const auto& [name, count] : account.faults) {
+  for (const auto& [name, count] : totals.faults) {
     injected += count;
     kinds += count != 0;
   }
   Rows rows{
       {"simulated time",
        fmt::format("{}, {} times as fast as real time",
-                   rounded_time_text(account.simulated_ns),
-                   speed(account))},
+                   rounded_time_text(totals.simulated_ns),
+                   speed(totals))},
       {"events",
        fmt::format(
-           "{}, including {} messages", grouped(account.events), grouped(account.messages_sent))},
+           "{}, including {} messages", grouped(totals.events), grouped(totals.messages_sent))},
       {"faults",
        fmt::format(
-           "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(account.crashes))}};
-  if (!account.points.empty()) {
+           "{} of {} kinds, {} crashes", grouped(injected), kinds, grouped(totals.crashes))}};
+  if (!totals.points.empty()) {
     rows.emplace_back("coverage points",
-                      points_reached(account) +
+                      points_reached(totals) +
                           " rare paths of the code were reached; --verbose lists the others");
   }
   return rows;
@@ -109,14 +109,14 @@ Rows short_figures_of(const Summary& account) {
 
 }  // namespace
 
-std::string progress_text(const Summary& account) {
+std::string progress_text(const Summary& totals) {
   return fmt::format("{} seeds, {} seeds/s, {}x real time, {} events/s, {} failed, {} points",
-                     grouped(account.seeds),
-                     rate(account.seeds, account),
-                     speed(account),
-                     rate(account.events, account),
-                     account.failed,
-                     points_reached(account));
+                     grouped(totals.seeds),
+                     rate(totals.seeds, totals),
+                     speed(totals),
+                     rate(totals.events, totals),
+                     totals.failed,
+                     points_reached(totals));
 }
 
 std::string replay_line(const FailedSeed& failed,
@@ -150,22 +150,22 @@ std::string to_text(const Rows& rows) {
   return text;
 }
 
-std::string outcome_text(const Summary& account) {
+std::string outcome_text(const Summary& totals) {
   return fmt::format("{} passed, {} failed, {} undecided",
-                     grouped(account.passed),
-                     grouped(account.failed),
-                     grouped(account.undecided));
+                     grouped(totals.passed),
+                     grouped(totals.failed),
+                     grouped(totals.undecided));
 }
 
-Rows call_rows(const Summary& account) {
+Rows call_rows(const Summary& totals) {
   Rows rows;
-  for (const auto& [name, ok, failed, unknown] : account.calls) {
+  for (const auto& [name, ok, failed, unknown] : totals.calls) {
     rows.emplace_back(
         "call " + name,
         fmt::format(
             "{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown)));
   }
-  for (const scenarios::ObservationCount& count : account.observations) {
+  for (const scenarios::ObservationCount& count : totals.observations) {
     rows.emplace_back(
         "reported " + count.name,
         fmt::format("{} times, in {} seeds", grouped(count.times), grouped(count.runs)));
@@ -173,49 +173,48 @@ Rows call_rows(const Summary& account) {
   return rows;
 }
 
-Rows figures_of(const Summary& account, std::string_view real_time) {
-  return {
-      {"events", grouped(account.events)},
-      {"messages",
-       fmt::format("{} sent, {} delivered",
-                   grouped(account.messages_sent),
-                   grouped(account.messages_delivered))},
-      {"operations", grouped(account.operations)},
-      {"boots", fmt::format("{}, {} crashes", grouped(account.boots), grouped(account.crashes))},
-      {"simulated time", rounded_time_text(account.simulated_ns)},
-      {std::string(real_time), rounded_time_text(account.real_ns)},
-      {"simulated/real", speed(account)},
-      {"seeds/s", rate(account.seeds, account)},
-      {"events/s", rate(account.events, account)},
-      {"played twice",
-       fmt::format("{} seeds, {} of them in a new process",
-                   grouped(account.played_twice),
-                   grouped(account.played_afresh))}};
+Rows figures_of(const Summary& totals, std::string_view real_time) {
+  return {{"events", grouped(totals.events)},
+          {"messages",
+           fmt::format("{} sent, {} delivered",
+                       grouped(totals.messages_sent),
+                       grouped(totals.messages_delivered))},
+          {"operations", grouped(totals.operations)},
+          {"boots", fmt::format("{}, {} crashes", grouped(totals.boots), grouped(totals.crashes))},
+          {"simulated time", rounded_time_text(totals.simulated_ns)},
+          {std::string(real_time), rounded_time_text(totals.real_ns)},
+          {"simulated/real", speed(totals)},
+          {"seeds/s", rate(totals.seeds, totals)},
+          {"events/s", rate(totals.events, totals)},
+          {"played twice",
+           fmt::format("{} seeds, {} of them in a new process",
+                       grouped(totals.played_twice),
+                       grouped(totals.played_afresh))}};
 }
 
-std::string whole_text(const Summary& account, std::string_view real_time) {
-  return seeds_line(account) + to_text(figures_of(account, real_time)) + faults_text(account) +
-         points_text(account);
+std::string whole_text(const Summary& totals, std::string_view real_time) {
+  return seeds_line(totals) + to_text(figures_of(totals, real_time)) + faults_text(totals) +
+         points_text(totals);
 }
 
-std::string success_text(const Summary& account, const scenarios::Subject& subject) {
+std::string success_text(const Summary& totals, const scenarios::Subject& subject) {
   return fmt::format("{} passed: {} in {}\n",
-                     count_text(account.passed, subject.runs_log() ? "cluster" : "run"),
-                     rounded_time_text(account.simulated_ns, "simulated "),
-                     rounded_time_text(account.real_ns));
+                     count_text(totals.passed, subject.runs_log() ? "cluster" : "run"),
+                     rounded_time_text(totals.simulated_ns, "simulated "),
+                     rounded_time_text(totals.real_ns));
 }
 
-std::string summary_text(const Summary& account, Detail detail) {
-  if (detail == Detail::kShort && account.failed > account.quarantined) {
+std::string summary_text(const Summary& totals, Detail detail) {
+  if (detail == Detail::kShort && totals.failed > totals.quarantined) {
     return fmt::format("summary: {}; --verbose adds statistics and later violations\n",
-                       outcome_text(account));
+                       outcome_text(totals));
   }
   return "summary\n" +
-         (detail == Detail::kWhole ? whole_text(account, "real time")
-                                   : seeds_line(account) + to_text(short_figures_of(account))) +
+         (detail == Detail::kWhole ? whole_text(totals, "real time")
+                                   : seeds_line(totals) + to_text(short_figures_of(totals))) +
          "the same seeds always give the same events, and so this hash of them:\n"
          "fingerprint " +
-         hex16(account.fingerprint) + "\n";
+         hex16(totals.fingerprint) + "\n";
 }
 
 }  // namespace holdfast::tools

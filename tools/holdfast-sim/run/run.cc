@@ -274,8 +274,8 @@ class Session {
       print_text("{}", describe_plan(first_plan_));
     CampaignResult result = play(campaign_);
     if (result.end == End::kInvalid) return complain("run", result.problem);
-    failures_.shrink_each_kind(result.account.failures);
-    if (command_.trace) trace_first(result.account.failures);
+    failures_.shrink_each_kind(result.totals.failures);
+    if (command_.trace) trace_first(result.totals.failures);
     return conclude(result);
   }
 
@@ -338,57 +338,57 @@ class Session {
   // Only a run that came to its end can say that something no longer fails.  Any other run reports
   // just the entries that have expired, one of which may be why it stopped.
   std::vector<std::string> find_stale(const CampaignResult& result) {
-    const bool played_all = result.account.seeds == campaign_.seeds.count;
+    const bool played_all = result.totals.seeds == campaign_.seeds.count;
     if (!played_all && result.end != End::kBudget) return quarantine_.stale({});
-    played_.runs[std::string(campaign_.choice.scenario->name)] += result.account.seeds;
+    played_.runs[std::string(campaign_.choice.scenario->name)] += result.totals.seeds;
     return quarantine_.stale(played_);
   }
 
   // Describes what the --gate flags demand and no run reached.  Returns an empty string if nothing
   // is missing.
-  std::string gate_failures(const Summary& account) const {
+  std::string gate_failures(const Summary& totals) const {
     const auto section = [](std::string_view what, const std::string& lines) {
       return lines.empty() ? lines : fmt::format("{} missed, which is a failure:\n{}", what, lines);
     };
     const Choice& choice = campaign_.choice;
     std::string text;
-    if (command_.gate_points) text += section("coverage points", missed_points(account.points));
+    if (command_.gate_points) text += section("coverage points", missed_points(totals.points));
     if (command_.gate_faults)
       text += section("faults", strikes_.missed(*choice.scenario, choice.profile));
     if (command_.gate_features) text += section("calls and pairs of features", features_.missed());
-    if (account.exit_code() == kExitPassed) text += bulleted(calls_without_success(account), "");
+    if (totals.exit_code() == kExitPassed) text += bulleted(calls_without_success(totals), "");
     return text;
   }
 
   // These lines precede the summary, because scripts may expect the fingerprint in the last line.
-  void print_success(const Summary& account) const {
+  void print_success(const Summary& totals) const {
     const Choice& choice = campaign_.choice;
-    if (account.failed == 0) print_text("{}", success_text(account, *choice.subject));
+    if (totals.failed == 0) print_text("{}", success_text(totals, *choice.subject));
     if (!choice.scenario->planted && choice.subject->kind() == scenarios::Subject::Kind::kLog)
       print_text("next, see what a failure looks like: {} run canary\n", campaign_.program);
   }
 
   int conclude(const CampaignResult& result) {
-    const Summary& account = result.account;
-    int code = heavier_exit(exit_code_of(past_), account.exit_code());
+    const Summary& totals = result.totals;
+    int code = heavier_exit(exit_code_of(past_), totals.exit_code());
     if (code == kExitPassed) code = result.exit_code();
-    const std::string missed = gate_failures(account);
+    const std::string missed = gate_failures(totals);
     if (code == kExitPassed && !missed.empty()) code = kExitPoints;
     const Choice& choice = campaign_.choice;
-    const bool played_only_files = account.seeds == 0 && !past_.empty();
+    const bool played_only_files = totals.seeds == 0 && !past_.empty();
     const std::string untested = code == kExitPassed && !played_only_files
-                                     ? why_untested(account, *choice.subject, choice.profile)
+                                     ? why_untested(totals, *choice.subject, choice.profile)
                                      : std::string();
     if (!untested.empty()) code = kExitUnfinished;
     print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
-      if (account.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
-      for (const auto& [reason, count] : account.undecided_reasons)
+      if (totals.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
+      for (const auto& [reason, count] : totals.undecided_reasons)
         print_text("seed {} is undecided: {}\n", campaign_.seeds.first, reason);
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
-    if (code == kExitPassed && account.seeds > 1) print_success(account);
-    print_text("{}", summary_text(account, command_.detail));
+    if (code == kExitPassed && totals.seeds > 1) print_success(totals);
+    print_text("{}", summary_text(totals, command_.detail));
     print_text("{}", judges_off_line(*choice.subject, name_of(choice.profile)));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
     if (command_.gate_features && command_.detail == Detail::kWhole)
@@ -406,7 +406,7 @@ class Session {
     if (code == kExitPassed && overwrite_ == Overwrite::kAfterFailure)
       files.json = files.junit = "";
     std::string problem = publish(report_of(all), files);
-    if (problem.empty() && !command_.html.empty()) problem = draw_first(account.failures);
+    if (problem.empty() && !command_.html.empty()) problem = draw_first(totals.failures);
     return complain("run", problem, code);
   }
 

@@ -51,43 +51,43 @@ Json small_json(const std::optional<PlanSize>& size) {
           {"events", size->events}};
 }
 
-Json totals_json(const Summary& account) {
+Json totals_json(const Summary& totals) {
   const auto per_second = [&](std::uint64_t count) {
-    return ratio_of(static_cast<double>(count) * kNsPerSecond, account.real_ns);
+    return ratio_of(static_cast<double>(count) * kNsPerSecond, totals.real_ns);
   };
-  Json json = account;
+  Json json = totals;
   // The report has separate tables for faults and coverage points.
   json.erase("faults");
   json.erase("points");
   json.update(
-      {{"quarantined", account.quarantined},
-       {"simulated_seconds", static_cast<double>(account.simulated_ns) / kNsPerSecond},
-       {"real_seconds", static_cast<double>(account.real_ns) / kNsPerSecond},
-       {"simulated_per_real", ratio_of(static_cast<double>(account.simulated_ns), account.real_ns)},
-       {"seeds_per_second", per_second(account.seeds)},
-       {"events_per_second", per_second(account.events)}});
+      {{"quarantined", totals.quarantined},
+       {"simulated_seconds", static_cast<double>(totals.simulated_ns) / kNsPerSecond},
+       {"real_seconds", static_cast<double>(totals.real_ns) / kNsPerSecond},
+       {"simulated_per_real", ratio_of(static_cast<double>(totals.simulated_ns), totals.real_ns)},
+       {"seeds_per_second", per_second(totals.seeds)},
+       {"events_per_second", per_second(totals.events)}});
   return json;
 }
 
-Json faults_json(const Summary& account) {
+Json faults_json(const Summary& totals) {
   Json rows = Json::array();
-  for (const auto& [name, injected] : account.faults) {
+  for (const auto& [name, injected] : totals.faults) {
     rows.push_back({{"name", name},
                     {"injected", injected},
-                    {"over_budget", number_of(account.faults_over_budget, name)},
-                    {"without_target", number_of(account.faults_without_target, name)}});
+                    {"over_budget", number_of(totals.faults_over_budget, name)},
+                    {"without_target", number_of(totals.faults_without_target, name)}});
   }
   return rows;
 }
 
-Json points_json(const Summary& account) {
+Json points_json(const Summary& totals) {
   Json rows = Json::array();
-  if (account.points.empty()) return rows;
+  if (totals.points.empty()) return rows;
   for (const PointInfo& point : points()) {
     rows.push_back({{"name", point.name},
                     {"text", point.text},
                     {"rare", point.rare},
-                    {"reached", number_of(account.points, point.name)}});
+                    {"reached", number_of(totals.points, point.name)}});
   }
   return rows;
 }
@@ -103,7 +103,7 @@ Json steered_json(const Guide* guide) {
 Json json_of(const RunResult& result) {
   const RunCommand& command = result.command;
   const Campaign& campaign = command.campaign;
-  const Summary& account = result.seeds.account;
+  const Summary& totals = result.seeds.totals;
   return {{"schema", "holdfast-sim/run/1"},
           {"version", version()},
           {"core", hex16(source_hash(campaign.choice.subject->code_digest()))},
@@ -119,10 +119,10 @@ Json json_of(const RunResult& result) {
           {"jobs", campaign.jobs},
           {"interrupted", result.seeds.end == CampaignResult::End::kInterrupted},
           {"exit_code", result.exit_code},
-          {"fingerprint", hex16(account.fingerprint)},
-          {"totals", totals_json(account)},
-          {"faults", faults_json(account)},
-          {"points", points_json(account)},
+          {"fingerprint", hex16(totals.fingerprint)},
+          {"totals", totals_json(totals)},
+          {"faults", faults_json(totals)},
+          {"points", points_json(totals)},
           {"failures", Json::array()},
           {"past", Json::array()},
           {"quarantine_stale", result.stale}};
@@ -154,9 +154,9 @@ Incident incident_of(const SeedRecord& record,
 
 Rows rows_of(const RunResult& result) {
   const Campaign& campaign = result.command.campaign;
-  const Summary& account = result.seeds.account;
+  const Summary& totals = result.seeds.totals;
   std::string seeds = fmt::format("{} of {} from {}",
-                                  grouped(account.seeds),
+                                  grouped(totals.seeds),
                                   grouped(campaign.seeds.count),
                                   campaign.seeds.first);
   if (!campaign.seeds.commit.empty()) seeds += ", drawn from commit " + campaign.seeds.commit;
@@ -166,20 +166,20 @@ Rows rows_of(const RunResult& result) {
             {"seeds", std::move(seeds)},
             {"result",
              fmt::format("{} passed, {} failed ({} of them quarantined), {} undecided",
-                         grouped(account.passed),
-                         grouped(account.failed),
-                         grouped(account.quarantined),
-                         grouped(account.undecided))}};
+                         grouped(totals.passed),
+                         grouped(totals.failed),
+                         grouped(totals.quarantined),
+                         grouped(totals.undecided))}};
   if (const auto off = judges_off(*campaign.choice.subject, name_of(campaign.choice.profile));
       !off.empty())
     rows.emplace_back("judges that are off", fmt::format("{}", fmt::join(off, ", ")));
-  for (auto& row : call_rows(account))
+  for (auto& row : call_rows(totals))
     rows.push_back(std::move(row));
   if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());
   if (!result.past.empty()) rows.emplace_back("saved plan files", past_text(result.past));
-  rows.emplace_back("simulated time", seconds_text(account.simulated_ns));
-  rows.emplace_back("real time", seconds_text(account.real_ns));
-  rows.emplace_back("fingerprint", hex16(account.fingerprint));
+  rows.emplace_back("simulated time", seconds_text(totals.simulated_ns));
+  rows.emplace_back("real time", seconds_text(totals.real_ns));
+  rows.emplace_back("fingerprint", hex16(totals.fingerprint));
   return rows;
 }
 
@@ -192,18 +192,18 @@ Report report_of(const RunResult& result) {
                 .scenario = std::string(campaign.choice.scenario->name),
                 .profile = std::string(name_of(campaign.choice.profile)),
                 .exit_code = result.exit_code,
-                .real_ns = result.seeds.account.real_ns,
+                .real_ns = result.seeds.totals.real_ns,
                 .rows = rows_of(result),
                 .notes = {{.topic = "quarantine",
                            .title = "To remove from the quarantine",
                            .lines = result.stale}},
-                .unreached = suspect_points(result.seeds.account),
+                .unreached = suspect_points(result.seeds.totals),
                 .json = json_of(result)};
   if (result.exit_code == kExitPoints) {
     report.notes.push_back({.level = Notes::Level::kError,
                             .topic = "calls",
                             .title = "Tested too little",
-                            .lines = calls_without_success(result.seeds.account)});
+                            .lines = calls_without_success(result.seeds.totals)});
   }
   for (const PastRun& run : result.past) {
     const std::string who = "past capsule " + run.capsule.name;
@@ -223,7 +223,7 @@ Report report_of(const RunResult& result) {
     }
   }
   const std::string choice = line_of(campaign.choice);
-  for (const FailedSeed& failed : result.seeds.account.failures) {
+  for (const FailedSeed& failed : result.seeds.totals.failures) {
     const std::string replay = replay_line(failed, campaign.program, choice);
     Json json = record_json(failed.record, failed.quarantined, replay);
     json.update({{"seed", std::to_string(failed.seed)},

@@ -58,13 +58,13 @@ class LedgerLock {
   bool held_ = false;
 };
 
-std::string result_text(const Summary& account) {
-  if (account.failed == 0) {
-    return account.undecided == 0 ? "passed"
-                                  : fmt::format("passed ({} undecided)", account.undecided);
+std::string result_text(const Summary& totals) {
+  if (totals.failed == 0) {
+    return totals.undecided == 0 ? "passed"
+                                 : fmt::format("passed ({} undecided)", totals.undecided);
   }
   std::string text = "failed:";
-  for (const FailedSeed& failed : account.failures)
+  for (const FailedSeed& failed : totals.failures)
     text += fmt::format(" {} {}", exit_name(failed.record.exit_code()), failed.seed);
   return text;
 }
@@ -90,7 +90,7 @@ class Soak {
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
     // A failed write of the ledger does not stop the soak, because the next write may succeed.
     campaign_.keep = [this](const CampaignResult& result) {
-      problem_ = write_file(command_.ledger, after(result.account).format());
+      problem_ = write_file(command_.ledger, after(result.totals).format());
       return true;
     };
   }
@@ -113,29 +113,29 @@ class Soak {
     CampaignResult result = has_halves() ? play_halves() : play(campaign_);
     if (result.end == End::kInvalid) return complain("soak", result.problem);
     campaign_.keep(result);
-    const SoakTotal total = after(result.account).total(range_);
+    const SoakTotal total = after(result.totals).total(range_);
     if (first_half_) {
       print_text("{}\n", guide_.summary());
-      const std::uint64_t fingerprint = mix(first_half_->fingerprint, result.account.fingerprint);
-      result.account = *first_half_ += result.account;
-      result.account.fingerprint = fingerprint;
+      const std::uint64_t fingerprint = mix(first_half_->fingerprint, result.totals.fingerprint);
+      result.totals = *first_half_ += result.totals;
+      result.totals.fingerprint = fingerprint;
     }
     print_text("{}{}this source hash, {}, profile {}, in all: {}\n",
-               summary_text(result.account, Detail::kWhole),
+               summary_text(result.totals, Detail::kWhole),
                judges_off_line(*campaign_.choice.subject, range_.profile),
                range_.scenario,
                range_.profile,
                to_string(total));
     std::fflush(stdout);
     int code = result.exit_code();
-    if (code == kExitPassed && !gate(result.account)) code = kExitPoints;
+    if (code == kExitPassed && !gate(result.totals)) code = kExitPoints;
     const Choice& choice = campaign_.choice;
-    const std::string untested = why_untested(result.account, *choice.subject, choice.profile);
+    const std::string untested = why_untested(result.totals, *choice.subject, choice.profile);
     if (code == kExitPassed && !untested.empty()) {
       print_text("{}, which is a failure\n", untested);
       code = kExitUnfinished;
     }
-    if (const auto calls = calls_without_success(result.account);
+    if (const auto calls = calls_without_success(result.totals);
         code == kExitPassed && !calls.empty()) {
       print_text("{}", bulleted(calls, ""));
       code = kExitPoints;
@@ -161,48 +161,48 @@ class Soak {
     CampaignResult first = play(half);
     if (first.end != End::kAll && first.end != End::kBudget) return first;
     Campaign rest = campaign_;
-    rest.seeds.done += first.account.seeds;
+    rest.seeds.done += first.totals.seeds;
     if (rest.seeds.budget) {
-      const auto spent = static_cast<std::int64_t>(first.account.real_ns);
+      const auto spent = static_cast<std::int64_t>(first.totals.real_ns);
       rest.seeds.budget = *rest.seeds.budget - Duration::nanoseconds(spent);
       if (*rest.seeds.budget <= Duration()) return first;
     }
-    const Targets missed = points_to_reach(first.account.points, *campaign_.choice.scenario);
-    if (missed.empty() || first.account.seeds < Guide::kLearning) return play(rest, first.account);
+    const Targets missed = points_to_reach(first.totals.points, *campaign_.choice.scenario);
+    if (missed.empty() || first.totals.seeds < Guide::kLearning) return play(rest, first.totals);
 
     campaign_.keep(first);
-    before_ = after(first.account);
-    range_.first += first.account.seeds;
+    before_ = after(first.totals);
+    range_.first += first.totals.seeds;
     range_.among = Guide::kAmong;
     guide_.set({.targets = missed, .once = true});
     rest.guide = &guide_;
-    rest.failures_max -= first.account.failed;
-    first_half_ = std::move(first.account);
+    rest.failures_max -= first.totals.failed;
+    first_half_ = std::move(first.totals);
     return play(rest);
   }
 
   // Returns false if a soak with enough seeds has missed a coverage point that the scenario must
   // reach, which means that the scenario is too weak.
-  bool gate(const Summary& account) const {
+  bool gate(const Summary& totals) const {
     const scenarios::Scenario& scenario = *campaign_.choice.scenario;
-    if (account.seeds < seeds_to_reach(scenario)) return true;
-    const std::string missed = missed_points(account.points, scenario);
+    if (totals.seeds < seeds_to_reach(scenario)) return true;
+    const std::string missed = missed_points(totals.points, scenario);
     if (missed.empty()) return true;
     print_text("coverage points that {} seeds did not reach, rare ones included:\n{}",
-               grouped(account.seeds),
+               grouped(totals.seeds),
                missed);
     return false;
   }
 
-  Ledger after(const Summary& account) const {
+  Ledger after(const Summary& totals) const {
     Ledger ledger = before_;
-    if (account.seeds == 0) return ledger;
+    if (totals.seeds == 0) return ledger;
     SoakRange range = range_;
-    range.seeds = account.seeds;
-    range.events = account.events;
-    range.simulated_s = account.simulated_ns / 1'000'000'000;
-    range.result = result_text(account);
-    ledger.add(range, account.faults);
+    range.seeds = totals.seeds;
+    range.events = totals.events;
+    range.simulated_s = totals.simulated_ns / 1'000'000'000;
+    range.result = result_text(totals);
+    ledger.add(range, totals.faults);
     return ledger;
   }
 

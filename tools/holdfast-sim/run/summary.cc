@@ -197,75 +197,75 @@ Json counts_json(const Counts& counts) {
 
 // An undecided seed tests little, and a bug can be what makes it undecided.  A few such seeds are
 // normal, and so is a greater share with a user's code or with faults beyond the budget.
-std::string why_untested(const Summary& account,
+std::string why_untested(const Summary& totals,
                          const scenarios::Subject& subject,
                          sim::Profile profile) {
-  if (account.seeds == 0) return "no seed was played";
+  if (totals.seeds == 0) return "no seed was played";
   const bool are_rare =
       subject.kind() == scenarios::Subject::Kind::kLog && profile == sim::Profile::kDefault;
-  const std::uint64_t allowed = 3 + account.seeds / (are_rare ? 50 : 2);
-  const bool never_ends = !subject.runs_log() && account.undecided == account.seeds;
-  if (account.undecided <= allowed && !never_ends) return "";
-  return fmt::format("{} of {} seeds are undecided", account.undecided, account.seeds);
+  const std::uint64_t allowed = 3 + totals.seeds / (are_rare ? 50 : 2);
+  const bool never_ends = !subject.runs_log() && totals.undecided == totals.seeds;
+  if (totals.undecided <= allowed && !never_ends) return "";
+  return fmt::format("{} of {} seeds are undecided", totals.undecided, totals.seeds);
 }
 
-std::vector<std::string> calls_without_success(const Summary& account) {
+std::vector<std::string> calls_without_success(const Summary& totals) {
   constexpr std::uint64_t kSeedsMin = 20;
   std::vector<std::string> messages;
-  for (const scenarios::CallCount& count : account.calls) {
-    if (count.ok != 0 || account.seeds < kSeedsMin) continue;
+  for (const scenarios::CallCount& count : totals.calls) {
+    if (count.ok != 0 || totals.seeds < kSeedsMin) continue;
     messages.push_back(fmt::format(
         "the call '{}' never succeeded in {} seeds, so it is untested; {}",
         count.name,
-        account.seeds,
+        totals.seeds,
         count.failed + count.unknown == 0
             ? "no client made it, so use longer runs or more seeds"
             : "see why with `replay SEED --trace`, and give it the outcome kOk when it works"));
   }
-  for (const scenarios::ObservationCount& count : account.observations) {
-    if (!count.is_required || count.times != 0 || account.seeds < kSeedsMin) continue;
+  for (const scenarios::ObservationCount& count : totals.observations) {
+    if (!count.is_required || count.times != 0 || totals.seeds < kSeedsMin) continue;
     messages.push_back(fmt::format(
         "no node reported {} in {} seeds, so they tested too little; see what happens with "
         "`replay SEED --trace`, and check that `timeout` is the longest timeout of your code",
         count.name,
-        account.seeds));
+        totals.seeds));
   }
   return messages;
 }
 
-void to_json(Json& json, const Summary& account) {
+void to_json(Json& json, const Summary& totals) {
   json = Json::object();
   for (const NumberField& field : kNumbers)
-    json[field.name] = account.*field.member;
-  json["digest"] = hex16(account.digest);
+    json[field.name] = totals.*field.member;
+  json["digest"] = hex16(totals.digest);
   for (const TableField& field : kTables)
-    json[field.name] = counts_json(account.*field.member);
-  for (const auto& [name, ok, failed, unknown] : account.calls)
+    json[field.name] = counts_json(totals.*field.member);
+  for (const auto& [name, ok, failed, unknown] : totals.calls)
     json["calls"].push_back({{"name", name}, {"ok", ok}, {"failed", failed}, {"unknown", unknown}});
-  for (const auto& [name, times, runs, is_required] : account.observations) {
+  for (const auto& [name, times, runs, is_required] : totals.observations) {
     json["observations"].push_back(
         {{"name", name}, {"times", times}, {"seeds", runs}, {"required", is_required}});
   }
 }
 
-void from_json(const Json& json, Summary& account) {
+void from_json(const Json& json, Summary& totals) {
   for (const NumberField& field : kNumbers)
-    json.at(field.name).get_to(account.*field.member);
-  account.digest = number_from(json.at("digest"), 16);
+    json.at(field.name).get_to(totals.*field.member);
+  totals.digest = number_from(json.at("digest"), 16);
   for (const TableField& field : kTables)
     for (const auto& [name, count] : json.at(field.name).items())
-      (account.*field.member).emplace_back(name, count.get<std::uint64_t>());
+      (totals.*field.member).emplace_back(name, count.get<std::uint64_t>());
   for (const Json& row : json.value("calls", Json::array())) {
-    account.calls.push_back({.name = row.at("name").get<std::string>(),
-                             .ok = row.at("ok").get<std::uint64_t>(),
-                             .failed = row.at("failed").get<std::uint64_t>(),
-                             .unknown = row.at("unknown").get<std::uint64_t>()});
+    totals.calls.push_back({.name = row.at("name").get<std::string>(),
+                            .ok = row.at("ok").get<std::uint64_t>(),
+                            .failed = row.at("failed").get<std::uint64_t>(),
+                            .unknown = row.at("unknown").get<std::uint64_t>()});
   }
   for (const Json& row : json.value("observations", Json::array())) {
-    account.observations.push_back({.name = row.at("name").get<std::string>(),
-                                    .times = row.at("times").get<std::uint64_t>(),
-                                    .runs = row.at("seeds").get<std::uint64_t>(),
-                                    .is_required = row.at("required").get<bool>()});
+    totals.observations.push_back({.name = row.at("name").get<std::string>(),
+                                   .times = row.at("times").get<std::uint64_t>(),
+                                   .runs = row.at("seeds").get<std::uint64_t>(),
+                                   .is_required = row.at("required").get<bool>()});
   }
 }
 

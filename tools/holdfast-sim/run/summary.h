@@ -142,19 +142,19 @@ struct Summary {
 
 // Returns why the seeds have tested too little to pass (there are none, or too many are undecided),
 // or an empty string.
-std::string why_untested(const Summary& account,
+std::string why_untested(const Summary& totals,
                          const scenarios::Subject& subject,
                          sim::Profile profile);
 
 // Returns one message for each kind of call that never succeeded, and for each required
 // observation that never occurred.  A few seeds may miss these by chance, so the result is empty
 // for fewer than 20 seeds.
-std::vector<std::string> calls_without_success(const Summary& account);
+std::vector<std::string> calls_without_success(const Summary& totals);
 
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
 // nlohmann::json's exceptions if a field is missing or has the wrong type.
-void to_json(nlohmann::ordered_json& json, const Summary& account);
-void from_json(const nlohmann::ordered_json& json, Summary& account);
+void to_json(nlohmann::ordered_json& json, const Summary& totals);
+void from_json(const nlohmann::ordered_json& json, Summary& totals);
 
 nlohmann::ordered_json counts_json(const Counts& counts);
 

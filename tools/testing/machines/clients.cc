@@ -32,7 +32,7 @@ void Clients::ask(const scenarios::Operation& operation) {
   const auto kind = std::ranges::find(definition_.calls, operation.call, &CallKind::name);
   HOLDFAST_REQUIRE(kind != definition_.calls.end(), operation.call);
   const bool shares_client = kind->role == Role::kWrite && !definition_.has_client_for_each_write;
-  waiting_.push_back(&wishes_.emplace_back(
+  waiting_.push_back(&pending_calls_.emplace_back(
       PendingCall{.kind = &*kind,
                   .key = operation.key,
                   .first_member = operation.node,
@@ -73,7 +73,7 @@ void Clients::release_client(const PendingCall& wish) {
   const bool may_repeat = std::ranges::count(definition_.without, Faults::kNetwork) == 0;
   if (may_repeat && (wish.arg & kRepeatsOldWrite) != 0 && !writer.writes.empty()) {
     const std::size_t old = wish.arg / (2 * kRepeatsOldWrite) % writer.writes.size();
-    PendingCall& copy = wishes_.emplace_back(*writer.writes[old]);
+    PendingCall& copy = pending_calls_.emplace_back(*writer.writes[old]);
     copy.is_late_copy = true;
     copy.attempts_left = 1;
     repeat(copy);
@@ -92,7 +92,7 @@ void Clients::ask_last(const CallKind& kind,
                        const std::string& key,
                        NodeId member,
                        std::function<void(const Call&)> done) {
-  send(wishes_.emplace_back(
+  send(pending_calls_.emplace_back(
       PendingCall{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
 }
 
@@ -219,7 +219,7 @@ void Clients::end(Attempt& attempt) {
 }
 
 void Clients::on_death(NodeId member) {
-  for (PendingCall& wish : wishes_)
+  for (PendingCall& wish : pending_calls_)
     if (wish.sent_to == member) finish(wish);
   for (Attempt& attempt : attempts_) {
     if (attempt.is_over || attempt.call.member != member) continue;

@@ -130,7 +130,7 @@ class Clients {
   Story& story_;
   const MachineOf machine_of_;
   // These are deques because fibers and scheduled events hold references to their elements.
-  std::deque<PendingCall> wishes_;
+  std::deque<PendingCall> pending_calls_;
   std::deque<Attempt> attempts_;
   std::deque<PendingCall*> waiting_;
   std::size_t in_progress_ = 0;

@@ -102,7 +102,7 @@ Result explain(const tools::Choice& choice, const SeedRecord& record) {
 
 struct Tally {
   std::optional<SeedRecord> failed;
-  tools::Summary account;
+  tools::Summary totals;
   std::string why_undecided;
 };
 
@@ -120,12 +120,12 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
   while (!pool.over() && !tally.failed) {
     auto record = pool.next(Duration::milliseconds(100));
     if (!record) continue;
-    ++tally.account.seeds;
-    tally.account.add(record->calls);
+    ++tally.totals.seeds;
+    tally.totals.add(record->calls);
     if (record->failed()) {
       tally.failed = std::move(record);
     } else if (record->figures.outcome == RunOutcome::kUndecided) {
-      ++tally.account.undecided;
+      ++tally.totals.undecided;
       tally.why_undecided = record->note;
     }
   }
@@ -134,17 +134,15 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
 
 // Returns the result for a range of seeds in which no seed has failed.
 Result sum_up(const Tally& tally) {
-  const tools::Summary& account = tally.account;
-  const std::vector<std::string> untested = calls_without_success(account);
-  std::string text = fmt::format("{} seeds passed\n", account.seeds - account.undecided);
-  if (account.undecided != 0) {
-    text += fmt::format("{} of {} seeds are undecided: {}\n",
-                        account.undecided,
-                        account.seeds,
-                        tally.why_undecided);
+  const tools::Summary& totals = tally.totals;
+  const std::vector<std::string> untested = calls_without_success(totals);
+  std::string text = fmt::format("{} seeds passed\n", totals.seeds - totals.undecided);
+  if (totals.undecided != 0) {
+    text += fmt::format(
+        "{} of {} seeds are undecided: {}\n", totals.undecided, totals.seeds, tally.why_undecided);
   }
-  text += tools::to_text(call_rows(account)) + tools::bulleted(untested, "");
-  return {.passed = account.undecided * 2 <= account.seeds && untested.empty(),
+  text += tools::to_text(call_rows(totals)) + tools::bulleted(untested, "");
+  return {.passed = totals.undecided * 2 <= totals.seeds && untested.empty(),
           .text = tools::printable(text)};
 }
 

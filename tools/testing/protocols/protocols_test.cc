@@ -72,9 +72,9 @@ Protocol counter(const Counter::Deed& deed = idle, bool honest = true) {
 
 std::optional<Violation> first_violation(const Protocol& protocol, std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const RunSummary account = play({protocol}, draw_plan(protocol, seed), Telling::kNothing);
-    EXPECT_FALSE(account.undecided);
-    if (account.violation) return account.violation;
+    const RunSummary summary = play({protocol}, draw_plan(protocol, seed), Telling::kNothing);
+    EXPECT_FALSE(summary.undecided);
+    if (summary.violation) return summary.violation;
   }
   return std::nullopt;
 }

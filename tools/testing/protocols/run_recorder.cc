@@ -234,9 +234,9 @@ std::string to_text(const StoryLine& line) {
   return text.erase(text.find_last_not_of(' ') + 1);
 }
 
-std::vector<std::string> story_lines(const RunSummary& account, bool whole) {
+std::vector<std::string> story_lines(const RunSummary& summary, bool whole) {
   std::vector<std::string> lines;
-  for (const StoryLine& line : account.story) {
+  for (const StoryLine& line : summary.story) {
     const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail);
     if (whole || frame == nullptr || frame->moment != sim::FrameMoment::kSent)
       lines.push_back(to_text(line));

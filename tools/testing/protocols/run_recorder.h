@@ -173,6 +173,6 @@ std::string to_text(const StoryLine& line);
 
 // Formats the timeline, one line per entry, with the same columns as the trace of the command
 // `replay`.  If `whole` is true, the sending of each frame is listed too.
-std::vector<std::string> story_lines(const RunSummary& account, bool whole);
+std::vector<std::string> story_lines(const RunSummary& summary, bool whole);
 
 }  // namespace holdfast::testing::user

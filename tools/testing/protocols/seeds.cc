@@ -200,20 +200,20 @@ class Run final : private sim::NodeFactory {
     world_.boot_all();
     run_until([&] { return is_over_ || run_recorder_.breached(); });
     if (hooks_.until_event == 0 && !is_over_) run_recorder_.check_calls();
-    RunSummary account = run_recorder_.take();
-    account.fingerprint = world_.fingerprint();
-    account.simulated = world_.now() - Instant();
-    account.counters = world_.counters();
-    account.calls = callers_.counts();
-    account.requests = run_recorder_.history().size();
+    RunSummary summary = run_recorder_.take();
+    summary.fingerprint = world_.fingerprint();
+    summary.simulated = world_.now() - Instant();
+    summary.counters = world_.counters();
+    summary.calls = callers_.counts();
+    summary.requests = run_recorder_.history().size();
     for (const auto& [name, count] : requests_) {
-      account.requests += static_cast<std::uint64_t>(count);
-      std::uint64_t& reported = account.reported[name];
+      summary.requests += static_cast<std::uint64_t>(count);
+      std::uint64_t& reported = summary.reported[name];
       reported -= std::min(reported, static_cast<std::uint64_t>(count));
     }
-    account.undecided = (account.undecided || !is_over_) && !account.violation;
-    if (account.violation) account.note = account.violation->at_end ? progress_notes() : "";
-    return account;
+    summary.undecided = (summary.undecided || !is_over_) && !summary.violation;
+    if (summary.violation) summary.note = summary.violation->at_end ? progress_notes() : "";
+    return summary;
   }
 
  private:

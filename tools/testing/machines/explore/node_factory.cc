@@ -374,8 +374,8 @@ class NodeFactory::Member final : public explore::Actor,
     const StateName name =
         chained(object_name(), {.high = instance.member.value, .low = instance.coordinates});
     if (std::exchange(told_instance_, name) == name) return;
-    if (!node_factory_.specimens_.contains(name))
-      node_factory_.specimens_.emplace(name, InstanceReplay{life_, image_, steps_, instance});
+    if (!node_factory_.replays_.contains(name))
+      node_factory_.replays_.emplace(name, InstanceReplay{life_, image_, steps_, instance});
     port_gate_.record(EventKind::kNoted,
                       {static_cast<std::uint64_t>(Report::kInstance), name.high, name.low},
                       {});
@@ -530,7 +530,7 @@ std::unique_ptr<explore::Actor> NodeFactory::boot(explore::Node node,
 }
 
 const testing::Instance& NodeFactory::instance(const StateName& name) const {
-  InstanceReplay& specimen = specimens_.at(name);
+  InstanceReplay& specimen = replays_.at(name);
   if (specimen.alive) return specimen.instance;
   const explore::Node node = specimen.instance.member.value - 1u;
   specimen.alive = std::make_unique<explore::NodeProcess>(

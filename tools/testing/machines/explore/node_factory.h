@@ -92,7 +92,7 @@ class NodeFactory final : public explore::NodeFactory {
   const Setup& setup_;
   const bool narrates_;
   mutable StackPool stacks_;
-  mutable std::map<StateName, InstanceReplay> specimens_;
+  mutable std::map<StateName, InstanceReplay> replays_;
   mutable const Member* last_booted_ = nullptr;
   // The description of the disk job that a crash interrupted, keyed by the disk image that the
   // crash left.

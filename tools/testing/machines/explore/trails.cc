@@ -60,7 +60,7 @@ void Trails::end_turn() {
   const std::shared_ptr<Trail> last = std::exchange(running_, nullptr);
   if (!last) return;
   const std::shared_ptr<FiberState> fiber = last->fiber.lock();
-  if (fiber && fiber->turn_in_vain) {
+  if (fiber && fiber->resumed_only_to_wait) {
     last->name = before_;
     return;
   }

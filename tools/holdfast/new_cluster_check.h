@@ -35,6 +35,6 @@ std::vector<OtherMember> ask_others(const real::Config& config, const real::Clie
 // data), because the cluster has then been in use.  If some member does not answer, the operator
 // must confirm with `never_started` that this member has never run.  Returns nullopt if the member
 // may be created.  Otherwise prints the reason and returns the exit code.
-std::optional<int> refuse_to_make(const real::Config& config, bool never_started);
+std::optional<int> refuse_if_cluster_in_use(const real::Config& config, bool never_started);
 
 }  // namespace holdfast::tools

@@ -1,4 +1,4 @@
-#include "tools/holdfast/others.h"
+#include "tools/holdfast/new_cluster_check.h"
 
 #include <string>
 
@@ -27,7 +27,7 @@ std::vector<OtherMember> ask_others(const real::Config& config,
   return others;
 }
 
-std::optional<int> refuse_to_make(const real::Config& config, bool never_started) {
+std::optional<int> refuse_if_cluster_in_use(const real::Config& config, bool never_started) {
   const auto client = config.client_options();
   if (!client) return complain("tls: " + client.error(), ExitCode::kUsage);
   std::string silent;
