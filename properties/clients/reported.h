@@ -24,7 +24,7 @@ inline constexpr PropertyInfo kReports{
     .statement =
         "a gRPC call that succeeds has returned all that was asked for; the status and the report "
         "on retention agree with the log; limits remove what they must",
-    .reference = "real/service/grpc/holdfast.proto; docs/operate/retention.md",
+    .reference = "real/endpoints/grpc/holdfast.proto; docs/operate/retention.md",
 };
 
 // The checks are in scenarios/backups/.  They do not see the files of backups and rescues.  The

@@ -2,7 +2,7 @@
 
 // The decisions of `holdfast backup`: which member is read, which positions and settings the backup
 // gets, and when it begins again.  It keeps retention from deleting what it has yet to copy
-// (protocol/service/backup_pins.h).  The caller writes the file.
+// (protocol/server/backup_pins.h).  The caller writes the file.
 
 #include <cstdint>
 #include <functional>

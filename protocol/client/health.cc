@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "protocol/link/units.h"
 #include "protocol/model/quorum.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::protocol_client {
 namespace {

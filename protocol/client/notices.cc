@@ -5,7 +5,7 @@
 #include <map>
 
 #include "protocol/client/health.h"
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::protocol_client {
 namespace {

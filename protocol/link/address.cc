@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 namespace holdfast::protocol_link {
 namespace {

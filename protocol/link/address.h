@@ -8,7 +8,7 @@
 
 #include <tl/expected.hpp>
 
-#include "protocol/link/namespaces.h"
+#include "protocol/env/namespaces.h"
 
 namespace holdfast::protocol_link {
 

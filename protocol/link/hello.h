@@ -12,9 +12,8 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/env/namespaces.h"
 #include "protocol/env/node_id.h"
-
-#include "protocol/link/namespaces.h"
 
 namespace holdfast::protocol_link {
 

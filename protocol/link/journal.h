@@ -11,9 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/namespaces.h"
 #include "protocol/env/time.h"
-
-#include "protocol/link/namespaces.h"
 
 namespace holdfast::protocol_link {
 

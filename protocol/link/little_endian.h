@@ -8,8 +8,7 @@
 #include <string_view>
 
 #include "protocol/env/check.h"
-
-#include "protocol/link/namespaces.h"
+#include "protocol/env/namespaces.h"
 
 namespace holdfast::protocol_link {
 

@@ -7,9 +7,8 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/env/namespaces.h"
 #include "protocol/env/time.h"
-
-#include "protocol/link/namespaces.h"
 
 namespace holdfast::protocol_link {
 

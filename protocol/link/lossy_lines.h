@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "protocol/link/namespaces.h"
+#include "protocol/env/namespaces.h"
 
 namespace holdfast::protocol_link {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "protocol/link/namespaces.h"
+#include "protocol/env/namespaces.h"
 
 namespace holdfast::protocol_link {
 

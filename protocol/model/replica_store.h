@@ -54,7 +54,7 @@ inline Position garbage_bound(const Begin& begin) {
 }
 
 // Collects the positions at which an election may have replaced an append by a NOP.  The stamps of
-// later entries may include the bytes of that append (protocol/service/stamp_search.h).
+// later entries may include the bytes of that append (protocol/server/stamp_search.h).
 struct FilledPositions {
   IntervalSet positions;
   // A coordinator follows each member list with a NOP under the same ballot, which replaces

@@ -1,24 +1,5 @@
-# What a member does for its clients, in production and in the simulator.
-holdfast_layer(service
-  HEADERS address_guard.h admission.h append_batcher.h backup_pins.h ballast_keeper.h client_connection.h client_connections.h
-    clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
-    quorum_clock.h request_handler.h restore/restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
-    wanted_members.h wanted_retention.h pages/page_budget.h
-    replicated/records.h replicated/replicator.h replicated/service_class.h replicated/service_state.h
-    replicated/service_worker.h replicated/sessions.h replicated/snapshot_streams.h replicated/spool.h
-  SOURCES
-    # Requests.
-    admission.cc append_batcher.cc clock_readings.cc dispatcher.cc leadership.cc request_handler.cc
-    service_requests.cc stamp_search.cc waiting_reads.cc
-    # The server and its connections.
-    NEXT_UNIT address_guard.cc client_connection.cc client_connections.cc forwarder.cc quorum_clock.cc
-    retention_keeper.cc server.cc shutdown.cc pages/page_budget.cc
-    # Users' services, the disk, and operators' changes.
-    NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
-    wanted_retention.cc replicated/records.cc replicated/replicator.cc replicated/replicator_lead.cc
-    replicated/replicator_watch.cc replicated/service_state.cc replicated/sessions.cc replicated/spool.cc
+# Runs a user's service, a plain class, on the log: commands, sessions and snapshots.
+holdfast_layer(replicator
+  HEADERS records.h replicator.h service_class.h service_state.h service_worker.h sessions.h snapshot_streams.h spool.h
+  SOURCES records.cc replicator.cc replicator_lead.cc replicator_watch.cc service_state.cc sessions.cc spool.cc
   DEPS protocol calls link)
-
-holdfast_rest_is_for_developers()
-
-add_subdirectory(tests)

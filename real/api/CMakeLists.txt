@@ -5,9 +5,9 @@
 # Our sources include each other by paths from the root, such as "protocol/model/types.h", which a program may have as
 # well.  So others get copies, all below holdfast/, that include each other by where they lie (StageHeaders.cmake).
 set(HOLDFAST_API ${PROJECT_BINARY_DIR}/api)
-set(client_layers env model link calls real_wire real_calls)
-set(member_layers fiber codec replica paxos recovery members protocol store_files storage service real_trace real_ports
-  real_config real_disk real_record real_member)
+set(client_layers env model text link calls real_wire real_calls)
+set(member_layers fiber codec replica paxos recovery members protocol store_files storage replicator service real_trace
+  real_ports real_config real_disk real_record real_member)
 # What release 0.1 had besides.
 set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
@@ -44,13 +44,14 @@ function(holdfast_stage)
   set(script ${PROJECT_SOURCE_DIR}/tools/cmake/StageHeaders.cmake)
   set(moved ${PROJECT_SOURCE_DIR}/real/api/moved_headers.txt)
   set(renamed ${PROJECT_SOURCE_DIR}/real/api/renamed.txt)
+  set(released ${PROJECT_SOURCE_DIR}/real/api/released_headers.txt)
   add_custom_command(
     OUTPUT ${HOLDFAST_API}/staged
     BYPRODUCTS ${copies}
     COMMAND ${CMAKE_COMMAND} -D FROM=${PROJECT_SOURCE_DIR} -D TO=${HOLDFAST_API}/include -D LIST=${HOLDFAST_API}/headers.txt
-            -D MOVED=${moved} -D RENAMED=${renamed} ${ARG_OPTIONS} -P ${script}
+            -D MOVED=${moved} -D RENAMED=${renamed} -D RELEASED=${released} ${ARG_OPTIONS} -P ${script}
     COMMAND ${CMAKE_COMMAND} -E touch ${HOLDFAST_API}/staged
-    DEPENDS ${headers} ${script} ${moved} ${renamed} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake
+    DEPENDS ${headers} ${script} ${moved} ${renamed} ${released} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake
             ${HOLDFAST_API}/headers.txt
     VERBATIM
     COMMENT "Copying the headers of holdfast")
@@ -106,7 +107,7 @@ foreach(layer ${client_layers} ${member_layers} ${rest_layers})
   endif()
 endforeach()
 if(HOLDFAST_DAEMON)
-  # Installed, with a header at each path that release 0.1 had, for programs that name its folder by hand.
+  # Installed, with a header at each path that a release had, for programs that name its folder by hand.
   holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers} OPTIONS -D OLD_PATHS=ON)
   add_custom_target(holdfast_api_headers ALL DEPENDS ${HOLDFAST_API}/staged)
 else()

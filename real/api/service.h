@@ -5,7 +5,7 @@
 //
 //   int main(int argc, char** argv) { return holdfast::serve<Ledger>(argc, argv); }
 
-#include "protocol/service/replicated/service_class.h"
+#include "protocol/service/service_class.h"
 
 namespace holdfast {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "protocol/model/access_codec.h"
-#include "protocol/service/replicated/records.h"
-#include "protocol/service/restore/restore.h"
-#include "protocol/service/wanted_retention.h"
+#include "protocol/server/restore/restore.h"
+#include "protocol/server/wanted_retention.h"
+#include "protocol/service/records.h"
 
 #include "real/backup/backup.pb.h"
 #include "real/backup/record_file.h"

@@ -128,7 +128,7 @@ BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
 // Returns the retention limits and holds with which a cluster restored from this backup starts; see
-// retention_after_restore() in protocol/service/restore/restore.h.
+// retention_after_restore() in protocol/server/restore/restore.h.
 Retention restored_retention(const BackupHead& head);
 
 // Checks that `config` has a cluster id that belongs to this backup (BackupSurvey).  If not, fails

@@ -6,9 +6,9 @@
 #include "protocol/env/check.h"
 
 #include "protocol/client/codec.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
 #include "protocol/model/replica_store.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "real/client/config_reader.h"
 #include "real/client/toml.h"

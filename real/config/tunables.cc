@@ -2,7 +2,7 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::real {
 namespace {

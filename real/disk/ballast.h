@@ -7,11 +7,11 @@
 #include <string>
 
 #include "protocol/link/journal.h"
-#include "protocol/service/ballast_keeper.h"
+#include "protocol/server/ballast_keeper.h"
 
 namespace holdfast::real {
 
-// The real file system's version of BallastKeeper (protocol/service/ballast_keeper.h), the class
+// The real file system's version of BallastKeeper (protocol/server/ballast_keeper.h), the class
 // that creates and deletes the ballast.
 class Ballast : public BallastKeeper {
  public:

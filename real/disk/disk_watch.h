@@ -5,7 +5,7 @@
 #include <string>
 
 #include "protocol/client/health.h"
-#include "protocol/service/disk_gauge.h"
+#include "protocol/server/disk_gauge.h"
 
 #include "real/ports/event_loop.h"
 

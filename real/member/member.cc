@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "protocol/model/events.h"
-#include "protocol/service/follow_members.h"
+#include "protocol/server/follow_members.h"
 
 #include "real/config/descriptors.h"
 #include "real/member/event_text.h"

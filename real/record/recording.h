@@ -20,7 +20,7 @@
 
 #include "protocol/link/journal.h"
 #include "protocol/model/replica_store.h"
-#include "protocol/service/request_handler.h"
+#include "protocol/server/request_handler.h"
 
 #include "real/config/config.h"
 

@@ -13,7 +13,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/model/events.h"
 #include "protocol/node.h"
-#include "protocol/service/request_handler.h"
+#include "protocol/server/request_handler.h"
 
 #include "real/config/config.h"
 #include "real/record/recorded_calls.h"

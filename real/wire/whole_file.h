@@ -14,7 +14,7 @@
 #include <tl/expected.hpp>
 #include <unistd.h>
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::real {
 

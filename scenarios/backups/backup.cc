@@ -4,7 +4,7 @@
 #include <limits>
 #include <memory>
 
-#include "protocol/service/restore/restore.h"
+#include "protocol/server/restore/restore.h"
 
 #include "sim/plan/keyed_random.h"
 #include "storage/memory_store.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-// The gRPC address of a simulated member.  It runs the calls of protocol/service/rpc, and replaces
+// The gRPC address of a simulated member.  It runs the calls of protocol/server/rpc, and replaces
 // gRPC itself: the two ends of a call share an RpcExchange, which messages reach after a delay.
 
 #include <memory>
@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/service/rpc/append_stream_call.h"
-#include "protocol/service/rpc/read_call.h"
+#include "protocol/server/rpc/append_stream_call.h"
+#include "protocol/server/rpc/read_call.h"
 
 #include "scenarios/cluster/certificates.h"
 

@@ -5,7 +5,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
 #include "protocol/model/events.h"
-#include "protocol/service/follow_members.h"
+#include "protocol/server/follow_members.h"
 
 #include "scenarios/cluster/certificates.h"
 #include "scenarios/cluster/member_dial.h"

@@ -16,8 +16,8 @@
 #include "protocol/link/lossy_lines.h"
 #include "protocol/link/mesh.h"
 #include "protocol/node.h"
-#include "protocol/service/client_connections.h"
-#include "protocol/service/server.h"
+#include "protocol/server/client_connections.h"
+#include "protocol/server/server.h"
 
 #include "sim/network/step_loop.h"
 #include "sim/network/streams.h"

@@ -24,7 +24,7 @@ enum class StoreKind : std::uint8_t {
 };
 
 // Settings for runs in which the members serve simulated clients with the production code in
-// protocol/service.
+// protocol/server.
 struct ClientSettings {
   // If 1, the run has clients.  They all run on the last node, which is then not a member.
   std::int64_t on = 0;
@@ -56,7 +56,7 @@ struct ClientSettings {
   Duration bound = Duration::seconds(3);
 
   // For the test of a user's service: the fields of ReplicatorSettings
-  // (protocol/service/replicated/replicator.h).  0 leaves the value of production.
+  // (protocol/service/replicator.h).  0 leaves the value of production.
   std::int64_t snapshot_after_bytes = 0;
   std::int64_t piece_bytes = 0;
   std::int64_t spool_memory_bytes = 0;

@@ -15,7 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/node.h"
-#include "protocol/service/follow_members.h"
+#include "protocol/server/follow_members.h"
 
 #include "sim/network/step_loop.h"
 #include "sim/plan/keyed_random.h"

@@ -17,7 +17,7 @@ install(FILES ${manual}/_holdfast ${manual}/_holdfastd ${manual}/_holdfast-sim
 install(FILES ${manual}/holdfast.fish ${manual}/holdfastd.fish ${manual}/holdfast-sim.fish
         DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT holdfast)
 set(documents ${PROJECT_SOURCE_DIR}/docs)
-set(proto ${PROJECT_SOURCE_DIR}/real/service/grpc/holdfast.proto)
+set(proto ${PROJECT_SOURCE_DIR}/real/endpoints/grpc/holdfast.proto)
 install(DIRECTORY ${documents}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)

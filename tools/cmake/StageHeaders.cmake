@@ -1,5 +1,5 @@
-# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> -D RENAMED=<file> [-D OLD_PATHS=ON]
-#       -P StageHeaders.cmake
+# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> -D RENAMED=<file> -D RELEASED=<file>
+#       [-D OLD_PATHS=ON] -P StageHeaders.cmake
 #
 # Copies the headers that the file lists (paths from the root, a list of CMake's) so that programs of others can include
 # them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
@@ -10,7 +10,8 @@
 #
 # RENAMED lists aliases that are added to the copies (real/api/renamed.txt).
 #
-# OLD_PATHS: holdfast/PATH leads to holdfast/detail/PATH, and where a header has moved, so does holdfast/OLD.
+# OLD_PATHS: holdfast/OLD leads there as well, and holdfast/PATH leads to holdfast/detail/PATH for each path in RELEASED
+# (real/api/released_headers.txt).  A newer header gets no such path.  A released path that leads nowhere is an error.
 cmake_minimum_required(VERSION 3.25)
 file(READ ${LIST} headers)
 
@@ -43,6 +44,7 @@ foreach(move IN LISTS moves)
   endif()
 endforeach()
 
+file(STRINGS ${RELEASED} released REGEX "^[^#]")
 file(STRINGS ${RENAMED} aliases REGEX "^[^#]")
 foreach(alias IN LISTS aliases)
   string(REGEX MATCH "^(.+): (.+): (([a-z]?).+ = .+)$" _ "${alias}")
@@ -83,7 +85,10 @@ foreach(header IN LISTS headers)
       list(APPEND written holdfast/detail/${old_path})
     endforeach()
     if(OLD_PATHS)
-      foreach(old_path ${header} ${old_paths_of_${header}})
+      if(header IN_LIST released)
+        list(APPEND old_paths_of_${header} ${header})
+      endif()
+      foreach(old_path IN LISTS old_paths_of_${header})
         lead(holdfast/${old_path} ${copy})
         list(APPEND written holdfast/${old_path})
       endforeach()
@@ -91,6 +96,12 @@ foreach(header IN LISTS headers)
   endif()
   write(${copy} "${content}${aliases_of_${header}}")
   list(APPEND written ${copy})
+endforeach()
+
+foreach(path IN LISTS released)
+  if(OLD_PATHS AND NOT holdfast/${path} IN_LIST written)
+    message(FATAL_ERROR "${path} was in a release; keep it in HEADERS of its layer, or say in ${MOVED} where it is now")
+  endif()
 endforeach()
 
 # What is listed no more.

@@ -27,7 +27,7 @@ file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/test/entries.tsv
 # has files, sockets and threads.  All tests would take an hour so.
 function(holdfast_sanitize_at_night name)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
-  if(NOT folder MATCHES "^(protocol/(fiber|codec|link|client)|storage|real/(wire|trace|ports|client))$")
+  if(NOT folder MATCHES "^(protocol/(fiber|codec|text|link|client)|storage|real/(wire|trace|ports|client))$")
     return()
   endif()
   if(NOT TARGET sanitized_tests)

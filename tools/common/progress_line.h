@@ -9,7 +9,7 @@
 
 #include <unistd.h>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 namespace holdfast::tools {
 

@@ -53,7 +53,7 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "unknown_truncation_is_failed"},
     {.statement = "A gRPC append, truncation or hold that fails with any kind but `unknown` has "
                   "written nothing.",
-     .page = "real/service/grpc/holdfast.proto",
+     .page = "real/endpoints/grpc/holdfast.proto",
      .judge = "exactly_once",
      .mutant = "grpc_stop_denies_writes",
      .test = "outcomes_sigterm_no_quorum"},
@@ -76,7 +76,7 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "batch_is_reversed"},
     {.statement = "A gRPC stream keeps the order of its entries, answers each request in order, "
                   "and goes on after a failed entry.",
-     .page = "real/service/grpc/holdfast.proto",
+     .page = "real/endpoints/grpc/holdfast.proto",
      .judge = "real_time_order",
      .mutant = "grpc_stream_is_reversed",
      .test = "grpc"},
@@ -148,7 +148,7 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "grpc_truncation_names_no_begin",
      .test = "grpc_truncated"},
     {.statement = "A linearizable gRPC read includes every acknowledged append.",
-     .page = "real/service/grpc/holdfast.proto",
+     .page = "real/endpoints/grpc/holdfast.proto",
      .judge = "reports",
      .mutant = "grpc_read_skips_the_barrier"},
 
@@ -170,7 +170,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "times",
      .mutant = "election_forgets_the_time"},
     {.statement = "A read from a time begins with the first entry that is not older.",
-     .page = "real/service/grpc/holdfast.proto",
+     .page = "real/endpoints/grpc/holdfast.proto",
      .judge = "times",
      .mutant = "search_by_time_skips_entries"},
     {.statement =

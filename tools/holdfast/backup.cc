@@ -17,9 +17,9 @@
 #include <unistd.h>
 
 #include "protocol/client/backup.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
-#include "protocol/service/wanted_retention.h"
+#include "protocol/server/wanted_retention.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "real/backup/backup.h"
 #include "real/backup/import_mesos.h"

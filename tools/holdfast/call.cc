@@ -11,8 +11,8 @@
 #include "protocol/env/check.h"
 
 #include "protocol/client/causes.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "tools/holdfast/config.h"
 

@@ -16,7 +16,7 @@
 #include "protocol/client/causes.h"
 #include "protocol/client/health.h"
 #include "protocol/client/successor.h"
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 #include "real/client/client.h"
 #include "real/config/exit_code.h"

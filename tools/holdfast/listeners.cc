@@ -13,7 +13,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/client/client.h"
 #include "real/client/retry.h"

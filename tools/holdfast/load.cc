@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 #include "real/config/descriptors.h"
 #include "real/wire/monotonic.h"

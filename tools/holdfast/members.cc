@@ -18,7 +18,7 @@
 #include "protocol/client/member_change.h"
 #include "protocol/client/member_move.h"
 #include "protocol/client/survey.h"
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/config/exit_code.h"
 

@@ -10,7 +10,7 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/config/exit_code.h"
 #include "real/wire/system_text.h"

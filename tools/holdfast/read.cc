@@ -16,8 +16,8 @@
 #include "protocol/client/pin.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "real/client/client.h"
 #include "real/client/retry.h"

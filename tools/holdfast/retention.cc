@@ -11,7 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "protocol/client/readers.h"
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 #include "real/client/client.h"
 

@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "protocol/client/roles.h"
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/client/client.h"
 

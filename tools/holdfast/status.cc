@@ -15,11 +15,11 @@
 #include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "real/config/exit_code.h"
-#include "real/server/status_json.h"
+#include "real/daemon/status_json.h"
 
 #include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"

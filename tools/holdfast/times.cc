@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::tools {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 namespace holdfast::tools {
 

@@ -1,4 +1,4 @@
-# The daemon, which is real/server with a command line.  holdfast::serve is the same library.
+# The daemon, which is real/daemon with a command line.  holdfast::serve is the same library.
 holdfast_layer(daemon PARSED tool
   HEADERS command_line.h
   SOURCES command_line.cc serve.cc

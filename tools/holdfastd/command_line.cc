@@ -9,19 +9,19 @@
 #include <CLI/CLI.hpp>
 #include <signal.h>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/config/config.h"
 #include "real/config/exit_code.h"
 #include "real/config/folder.h"
 #include "real/config/text_journal.h"
 #include "real/config/tunables.h"
+#include "real/daemon/daemon.h"
+#include "real/daemon/preflight.h"
+#include "real/endpoints/grpc/grpc_endpoint.h"
 #include "real/member/data_directory.h"
 #include "real/member/service_mark.h"
 #include "real/record/recording.h"
-#include "real/server/daemon.h"
-#include "real/server/preflight.h"
-#include "real/service/grpc/grpc_endpoint.h"
 
 #include "tools/common/build.h"
 #include "tools/common/files.h"

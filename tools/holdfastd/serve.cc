@@ -7,10 +7,10 @@
 
 #include "real/api/member.h"
 #include "real/api/service.h"
+#include "real/daemon/daemon.h"
+#include "real/daemon/service_runner.h"
+#include "real/endpoints/grpc/grpc_endpoint.h"
 #include "real/record/recording.h"
-#include "real/server/daemon.h"
-#include "real/server/service_runner.h"
-#include "real/service/grpc/grpc_endpoint.h"
 
 #include "tools/holdfastd/command_line.h"
 

@@ -34,9 +34,9 @@ TESTS = r"|.*(/tests/|/conformance/|[/_]test[_.]|_fixture\.)"
 _NEITHER = ("scenarios/calibration", "scenarios/script", "tools/holdfast-sim/farm",
             "real/client", "real/config", "real/ports")
 _NOT_IN_SEEDS = (*_NEITHER, "real/trace", "real/wire", "sim/explore")
-_NOT_IN_SEARCHES = (*_NEITHER, "protocol/client", "protocol/service", "scenarios/cluster",
-                    "scenarios/backups", "real/record", "tools/holdfast-sim/recorded",
-                    "tools/holdfast-sim/run")
+_NOT_IN_SEARCHES = (*_NEITHER, "protocol/client", "protocol/server", "protocol/service",
+                    "scenarios/cluster", "scenarios/backups", "real/record",
+                    "tools/holdfast-sim/recorded", "tools/holdfast-sim/run")
 
 
 def _found_in(path: pathlib.Path, pattern: str, what: str) -> str:

@@ -121,7 +121,7 @@ def test_searches_do_not_depend_on_the_sources_of_the_service(built):
     checkout, preset = built
     files = checkout.inputs(proof_catalog.code_of_searches(preset)).files
     assert str(ROOT / "protocol/paxos/coordinator.cc") in files
-    assert str(ROOT / "protocol/service/server.cc") not in files
+    assert str(ROOT / "protocol/server/server.cc") not in files
 
 
 @pytest.mark.parametrize("code_of, command, other", [

@@ -1,7 +1,7 @@
 # The library holdfast::testing.  Users include these headers as <holdfast/testing/...>.
 set(public gtest.h protocol.h rapidcheck.h simulation.h)
 # What those include, beside the layer testing_definition.
-list(APPEND public program/plays.h program/program.h program/protocol_program.h protocols/protocol.h
+list(APPEND public runner/plays.h runner/program.h runner/protocol_program.h protocols/protocol.h
   services/simulation.h)
 if(HOLDFAST_HAS_PROGRAM)
   list(APPEND public program.h posix/durability.h posix/program.h)
@@ -14,7 +14,7 @@ add_subdirectory(machines)
 add_subdirectory(machines/explore)
 add_subdirectory(services)
 add_subdirectory(protocols)
-add_subdirectory(program)
+add_subdirectory(runner)
 if(HOLDFAST_HAS_PROGRAM)
   add_subdirectory(posix)
 endif()

@@ -17,7 +17,7 @@ inline ::testing::AssertionResult holds(const Result& result) {
 }
 
 // Executes `seeds` random runs of the simulation, and succeeds if none of them fails.  See
-// play_seeds() in tools/testing/program/plays.h.
+// play_seeds() in tools/testing/runner/plays.h.
 inline ::testing::AssertionResult holds(const Definition& simulation, std::uint64_t seeds) {
   return holds(play_seeds(simulation, seeds));
 }

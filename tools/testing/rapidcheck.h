@@ -9,7 +9,7 @@
 //     if (!result) RC_FAIL(result.text);
 //   }
 //
-// play_lines() (tools/testing/program/plays.h) runs a simulation with the given calls and faults,
+// play_lines() (tools/testing/runner/plays.h) runs a simulation with the given calls and faults,
 // each of which is one line of text.
 
 #include <algorithm>

@@ -19,6 +19,6 @@
 #include "tools/testing/definition/checks.h"
 #include "tools/testing/definition/history_text.h"
 #include "tools/testing/definition/simulation.h"
-#include "tools/testing/program/plays.h"
-#include "tools/testing/program/program.h"
+#include "tools/testing/runner/plays.h"
+#include "tools/testing/runner/program.h"
 #include "tools/testing/services/simulation.h"

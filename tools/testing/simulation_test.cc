@@ -23,8 +23,8 @@
 #include "protocol/follower.h"
 
 #include "tools/testing/gtest.h"
-#include "tools/testing/program/system_calls.h"
 #include "tools/testing/rapidcheck.h"
+#include "tools/testing/runner/system_calls.h"
 
 namespace holdfast::testing {
 namespace {

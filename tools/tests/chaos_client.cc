@@ -24,8 +24,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "protocol/link/units.h"
 #include "protocol/model/events.h"
+#include "protocol/text/units.h"
 
 #include "real/client/append_stream.h"
 #include "real/client/client.h"

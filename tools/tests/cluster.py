@@ -188,7 +188,7 @@ def explain(cluster, program):
   {program} truncate --config {config} --to 1
   {program} bench    --config {config}
 
-  gRPC (real/service/grpc/holdfast.proto): {" ".join(cluster.grpc_addresses())}
+  gRPC (real/endpoints/grpc/holdfast.proto): {" ".join(cluster.grpc_addresses())}
   the clients of tools/examples: copy_lines {cluster.id()} {" ".join(f"127.0.0.1:{cluster.ports_of(i + 1)[1]}" for i in range(MEMBERS))}
                                  copy_lines.py {" ".join(cluster.grpc_addresses())}
   the cluster at a glance: {" ".join(f"http://127.0.0.1:{port}/" for port in cluster.http_ports())}

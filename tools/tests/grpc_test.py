@@ -28,7 +28,7 @@ api = stubs = None
 def generate(folder):
     """The modules that the API is in Python."""
     global api, stubs
-    subprocess.run(["protoc", "-I", str(ROOT / "real/service/grpc"), f"--python_out={folder}", f"--grpc_python_out={folder}",
+    subprocess.run(["protoc", "-I", str(ROOT / "real/endpoints/grpc"), f"--python_out={folder}", f"--grpc_python_out={folder}",
                     "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin", "holdfast.proto"], check=True)
     sys.path.insert(0, str(folder))
     api, stubs = importlib.import_module("holdfast_pb2"), importlib.import_module("holdfast_pb2_grpc")

@@ -95,7 +95,7 @@ class Holdfast:
     def __init__(self, programs, folder):
         import grpc
         self.grpc = grpc
-        subprocess.run(["protoc", "-I", str(ROOT / "real/service/grpc"), f"--python_out={folder}", f"--grpc_python_out={folder}",
+        subprocess.run(["protoc", "-I", str(ROOT / "real/endpoints/grpc"), f"--python_out={folder}", f"--grpc_python_out={folder}",
                         "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin", "holdfast.proto"], check=True)
         sys.path.insert(0, str(folder))
         self.api, self.stubs = importlib.import_module("holdfast_pb2"), importlib.import_module("holdfast_pb2_grpc")

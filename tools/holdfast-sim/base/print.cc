@@ -1,6 +1,6 @@
 #include "tools/holdfast-sim/base/print.h"
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 namespace holdfast::tools {
 

@@ -10,9 +10,9 @@
 #include "protocol/client/codec.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/link/hello.h"
-#include "protocol/link/terminal_text.h"
-#include "protocol/link/units.h"
 #include "protocol/model/text.h"
+#include "protocol/text/terminal_text.h"
+#include "protocol/text/units.h"
 
 #include "sim/network/streams.h"
 

@@ -8,7 +8,7 @@
 
 #include "protocol/env/check.h"
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "properties/catalog.h"
 #include "scenarios/log_subject.h"

@@ -12,12 +12,12 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 #include "real/config/descriptors.h"
+#include "real/daemon/preflight.h"
 #include "real/member/member.h"
 #include "real/member/noted_damage.h"
-#include "real/server/preflight.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"

@@ -11,7 +11,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 #include "real/wire/system_text.h"
 

@@ -9,7 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <signal.h>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/config/exit_code.h"
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/link/terminal_text.h"
+#include "protocol/text/terminal_text.h"
 
 #include "real/backup/backup.h"
 

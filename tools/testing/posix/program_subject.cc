@@ -15,9 +15,9 @@
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
 #include "tools/testing/posix/remote_process.h"
-#include "tools/testing/program/protocol_subject.h"
-#include "tools/testing/program/stack.h"
 #include "tools/testing/protocols/seeds.h"
+#include "tools/testing/runner/protocol_subject.h"
+#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 namespace {

@@ -7,9 +7,9 @@
 #include <dirent.h>
 #include <fmt/format.h>
 
-#include "tools/testing/program/stack.h"
 #include "tools/testing/protocols/judge_set.h"
 #include "tools/testing/protocols/process_adapter.h"
+#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "protocol/service/replicated/replicator.h"
+#include "protocol/service/replicator.h"
 
 #include "tools/testing/machines/story.h"
 #include "tools/testing/services/checked_service.h"

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "protocol/service/replicated/snapshot_streams.h"
+#include "protocol/service/snapshot_streams.h"
 
 namespace holdfast::testing {
 

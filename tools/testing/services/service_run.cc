@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "protocol/client/backup.h"
-#include "protocol/service/replicated/replicator.h"
-#include "protocol/service/server.h"
+#include "protocol/server/server.h"
+#include "protocol/service/replicator.h"
 
 #include "tools/testing/services/client_session.h"
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/service/replicated/service_class.h"
+#include "protocol/service/service_class.h"
 
 #include "tools/testing/definition/simulation.h"
 

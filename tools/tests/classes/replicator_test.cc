@@ -1,6 +1,6 @@
 // Tests a service in a simulated cluster, in situations that no seed produces.
 
-#include "protocol/service/replicated/replicator.h"
+#include "protocol/service/replicator.h"
 
 #include <algorithm>
 #include <deque>

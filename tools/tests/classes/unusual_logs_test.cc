@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/service/replicated/replicator.h"
+#include "protocol/service/replicator.h"
 
 #include "tools/testing/gtest.h"
 

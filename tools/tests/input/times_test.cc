@@ -8,7 +8,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "protocol/client/notices.h"
-#include "protocol/link/units.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::tools {
 namespace {

@@ -7,7 +7,7 @@ import sys
 from page_testing import ROOT, blocks_of, check, commands_of, new_shell
 
 PAGE = (ROOT / "docs/program/grpc.md").read_text()
-PROTO = (ROOT / "real/service/grpc/holdfast.proto").read_text()
+PROTO = (ROOT / "real/endpoints/grpc/holdfast.proto").read_text()
 # Runs after the page's code: the member that `news` follows dies.
 FAILOVER = """
 import os, sys
@@ -52,7 +52,7 @@ def check_code(shell):
         shell.must(f"holdfastd --config orders/member{n}/orders-{n}.toml 2> {n}.log & pid[{n}]=$!")
     shell.must("holdfast status", "Appends work.\n...")
     shell.must("holdfast upgrade --finish")
-    shell.must("protoc -I real/service/grpc --python_out=. --grpc_python_out=. "
+    shell.must("protoc -I real/endpoints/grpc --python_out=. --grpc_python_out=. "
                "--plugin=protoc-gen-grpc_python=/usr/bin/grpc_python_plugin holdfast.proto")
     program = "".join(code for language, code in blocks if language == "python")
     shell.save("page.py", program + FAILOVER)

@@ -195,7 +195,7 @@ def scrape_everything(programs: pathlib.Path) -> str:
 def metrics(programs: pathlib.Path) -> str:
     scraped = scrape_everything(programs) + scrape_service(programs)
     families = set(re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)$", scraped, re.M))
-    in_source = re.findall(r'"(holdfast_\w+)"', (ROOT / "real/server/metrics.cc").read_text())
+    in_source = re.findall(r'"(holdfast_\w+)"', (ROOT / "real/daemon/metrics.cc").read_text())
     if missing := set(in_source) - {name for name, _, _ in families}:
         sys.exit(f"no member reported {sorted(missing)}; extend scrape_everything()")
     rows = []

@@ -3,7 +3,7 @@
 #include <sys/syscall.h>
 
 #include "tools/testing/posix/kernel/pipes.h"
-#include "tools/testing/program/system_calls.h"
+#include "tools/testing/runner/system_calls.h"
 
 namespace holdfast::posix {
 namespace {

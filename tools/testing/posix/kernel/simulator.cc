@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "tools/testing/program/stack.h"
+#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 

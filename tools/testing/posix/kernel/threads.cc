@@ -13,7 +13,7 @@
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/posix/kernel/traps.h"
-#include "tools/testing/program/stack.h"
+#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 namespace {

@@ -20,7 +20,7 @@
 
 #include "real/trace/stack_overflow.h"
 
-#include "tools/testing/program/stack.h"
+#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 namespace {

@@ -1,0 +1,230 @@
+#include "protocol/server/dispatcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "protocol/env/check.h"
+
+#include "protocol/client/health.h"
+#include "protocol/link/hello.h"
+#include "protocol/service/replicator.h"
+
+namespace holdfast::protocol_service {
+
+Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
+    : node_(node),
+      loop_(loop),
+      host_(std::move(host)),
+      limits_(std::move(limits)),
+      handler_(node, limits_.answers, handler_host()),
+      reader_(node.log().reader()),
+      batcher_(loop, [this] { end_turn(); }),
+      waiting_reads_(loop,
+                     limits_.awaiting_max,
+                     {.is_learned = [this](Position p) { return is_learned(p); },
+                      .resume = [this](PendingRequest read) { enqueue(std::move(read)); },
+                      .staleness = [this] { return staleness(); },
+                      .check_interval = node.options().election_timeout}) {}
+
+RequestHandler::Host Dispatcher::handler_host() {
+  // Only members are counted.  A removed machine stays connected, so that it can be told of its
+  // removal.
+  const auto connected_members = [this] {
+    const auto is_member = [this](const auto& link) {
+      return node_.members().contains(link.first);
+    };
+    return static_cast<std::uint32_t>(std::ranges::count_if(host_.connected(), is_member));
+  };
+  return {.connected = connected_members,
+          .wanted_bytes = [this] { return wanted_bytes(); },
+          .disk =
+              [this] {
+                return limits_.disk == nullptr ? std::nullopt
+                                               : std::optional(limits_.disk->status());
+              },
+          .founders = limits_.founders,
+          .describe =
+              [this](MemberStatus& status) {
+                status.clock_ms = wall_ms();
+                if (limits_.describe) limits_.describe(status);
+              }};
+}
+
+// Returns why the log cannot get its first member list of this format, which every member has to
+// understand.  Returns "" if it can.
+std::string Dispatcher::unready_for(std::uint32_t format) const {
+  const auto connected = host_.connected();
+  for (const NodeId id : node_.members().now().members) {
+    if (id == node_.options().self) continue;
+    const std::string name = "member " + std::to_string(int{id.value});
+    if (!connected.contains(id)) {
+      return name + " is not connected, and every member takes part in the finish: start it";
+    }
+    if (connected.at(id) < kListsVersion) {
+      return name + " runs an older release, which knows no changes of members: upgrade it first";
+    }
+    if (format >= kFormat3 && connected.at(id) < kFormat3Version)
+      return name + " runs release 0.2.0, which cannot read format 3: upgrade it first";
+  }
+  return "";
+}
+
+std::optional<std::uint64_t> Dispatcher::wanted_bytes() const {
+  return limits_.disk == nullptr ? std::nullopt : limits_.disk->wanted_bytes();
+}
+
+std::optional<Failed> Dispatcher::staleness() const {
+  if (!node_.feeds().is_out_of_touch()) return std::nullopt;
+  return Failed{.kind = ErrorKind::kNotReady,
+                .text = "this machine is " +
+                        protocol_client::out_of_touch_text(node_.feeds().age()) +
+                        "; go on at the same position at another machine"};
+}
+
+// These refusals are not left to RequestHandler, because they depend on the connections, which a
+// recording does not contain.
+std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
+  if (!node_.is_ready()) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = node_.is_open()
+                              ? "this member is starting, and waits for the others; retry"
+                              : "this member is still opening its directory; retry"};
+  }
+  if (request.polls) return staleness();
+  if (!node_.coordinating()) return std::nullopt;
+  const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
+  if (change != nullptr &&
+      (node_.members().version() == 0 || change->format > node_.members().format())) {
+    std::string why = unready_for(change->format);
+    if (!why.empty()) return Failed{.kind = ErrorKind::kChangeRefused, .text = std::move(why)};
+  }
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  const NodeOptions& options = node_.options();
+  if (hand_over == nullptr || hand_over->to == options.self ||
+      options.elections != Elections::kByElector || !node_.members().contains(hand_over->to)) {
+    return std::nullopt;
+  }
+  if (host_.connected().contains(hand_over->to) && node_.hears(hand_over->to)) return std::nullopt;
+  // The error is a temporary one, so that clients retry: the successor may be about to start.
+  return Failed{
+      .kind = ErrorKind::kNotVoting,
+      .text = "member " + std::to_string(int{hand_over->to.value}) +
+              " cannot take over: it is down, cut off or does not vote; name another member",
+      .coordinator = options.self};
+}
+
+void Dispatcher::handle(Request request, Reply reply) {
+  if (auto refusal = refusal_of(request)) return reply({request.id, std::move(*refusal)});
+  if (waiting_reads_.must_wait(request))
+    return waiting_reads_.add({std::move(request), std::move(reply)});
+  enqueue({std::move(request), std::move(reply)});
+}
+
+void Dispatcher::enqueue(PendingRequest pending) {
+  if (requests_ >= limits_.requests_max) {
+    return pending.reply({pending.request.id,
+                          Failed{.kind = ErrorKind::kOverloaded,
+                                 .text = "too many requests in progress on this member; retry"}});
+  }
+  ++requests_;
+  if (entries_in(pending.request) > 0) {
+    batcher_.add(std::move(pending));
+  } else {
+    queued_.push_back(std::move(pending));
+  }
+  set_turn();
+}
+
+void Dispatcher::on_term() {
+  handler_.on_term();
+  on_time();
+}
+
+void Dispatcher::on_time() {
+  if (!batcher_.empty()) set_turn();
+}
+
+std::optional<EntryTime> Dispatcher::entry_time() const {
+  return time_source_ ? time_source_() : EntryTime{wall_ms()};
+}
+
+void Dispatcher::serve(Replicator& service, Journal& journal) {
+  handler_.leave_log_to(&service);
+  const auto time = [this]() -> std::optional<EntryTime> {
+    if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
+    return has_times() ? entry_time() : EntryTime{};
+  };
+  const auto room = [disk = limits_.disk] {
+    constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
+    // A gauge that cannot measure the disk shows 0 free bytes without being low.  Snapshots are not
+    // limited then.
+    if (disk == nullptr || (disk->free_bytes() == 0 && !disk->is_low())) return kAny;
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(disk->free_bytes(), kAny)) -
+           static_cast<std::int64_t>(disk->wanted_bytes().value_or(disk->reserve()));
+  };
+  service.surround({time, [this] { return handler_.pinned(); }, &journal, room});
+}
+
+void Dispatcher::set_turn() {
+  if (std::exchange(turn_set_, true)) return;
+  loop_.defer([this, self = std::weak_ptr<Dispatcher*>(self_)] {
+    if (!self.expired()) end_turn();
+  });
+}
+
+void Dispatcher::end_turn() {
+  turn_set_ = false;
+  std::vector<PendingRequest> all = std::exchange(queued_, {});
+  const std::optional<EntryTime> time = entry_time();
+  const bool waits_for_time = !time && node_.coordinating() && has_times();
+  if (!waits_for_time) {
+    std::vector<PendingRequest> appends = batcher_.take_batch();
+    std::ranges::move(appends, std::back_inserter(all));
+  }
+  if (!all.empty()) begin_all(std::move(all), time);
+}
+
+bool Dispatcher::is_learned(Position p) const {
+  const auto learned = reader_.learned();
+  return p < reader_.beginning() || (learned && p <= *learned);
+}
+
+void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time) {
+  HOLDFAST_CHECK(!node_.scheduler().in_fiber());
+  HOLDFAST_CHECK(all.size() <= requests_, all.size(), requests_);
+  std::vector<StartingRequest> starting;
+  const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
+  const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
+  for (PendingRequest& one : all) {
+    const std::size_t entries = entries_in(one.request);
+    const bool append = entries > 0;
+    starting.push_back({.request = std::move(one.request),
+                        .deadline = {},
+                        // A fiber is cancelled only when the member ends, so a missing reply does
+                        // no harm.
+                        .reply =
+                            [this, entries, reply = std::move(one.reply)](Response response) {
+                              HOLDFAST_CHECK(requests_ > 0);
+                              --requests_;
+                              batcher_.on_answered(entries);
+                              reply(std::move(response));
+                            },
+                        .wall_ms = append ? of_entry.ms : now_ms,
+                        .is_time_unsure = append && of_entry.is_unsure});
+  }
+  // The three calls nest: Host::step reads the machine's clock for the step, Host::record writes
+  // the requests to the recording, and Node::act() runs their fibers.
+  const auto begin = [&] { node_.act([&] { handler_.begin(std::move(starting)); }); };
+  host_.step([&] {
+    for (StartingRequest& one : starting) {
+      const Duration patience = one.request.patience;
+      one.deadline = node_.scheduler().now() + (patience - patience / kTimeoutParts);
+    }
+    if (!host_.record) return begin();
+    host_.record(starting, wanted_bytes(), begin);
+  });
+}
+
+}  // namespace holdfast::protocol_service

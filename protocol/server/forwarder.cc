@@ -1,0 +1,410 @@
+#include "protocol/server/forwarder.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "protocol/env/check.h"
+
+#include "protocol/client/append_many.h"
+#include "protocol/client/request_traits.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// The forwarder checks its writes this many times per heartbeat interval, and pauses for one such
+// period before it sends refused writes again.
+constexpr int kPauseParts = 8;
+// After this many election timeouts, a dead coordinator would have been replaced.  So clients are
+// then redirected to a coordinator that this member cannot reach, and a listener gives up on a
+// silent member.
+constexpr int kCallingTimeouts = 3;
+// The coordinator gets this many election timeouts to hand over.  After that, this member runs an
+// election without its help.
+constexpr int kHandOverTimeouts = 2;
+
+bool is_write(const Request& request) {
+  return traits_of(request).forwarding == RequestTraits::Forwarding::kToCoordinator;
+}
+
+// True if nothing was written and another coordinator will take the write.  An error about this
+// member's own state goes to the client instead, which may know a better member.
+bool is_worth_another_try(ErrorKind kind, bool is_local) {
+  if (kind == ErrorKind::kNotCoordinator || kind == ErrorKind::kLostElection) return true;
+  return !is_local && (kind == ErrorKind::kStopping || kind == ErrorKind::kNotReady ||
+                       kind == ErrorKind::kNotVoting);
+}
+
+// True if the coordinator has neither carried out nor refused the forwarded request.
+bool is_unanswered(const Response& response) {
+  const auto* const failed = std::get_if<Failed>(&response.body);
+  return failed != nullptr &&
+         (failed->kind == ErrorKind::kDeadline || failed->kind == ErrorKind::kUnknown ||
+          failed->kind == ErrorKind::kNotCoordinator);
+}
+
+template <typename Map, typename Wanted>
+std::vector<std::uint64_t> numbers_of(const Map& writes, const Wanted& wanted) {
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, write] : writes)
+    if (wanted(number, write)) numbers.push_back(number);
+  return numbers;
+}
+
+}  // namespace
+
+Forwarder::Forwarder(const Node& node,
+                     Dispatcher& dispatcher,
+                     const ClientConnection::Context& context,
+                     Settings settings)
+    : node_(node),
+      dispatcher_(dispatcher),
+      context_(context),
+      settings_(std::move(settings)),
+      timer_(context.loop, [this] { check(); }) {}
+
+void Forwarder::handle(Request request, Dispatcher::Reply reply) {
+  if (request.forward && only_redirects(request))
+    return redirect(std::move(request), std::move(reply));
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  if (request.forward && hand_over != nullptr && hand_over->to == node_.options().self &&
+      !listens()) {
+    return ask_for_role(std::move(request), std::move(reply));
+  }
+  if (!request.forward || !is_write(request))
+    return dispatcher_.handle(std::move(request), std::move(reply));
+  enqueue(std::move(request), std::move(reply));
+}
+
+// Handles a hand-over to this member.  The coordinator is asked first, so that it can finish its
+// writes.  Only if it does not answer does this member run an election.
+void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
+  const Instant end = context_.loop.now() + request.patience;
+  Request first = request;
+  first.patience = std::min(request.patience, node_.options().election_timeout * kHandOverTimeouts);
+  const bool has_time = first.patience < request.patience;
+  enqueue(
+      std::move(first),
+      [=, this, request = std::move(request), reply = std::move(reply)](Response response) {
+        Request second = request;
+        second.patience = end - context_.loop.now();
+        if (!has_time || second.patience < Duration::milliseconds(1) || !is_unanswered(response)) {
+          return reply(std::move(response));
+        }
+        dispatcher_.handle(std::move(second), reply);
+      });
+}
+
+bool Forwarder::only_redirects(const Request& request) const {
+  if (!listens()) return false;
+  if (traits_of(request).forwarding == RequestTraits::Forwarding::kListenerRedirects) return true;
+  if (!is_write(request)) return false;
+  return settings_.listener_refuses_writes ||
+         (request.peer != nullptr && !request.peer->is_member && !settings_.checks_roles());
+}
+
+const char* Forwarder::why_redirected(const Request& request) const {
+  if (!is_write(request)) return "this machine has no vote; ask the coordinator";
+  if (settings_.listener_refuses_writes)
+    return "this listener has member.listener_writes = \"refuse\"; ask a member";
+  return "this listener has [tls] but no [roles], so it passes no writes on; "
+         "ask a member, or give it the members' [roles]";
+}
+
+// The request is replaced by a status request, whose response names the coordinator for the client.
+void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
+  const char* const why = why_redirected(request);
+  request.body = StatusRequest{};
+  enqueue(std::move(request), [this, why, reply = std::move(reply)](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    reply({response.id,
+           not_coordinator(status == nullptr ? std::nullopt : status->coordinator, why)});
+  });
+}
+
+void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
+  // Each entry of a packed request counts towards the limit.  Each also takes a number, so the
+  // entries need to be summed only if the numbers in use span the limit.
+  std::size_t entries = writes_.size();
+  if (entries > 0 && entries < settings_.writes_max &&
+      last_ + 1 - writes_.begin()->first >= settings_.writes_max) {
+    for (const auto& each : writes_)
+      entries += std::max<std::size_t>(appends_in(each.second.request), 1) - 1;
+  }
+  if (entries >= settings_.writes_max) {
+    return reply({request.id,
+                  Failed{.kind = ErrorKind::kOverloaded,
+                         .text = "too many requests in progress on this member; retry"}});
+  }
+  const Instant deadline =
+      context_.loop.now() + (request.patience - request.patience / kTimeoutParts);
+  request.forward = false;
+  const std::uint64_t number = last_ + 1;
+  last_ += std::max<std::size_t>(appends_in(request), 1);
+  writes_.emplace_hint(
+      writes_.end(), number, Write{std::move(request), std::move(reply), deadline});
+  advance();
+}
+
+void Forwarder::schedule_check(Instant then) {
+  if (timer_.is_set() && check_at_ <= then) return;
+  timer_.set(check_at_ = then);
+}
+
+void Forwarder::check() {
+  expire();
+  advance();
+}
+
+// Fails the writes whose deadline has passed, except for writes in this member's dispatcher, which
+// enforces their deadlines itself.
+void Forwarder::expire() {
+  const Instant now = context_.loop.now();
+  const auto is_late = [&](std::uint64_t, const Write& write) {
+    return write.deadline <= now && !(write.is_sent && is_local());
+  };
+  for (const std::uint64_t number : numbers_of(writes_, is_late)) {
+    const Write& write = writes_.at(number);
+    finish(
+        number,
+        write.is_sent
+            ? unknown("no answer in time")
+            : write.refusal.value_or(Failed{
+                  .kind = ErrorKind::kDeadline,
+                  .text = "nothing written: this member did not reach the coordinator in time"}));
+  }
+}
+
+void Forwarder::advance() {
+  if (writes_.empty()) return;
+  const NodeOptions& options = node_.options();
+  const Instant now = context_.loop.now();
+  schedule_check(now + options.heartbeat_interval / kPauseParts);
+  if (listens() && responses_due_ > 0 &&
+      now >= silent_since_ + options.election_timeout * kCallingTimeouts) {
+    disconnect("it has stopped answering");
+  }
+  const NodeId wanted = wanted_target();
+  if (wanted != target_ && !is_local() && now >= heard_at_ + options.election_timeout) {
+    disconnect("it has stopped answering");
+  }
+  if (wanted != target_ || is_refused_) {
+    if (unanswered_ > 0) return;
+    resend_refused();
+  }
+  if (wanted != target_) {
+    target_ = wanted;
+    connection_ = nullptr;
+    responses_due_ = 0;
+    calling_since_.reset();
+    resume_at_ = now;
+  }
+  if (!is_reached() || now < resume_at_) return;
+  // The iterator is looked up anew each time, because send() may finish writes and remove them.
+  for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
+       at = writes_.lower_bound(next_)) {
+    const std::uint64_t number = at->first;
+    if (!send(number, at->second)) return;
+    next_ = number + 1;
+  }
+}
+
+// If no coordinator is known, writes go to this member's dispatcher, which waits for a coordinator
+// and then names it.
+NodeId Forwarder::wanted_target() {
+  if (!listens()) {
+    return node_.coordinating() ? NodeId{} : node_.coordinator().value_or(NodeId{});
+  }
+  if (!node_.members().contains(guess_)) guess_ = node_.members().now().members.front();
+  return guess_;
+}
+
+// On a listener, picks another member after the target has refused a write or failed.  `named` is
+// the coordinator that the target has named.
+void Forwarder::guess_again(std::optional<NodeId> named) {
+  if (!listens() || guess_ != target_) return;
+  if (named && *named != target_ && node_.members().contains(*named)) {
+    guess_ = *named;
+    return;
+  }
+  const std::vector<NodeId>& members = node_.members().now().members;
+  const auto next = std::ranges::upper_bound(members, target_);
+  guess_ = next == members.end() ? members.front() : *next;
+}
+
+// Prepares to send the refused writes again.  A write fails instead if a later write may be in the
+// log, because sending it would break the order.
+void Forwarder::resend_refused() {
+  HOLDFAST_REQUIRE(unanswered_ == 0, unanswered_);
+  const auto is_overtaken = [this](std::uint64_t number, const Write&) {
+    return number < last_written_;
+  };
+  for (const std::uint64_t number : numbers_of(writes_, is_overtaken)) {
+    finish(number,
+           Failed{.kind = ErrorKind::kLostElection,
+                  .text = "nothing written: the coordinator changed; retry"});
+  }
+  next_ = 0;
+  if (std::exchange(is_refused_, false)) {
+    resume_at_ = context_.loop.now() + node_.options().heartbeat_interval / kPauseParts;
+  }
+}
+
+bool Forwarder::is_reached() {
+  if (is_local() || (connection_ != nullptr && connection_->is_up())) return true;
+  const Instant now = context_.loop.now();
+  const Duration patience = node_.options().election_timeout * kCallingTimeouts;
+  if (connection_ == nullptr && now >= resume_at_) {
+    if (!calling_since_ || now > called_at_ + context_.call_deadline + patience)
+      calling_since_ = now;
+    called_at_ = now;
+    connection_ = std::make_unique<ClientConnection>(
+        context_,
+        target_,
+        ClientConnection::Events{.up =
+                                     [this] {
+                                       calling_since_.reset();
+                                       advance();
+                                     },
+                                 .answered =
+                                     [this](Response response) {
+                                       responses_due_ -= std::min<std::size_t>(responses_due_, 1);
+                                       silent_since_ = context_.loop.now();
+                                       const std::uint64_t number = response.id;
+                                       on_answer(number, std::move(response));
+                                     },
+                                 .ended = [this](const std::string& why) { disconnect(why); }});
+  }
+  if (!calling_since_ || now < *calling_since_ + patience) return false;
+  const Failed refusal = not_coordinator(
+      target_,
+      "member " + std::to_string(int{target_.value}) +
+          " coordinates, and this member cannot call its client address: " + last_error_);
+  while (!writes_.empty())
+    finish(writes_.begin()->first, refusal);
+  return false;
+}
+
+// Returns false if the connection's send queue is full.
+bool Forwarder::send(std::uint64_t number, Write& write) {
+  HOLDFAST_REQUIRE(!write.is_sent, number);
+  // The machine may have become a listener while the write waited.
+  if (only_redirects(write.request)) {
+    finish(number, not_coordinator(target_, why_redirected(write.request)));
+    return true;
+  }
+  const Instant now = context_.loop.now();
+  Request request = write.request;
+  request.id = number;
+  request.patience = std::max(write.deadline - now, Duration::milliseconds(1));
+  if (!is_local()) {
+    const auto sent = connection_->send(request);
+    if (!sent && appends_in(request) > 1) {
+      split(number);
+      return send(number, writes_.at(number));
+    }
+    if (!sent) finish(number, sent.error());
+    if (!sent || !*sent) return !sent;
+    if (is_write(request)) forwarded_ += std::max<std::size_t>(appends_in(request), 1);
+    if (responses_due_++ == 0) silent_since_ = now;
+  }
+  write.is_sent = true;
+  if (unanswered_++ == 0) heard_at_ = now;
+  if (!is_local()) return true;
+  request.patience = request.patience + request.patience / (kTimeoutParts - 1);
+  dispatcher_.handle(std::move(request),
+                     [this, number](Response response) { on_answer(number, std::move(response)); });
+  return true;
+}
+
+// Splits a packed append into single appends, for a coordinator that runs an older release or has a
+// smaller limit on frames.
+void Forwarder::split(std::uint64_t number) {
+  Write whole = std::move(writes_.extract(number).mapped());
+  const AppendRequest all = std::get<AppendRequest>(std::move(whole.request.body));
+
+  struct Parts {
+    std::vector<AppendOutcome> outcomes;
+    std::size_t missing;
+    Dispatcher::Reply reply;
+  };
+
+  const auto parts = std::make_shared<Parts>(
+      Parts{std::vector<AppendOutcome>(all.count()), all.count(), std::move(whole.reply)});
+  for (std::size_t i = 0; i < all.count(); ++i) {
+    whole.request.body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after};
+    whole.reply = [parts, i](const Response& response) {
+      HOLDFAST_CHECK(parts->missing > 0);
+      parts->outcomes[i] = outcomes_of(response, 1).front();
+      if (--parts->missing == 0) parts->reply({response.id, reply_of(std::move(parts->outcomes))});
+    };
+    whole.is_further_part = i > 0;
+    HOLDFAST_CHECK(!writes_.contains(number + i), number, i);
+    writes_.emplace(number + i, whole);
+  }
+  further_parts_ += all.more.size();
+}
+
+// This may run inside a step of the node, so further writes are sent later, from the timer.
+void Forwarder::on_answer(std::uint64_t number, Response response) {
+  heard_at_ = context_.loop.now();
+  const auto found = writes_.find(number);
+  if (found == writes_.end() || !found->second.is_sent) return;
+  auto* const failed = std::get_if<Failed>(&response.body);
+  if (failed != nullptr && is_worth_another_try(failed->kind, is_local())) {
+    guess_again(failed->coordinator);
+    found->second.is_sent = false;
+    found->second.refusal = std::move(*failed);
+    HOLDFAST_CHECK(unanswered_ > 0);
+    --unanswered_;
+    is_refused_ = true;
+  } else {
+    finish(number, std::move(response.body));
+  }
+  if (unanswered_ == 0 && !writes_.empty()) schedule_check(context_.loop.now());
+}
+
+void Forwarder::disconnect(const std::string& why) {
+  last_error_ = why;
+  connection_ = nullptr;
+  responses_due_ = 0;
+  guess_again(std::nullopt);
+  resume_at_ = context_.loop.now() + node_.options().heartbeat_interval / 2;
+  const auto is_sent = [](std::uint64_t, const Write& write) { return write.is_sent; };
+  for (const std::uint64_t number : numbers_of(writes_, is_sent))
+    finish(number, unknown(last_error_));
+}
+
+void Forwarder::finish(std::uint64_t number, decltype(Response::body) answer) {
+  const auto finished = writes_.extract(number);
+  HOLDFAST_REQUIRE(!finished.empty(), number);
+  const Write& write = finished.mapped();
+  HOLDFAST_CHECK(!write.is_sent || unanswered_ > 0);
+  HOLDFAST_CHECK(!write.is_further_part || further_parts_ > 0);
+  if (write.is_sent) --unanswered_;
+  if (write.is_further_part) --further_parts_;
+  HOLDFAST_CHECK(unanswered_ <= writes_.size(), unanswered_, writes_.size());
+  const auto* const failed = std::get_if<Failed>(&answer);
+  if (failed == nullptr || failed->kind == ErrorKind::kUnknown)
+    last_written_ = std::max(last_written_, number);
+  write.reply({write.request.id, std::move(answer)});
+}
+
+Failed Forwarder::unknown(const std::string& why) const {
+  return {.kind = ErrorKind::kUnknown,
+          .text =
+              "outcome unknown: the entry may already be in the log, or may still be added: it "
+              "was passed on to member " +
+              std::to_string(int{target_.value}) + ": " + why};
+}
+
+Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const {
+  return {.kind = ErrorKind::kNotCoordinator,
+          .text = "nothing written: " + why,
+          .coordinator = coordinator,
+          .members =
+              node_.members().list() ? dispatcher_.members().members : std::vector<ListedClient>()};
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,99 @@
+#include "protocol/server/page_budget.h"
+
+#include <utility>
+
+#include "protocol/env/check.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// Waiters are also checked this often, for their deadlines, and because a read that was resumed
+// may fail and leave its memory unused.
+constexpr Duration kWaiterCheckInterval = Duration::milliseconds(100);
+
+std::size_t page_bytes_of(const ReadEntry& entry) {
+  return entry.bytes->size() + PageBudget::kEntryOverheadBytes;
+}
+
+}  // namespace
+
+PageBudget::PageBudget(Loop& loop, std::size_t bytes_max)
+    : loop_(loop),
+      bytes_max_(bytes_max),
+      timer_(loop, [this] { check(); }) {
+  HOLDFAST_REQUIRE(bytes_max > 0);
+}
+
+// A connection without a page may take an entry of any size.  Otherwise a large entry could never
+// be read.
+bool PageBudget::admits(const std::string& connection, std::size_t bytes, std::size_t used) const {
+  if (!bytes_by_connection_.contains(connection)) return used < bytes_max_;
+  return used + bytes <= bytes_max_ - bytes_max_ / 4;
+}
+
+// With the default budget, 32 stalled readers hold whole pages, the next 256 hold 128 KiB each, and
+// the next 4,096 hold 16 KiB each.
+std::size_t PageBudget::page_bytes_max() const {
+  if (bytes_ < bytes_max_ / 4) return bytes_max_ / 4;
+  return bytes_ < bytes_max_ / 2 ? bytes_max_ / 1024 : bytes_max_ / 8192;
+}
+
+std::optional<PageBudget::Charge> PageBudget::take(const std::string& connection, Entries& page) {
+  std::vector<ReadEntry>& entries = page.entries;
+  if (entries.empty()) return Charge();
+  std::size_t bytes = page_bytes_of(entries.front());
+  if (!admits(connection, bytes, bytes_)) return std::nullopt;
+  const std::size_t most = page_bytes_max();
+  std::size_t count = 1;
+  for (; count < entries.size(); ++count) {
+    const std::size_t more = bytes + page_bytes_of(entries[count]);
+    if (more > most || bytes_ + more > bytes_max_) break;
+    bytes = more;
+  }
+  if (count < entries.size()) {
+    entries.resize(count);
+    page.next = entries.back().position.next();
+  }
+  bytes_ += bytes;
+  bytes_by_connection_[connection] += bytes;
+  return Charge(this, [weak = weak_from_this(), connection, bytes](const void*) {
+    if (const auto self = weak.lock()) self->release(connection, bytes);
+  });
+}
+
+void PageBudget::release(const std::string& connection, std::size_t bytes) {
+  const auto held = bytes_by_connection_.find(connection);
+  HOLDFAST_CHECK(held != bytes_by_connection_.end() && held->second >= bytes);
+  bytes_ -= bytes;
+  held->second -= bytes;
+  if (held->second == 0) bytes_by_connection_.erase(held);
+  if (!waiting_.empty()) timer_.set(loop_.now());
+}
+
+void PageBudget::wait(const Entries& page, Waiter waiter) {
+  HOLDFAST_REQUIRE(!page.entries.empty());
+  waiting_.push_back({std::move(waiter), page_bytes_of(page.entries.front())});
+  if (!timer_.is_set()) timer_.set(loop_.now() + kWaiterCheckInterval);
+}
+
+// Resumes only as many reads as will fit, oldest first, since each of them reads a whole page.
+void PageBudget::check() {
+  std::size_t planned = bytes_;
+  std::vector<std::function<void()>> due;
+  for (Waiting& one : std::exchange(waiting_, {})) {
+    if (one.waiter.reader.expired()) continue;
+    if (admits(one.waiter.connection, one.bytes, planned)) {
+      planned += one.bytes;
+      due.push_back(std::move(one.waiter.resume));
+    } else if (one.waiter.deadline <= loop_.now()) {
+      due.push_back(std::move(one.waiter.expire));
+    } else {
+      waiting_.push_back(std::move(one));
+    }
+  }
+  if (!waiting_.empty()) timer_.set(loop_.now() + kWaiterCheckInterval);
+  for (const auto& call : due)
+    call();
+}
+
+}  // namespace holdfast::protocol_service

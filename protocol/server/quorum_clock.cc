@@ -1,0 +1,195 @@
+#include "protocol/server/quorum_clock.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace holdfast::protocol_service {
+namespace {
+
+// While entries wait for readings, an interval has this many ticks.  The wait ends after three
+// intervals: members that cannot reach each other's client addresses must still take appends.
+constexpr int kTicksPerInterval = 4;
+constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
+constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
+// While the clocks agree, they are read only once in this many intervals.
+constexpr int kIntervalsAtRest = 10;
+// This timeout covers both connecting to a member and its answer.
+constexpr Duration kRequestTimeout = Duration::seconds(2);
+
+std::string seconds_text(std::uint64_t ms) {
+  return std::to_string(ms / 1000) + " s";
+}
+
+}  // namespace
+
+QuorumClock::QuorumClock(const Node& node,
+                         Dispatcher& dispatcher,
+                         const ClientConnection::Context& context,
+                         Journal& journal,
+                         const Settings& settings)
+    : node_(node),
+      dispatcher_(dispatcher),
+      context_(context),
+      journal_(journal),
+      interval_(settings.interval),
+      mesh_(settings.mesh),
+      readings_(node.options().self),
+      timer_(context.loop, [this] { tick(); }) {
+  dispatcher_.take_time_from([this] { return time_for_entry(); });
+  timer_.set(context_.loop.now() + interval_ / kTicksPerInterval);
+}
+
+QuorumClock::~QuorumClock() {
+  dispatcher_.take_time_from(nullptr);
+}
+
+std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
+  return readings_.bounds(node_.members().now(), read_clocks());
+}
+
+// Returns the present time of this machine's two clocks.  Outdated readings are discarded, so that
+// appends wait for new ones.
+ClockReadings::Now QuorumClock::read_clocks() {
+  const ClockReadings::Now now{context_.loop.now(), dispatcher_.wall_ms()};
+  for (const NodeId member : readings_.forget_outdated(now))
+    settled_.erase(member);
+  return now;
+}
+
+bool QuorumClock::is_needed() const {
+  return node_.is_ready() && dispatcher_.has_times() && !node_.listener().listens();
+}
+
+bool QuorumClock::agrees(ClockReadings::Now now) const {
+  const auto known = readings_.bounds(node_.members().now(), now);
+  return known && known->width_ms() <= ClockReadings::kErrorMaxMs;
+}
+
+bool QuorumClock::waits(ClockReadings::Now now) const {
+  const auto is_awaited = [this](NodeId member) {
+    return member != node_.options().self && !settled_.contains(member);
+  };
+  return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
+}
+
+// Format 2 cannot flag an entry's time as unsure.  So appends wait longer for a quorum of readings
+// if a quorum has been reached before, which rules out closed ports.
+int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
+  const Configuration& members = node_.members().now();
+  const auto reached =
+      std::ranges::count_if(members.members, [this](NodeId id) { return reached_.contains(id); });
+  const bool is_worth_it = !has_format_3() && !readings_.bounds(members, now) &&
+                           members.quorum().reached(static_cast<std::size_t>(reached) + 1);
+  return is_worth_it ? kTicksWaitedLong : kTicksWaitedMax;
+}
+
+std::optional<EntryTime> QuorumClock::time_for_entry() {
+  if (!is_needed()) return std::nullopt;
+  const ClockReadings::Now now = read_clocks();
+  const Configuration& members = node_.members().now();
+  if (!waits(now)) {
+    if (!has_format_3() || agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
+    // The clocks disagree, so the entry gets the earliest time, flagged as unsure.  A time in the
+    // future would carry over to all later entries.
+    return EntryTime{readings_.bounds(members, now).value_or(ClockReadings::Bounds()).earliest_ms,
+                     true};
+  }
+  if (!std::exchange(is_polling_fast_, true)) timer_.set(now.steady);
+  return std::nullopt;
+}
+
+void QuorumClock::tick() {
+  const ClockReadings::Now now = read_clocks();
+  is_polling_fast_ = is_needed() && waits(now);
+  timer_.set(now.steady + (is_polling_fast_ ? interval_ / kTicksPerInterval : interval_));
+  std::erase_if(requests_, [&](const auto& each) {
+    const ClockRequest& request = each.second;
+    return now.steady - request.asked > kRequestTimeout ||
+           (request.probe && request.probe->has_ended());
+  });
+  if (!is_needed()) return;
+  const std::vector<NodeId>& members = node_.members().now().members;
+  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > ticks_to_wait(now))
+    settled_.insert(members.begin(), members.end());
+  if (!waits(now)) {
+    ticks_waited_ = 0;
+    dispatcher_.on_time();
+    if (node_.coordinating()) warn(now);
+  }
+  if (agrees(now) && now.steady < next_round_) return;
+  next_round_ = now.steady + interval_ * kIntervalsAtRest;
+  for (const NodeId member : members)
+    if (member != node_.options().self && !requests_.contains(member)) ask(member);
+}
+
+void QuorumClock::probe(NodeId member) {
+  const auto address = mesh_().reached_at(member);
+  if (!address) return;
+  const auto found = [this, member](const Welcome& welcome) {
+    ClockRequest& request = requests_.at(member);
+    request.asked = request.probe->greeted_at().value_or(request.asked);
+    take(member, welcome.clock_ms);
+  };
+  requests_[member] = {nullptr,
+                       context_.loop.now(),
+                       std::make_unique<WelcomeProbe>(
+                           context_.loop, context_.dial, *address, mesh_().options().hello, found)};
+}
+
+void QuorumClock::ask(NodeId member) {
+  if (has_format_3()) return probe(member);
+  const auto up = [this, member] {
+    ClockRequest& request = requests_.at(member);
+    request.asked = context_.loop.now();
+    reached_.insert(member);
+    if (!request.connection->send({.id = 1, .body = StatusRequest{}}).value_or(false))
+      requests_.erase(member);
+  };
+  const auto answered = [this, member](const Response& response) {
+    const auto* const status = std::get_if<MemberStatus>(&response.body);
+    take(member, status == nullptr ? 0 : status->clock_ms);
+  };
+  const auto ended = [this, member](const std::string&) { requests_.erase(member); };
+  requests_[member] = {std::make_unique<ClientConnection>(
+                           context_, member, ClientConnection::Events{up, answered, ended}),
+                       context_.loop.now()};
+}
+
+void QuorumClock::take(NodeId member, std::uint64_t clock_ms) {
+  const Instant asked = requests_.extract(member).mapped().asked;
+  if (!readings_.note(member, clock_ms, asked, read_clocks())) return;
+  settled_.insert(member);
+  dispatcher_.on_time();
+}
+
+void QuorumClock::warn(ClockReadings::Now now) {
+  if (now.steady < next_warning_) return;
+  const auto known = readings_.bounds(node_.members().now(), now);
+  std::string why;
+  if (!known && has_format_3()) {
+    why = "too few members tell their time; the times of entries are unsure";
+  } else if (!known) {
+    why =
+        "too few members tell their time at their client addresses; entries get the latest "
+        "time that this member knows";
+  } else if (!agrees(now)) {
+    why = "the clocks of the members that answer differ by " + seconds_text(known->width_ms()) +
+          (has_format_3() ? "; the times of entries are unsure" : "; entries get the later time");
+  } else if (now.wall_ms > known->latest_ms + ClockReadings::kErrorMaxMs) {
+    why = "this member's clock is " + seconds_text(now.wall_ms - known->latest_ms) +
+          " ahead of a quorum's; entries get the quorum's time";
+  } else if (now.wall_ms + ClockReadings::kErrorMaxMs < known->earliest_ms) {
+    why = "this member's clock is " + seconds_text(known->earliest_ms - now.wall_ms) +
+          " behind a quorum's; entries get the quorum's time";
+  } else {
+    return;
+  }
+  next_warning_ = now.steady + OncePerMinute::kMinute;
+  journal_.say(
+      Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
+}
+
+}  // namespace holdfast::protocol_service

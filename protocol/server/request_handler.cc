@@ -1,0 +1,761 @@
+#include "protocol/server/request_handler.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "protocol/client/append_many.h"
+#include "protocol/client/change_progress.h"
+#include "protocol/client/roles.h"
+#include "protocol/link/address.h"
+#include "protocol/server/wanted_members.h"
+#include "protocol/server/wanted_retention.h"
+#include "protocol/service/replicator.h"
+#include "protocol/text/units.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// A backup that stalls for this many election timeouts loses its pin.
+constexpr std::int64_t kPinTimeouts = 60;
+// A member list of this size fits into a frame, whatever the tunables are.
+constexpr std::size_t kListBytesAlways = 60 << 10;
+
+ErrorKind kind_of(ReadError::Kind kind) {
+  switch (kind) {
+    case ReadError::Kind::kBadRange:
+      return ErrorKind::kBadRange;
+    case ReadError::Kind::kTruncated:
+      return ErrorKind::kTruncated;
+    case ReadError::Kind::kPastEnd:
+      return ErrorKind::kPastEnd;
+    case ReadError::Kind::kPending:
+      return ErrorKind::kPending;
+    case ReadError::Kind::kMissing:
+      return ErrorKind::kMissing;
+    case ReadError::Kind::kNotVoting:
+      return ErrorKind::kNotVoting;
+    case ReadError::Kind::kNoQuorum:
+      return ErrorKind::kNoQuorum;
+    case ReadError::Kind::kNotCaughtUp:
+      return ErrorKind::kNotCaughtUp;
+  }
+  HOLDFAST_UNREACHABLE("read error");
+}
+
+Failed failed_read(const ReadError& error, Position begin) {
+  std::string text = error.text();
+  if (error.kind == ReadError::Kind::kTruncated) {
+    text += "; the first position left is " + std::to_string(begin.value);
+  }
+  return {.kind = kind_of(error.kind), .text = std::move(text), .position = error.position};
+}
+
+Failed too_many_reads() {
+  return {.kind = ErrorKind::kOverloaded,
+          .text = "too many reads in progress on this member; retry"};
+}
+
+// Returns the error of a change that has certainly changed nothing.  Returns nothing if the change
+// has succeeded, or may have written a member list.
+std::optional<Failed> refusal_in(const ChangeResult& result) {
+  if (result.why.empty()) {
+    const bool is_early =
+        result.failure == Failure::kNotElected || result.failure == Failure::kBusy;
+    return is_early ? std::optional(failed_write(result.failure)) : std::nullopt;
+  }
+  if (result.failure == Failure::kNewMembers) return std::nullopt;
+  const bool waits = result.failure == Failure::kDeadline;
+  return Failed{.kind = waits ? ErrorKind::kNewcomerWaits : ErrorKind::kChangeRefused,
+                .text = result.why};
+}
+
+ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
+  if (format <= node.members().format()) return {};
+  const auto raise = [format](MemberList& list) {
+    list.format = std::max(list.format, format);
+    return std::string();
+  };
+  return node.change_settings(raise, deadline);
+}
+
+// Makes sure that this member's list is current, by a barrier, after which it has every list that
+// was chosen before.  A request that writes nothing needs this, because without a write no quorum
+// tells a deposed coordinator that its list is old.
+std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
+  const auto upto = reader.barrier(timeout);
+  if (upto) return std::nullopt;
+  return Failed{
+      .kind = ErrorKind::kDeadline,
+      .text = "no quorum has confirmed the present settings, and nothing was changed; repeat it: " +
+              upto.error().text()};
+}
+
+// Refuses an append if an earlier copy of it could go unnoticed.  Such a copy lies above `after`,
+// so the table of keys must reach back that far.
+std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
+  if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
+  const LogImage& image = node.image();
+  // The refusal is temporary, because a deposed coordinator may not know the end of the log.
+  if (*request.after > image.voting_end() && *request.after > image.first_missing(Position{})) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "`after` is " + std::to_string(request.after->value) +
+                          ", which is beyond the end of the log; use a position that this cluster "
+                          "has reported"};
+  }
+  const Position floor = std::max(image.begin().position, image.keys().complete_from());
+  if (request.after->value + 1 >= floor.value || image.find_key(request.key)) return std::nullopt;
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text =
+                    "outcome unknown: the append is too old to tell whether it is in the log, and "
+                    "was not repeated; an earlier attempt may have put it at a position from " +
+                    std::to_string(request.after->value + 1) + " to " +
+                    std::to_string(floor.value - 1) +
+                    ": look for it there, unless those are truncated",
+                .position = image.first_missing(Position{}).previous(),
+                .is_too_old = true};
+}
+
+Failed too_large(std::size_t bytes, std::size_t bytes_max) {
+  Failed failed = failed_write(Failure::kTooLarge);
+  failed.text += ": it has " + std::to_string(bytes) + " bytes, and " + std::to_string(bytes_max) +
+                 " are allowed";
+  return failed;
+}
+
+// Returns the client's error for a write.  Requires: the write has not succeeded.
+Failed failure_in(const WriteResult& result) {
+  if (result.outcome == Outcome::kFailed) return failed_write(result.failure);
+  return {.kind = ErrorKind::kUnknown,
+          .text = "outcome unknown: the entry may already be in the log, or may still be added: " +
+                  std::string(failure_text(result.failure))};
+}
+
+AppendOutcome outcome_with(Failed failed) {
+  return {.failed = std::make_shared<const Failed>(std::move(failed))};
+}
+
+// Returns the outcome of a single append that needs no write.
+std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
+  if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
+    return outcome_with(too_large(request.entry->size(), max));
+  // The key is looked up here, because the writer checks only the last `key_positions` positions.
+  const auto earlier = request.after ? node.image().keys().find(request.key) : std::nullopt;
+  if (earlier > request.after && earlier >= node.image().begin().position)
+    return AppendOutcome{*earlier};
+  if (auto refusal = refusal_of_after(node, request)) return outcome_with(std::move(*refusal));
+  return std::nullopt;
+}
+
+// Appends the entries of `request`.  The fiber must not wait between the check of the keys and the
+// write.  Returns no outcomes if the writer is not elected.
+std::vector<AppendOutcome> append_all(const Node& node,
+                                      Log::Writer& writer,
+                                      const AppendRequest& request,
+                                      EntryTime time) {
+  std::vector<AppendOutcome> outcomes(request.count());
+  std::vector<KeyedEntry> entries;
+  std::vector<AppendOutcome*> open;
+  entries.reserve(outcomes.size());
+  open.reserve(outcomes.size());
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    auto [bytes, key] = request.at(i);
+    AppendRequest one{std::move(bytes), key, request.after};
+    if (auto known = early_outcome(node, one)) {
+      outcomes[i] = std::move(*known);
+      continue;
+    }
+    entries.push_back({std::move(one.entry), key});
+    open.push_back(&outcomes[i]);
+  }
+  const std::vector<WriteResult> results = writer.append_many(time, std::move(entries));
+  if (!results.empty() && results.front().failure == Failure::kNotElected) return {};
+  for (std::size_t i = 0; i < results.size(); ++i)
+    *open[i] =
+        results[i].ok() ? AppendOutcome{results[i].position} : outcome_with(failure_in(results[i]));
+  return outcomes;
+}
+
+std::string why_no_vote(const Node& node) {
+  const Listener& listener = node.listener();
+  if (node.image().metadata().status == Status::kVoting) return "";
+  if (!listener.listens()) return node.recovery().text();
+  std::string text = node.was_removed()
+                         ? "this machine was removed from the members, and is a listener"
+                         : "this machine is a listener";
+  if (listener.upstream()) return text;
+  text += " without an upstream";
+  return listener.refused_for().empty()
+             ? text
+             : text + "; the last attempt failed: " + listener.refused_for();
+}
+
+// Forwarder keeps `forward` set on a hand-over to this member that the coordinator has not
+// answered.
+bool asks_to_take_over(const Node& node, const Request& request) {
+  const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
+  return hand_over != nullptr && request.forward && hand_over->to == node.options().self &&
+         node.coordinator() && !node.coordinating();
+}
+
+// Runs an election although a coordinator is alive (docs/internals/proofs.md, 11).
+std::optional<Failed> take_over(Node& node) {
+  // The election is tried several times: a heartbeat ends an attempt whose round is not durable
+  // yet, and the first ballot may be too low.  The next attempt has neither problem.
+  constexpr int kAttempts = 3;
+  if (node.feeds().age() > node.options().election_timeout) {
+    return Failed{.kind = ErrorKind::kNotVoting,
+                  .text = "member " + std::to_string(int{node.options().self.value}) +
+                          " cannot take over: it is behind the coordinator; name another member"};
+  }
+  Failure failure = Failure::kNone;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    failure = node.log().writer().start().failure;
+    if (failure != Failure::kForgone && failure != Failure::kRejected) break;
+  }
+  if (failure == Failure::kNone) return std::nullopt;
+  if (failure == Failure::kBusy || failure == Failure::kNotVoting) return failed_write(failure);
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text = "outcome unknown: the member began an election, and did not win it: " +
+                        std::string(failure_text(failure))};
+}
+
+// Repeats a search that a truncation has overtaken, a limited number of times.
+template <typename Search>
+auto despite_truncation(const Search& search) {
+  constexpr int kAttempts = 8;
+  for (int attempt = 1;; ++attempt) {
+    auto found = search();
+    if (found || found.error().kind != ReadError::Kind::kTruncated || attempt == kAttempts)
+      return found;
+  }
+}
+
+// Adds one to a counter during its lifetime, which also ends when a fiber is cancelled.
+class Counted {
+ public:
+  explicit Counted(std::size_t& count) : count_(count) { ++count_; }
+
+  ~Counted() { --count_; }
+
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  std::size_t& count_;
+};
+
+}  // namespace
+
+RequestHandler::RequestHandler(Node& node, const Limits& limits, Host host)
+    : node_(node),
+      limits_(limits),
+      host_(std::move(host)),
+      started_(node.scheduler().now()),
+      leadership_(node),
+      reader_(node.log().reader()),
+      pins_(node.options().election_timeout * kPinTimeouts) {}
+
+void RequestHandler::begin(std::vector<StartingRequest> starting) {
+  const auto all = std::make_shared<std::vector<StartingRequest>>(std::move(starting));
+  for (std::size_t i = 0; i < all->size(); ++i) {
+    node_.scheduler().spawn([this, all, i] {
+      const StartingRequest one = std::move((*all)[i]);
+      const auto answer_body = [&](const auto& body) { return answer(body, one); };
+      auto refusal = has_program_ ? refusal_by_program(one.request) : std::nullopt;
+      if (asks_to_take_over(node_, one.request)) refusal = take_over(node_);
+      Answer answered = refusal ? std::move(*refusal) : std::visit(answer_body, one.request.body);
+      // An error carries the member list, because a client that asks the wrong member, or a removed
+      // one, may have an old list.
+      auto* const failed = std::get_if<Failed>(&answered);
+      if (failed != nullptr && node_.members().list()) failed->members = members().members;
+      one.reply({one.request.id, std::move(answered)});
+    });
+  }
+}
+
+// --- writes
+
+RequestHandler::Answer RequestHandler::write(
+    const StartingRequest& starting, const std::function<WriteResult(Log::Writer&)>& write) {
+  while (true) {
+    if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
+    // The client's role is checked again, because an election may have brought a newer list than
+    // the one that admitted the request.
+    if (auto failed = refusal_by_list(node_.members().list(), starting.request))
+      return std::move(*failed);
+    Log::Writer writer = leadership_.writer();
+    const WriteResult result = write(writer);
+    if (result.ok()) return Written{result.position};
+    // kNotElected means that this member was deposed after lead(), so the loop waits for the next
+    // coordinator.  Any other failure goes to the client.
+    if (result.failure != Failure::kNotElected) return failure_in(result);
+  }
+}
+
+std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& starting) {
+  // The state of the disk is read before the fiber waits, because a recording has it only for the
+  // start of the request.
+  const auto wanted = host_.wanted_bytes();
+  // Only the coordinator's disk matters, so any other member redirects the client first.
+  if (auto failed = leadership_.lead(starting.deadline)) return failed;
+  if (refuses_appends(wanted)) {
+    const Retention kept = retention();
+    const Retention::Hold* const hold = kept.lowest_hold();
+    return Failed{
+        .kind = ErrorKind::kDiskLow,
+        .text = "nothing written: member " + std::to_string(int{node_.options().self.value}) +
+                " coordinates, but less than " + size_text(*wanted) +
+                " is free on its disk, and no other member can take over; free space "
+                "there, or truncate the log" +
+                (hold == nullptr ? ""
+                                 : ", which the hold " + hold->name + " keeps from position " +
+                                       std::to_string(hold->from.value) + " on")};
+  }
+  const bool knows_time = starting.wall_ms != StartingRequest::kTimeUnknown;
+  if (!knows_time && has_times()) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "nothing written: this member has only just been elected; retry"};
+  }
+  return std::nullopt;
+}
+
+RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
+                                              const StartingRequest& starting) {
+  // An entry that is too large is refused at once, without waiting for a coordinator.
+  const std::size_t bytes_max = node_.options().entry_bytes_max;
+  if (request.more.empty() && request.entry->size() > bytes_max)
+    return too_large(request.entry->size(), bytes_max);
+  if (auto failed = refusal_of_entry(starting)) return std::move(*failed);
+  std::vector<AppendOutcome> outcomes;
+  Answer refusal = write(starting, [&](Log::Writer& writer) {
+    outcomes = append_all(node_, writer, request, starting.entry_time());
+    return outcomes.empty() ? WriteResult{Outcome::kFailed, Failure::kNotElected, {}}
+                            : WriteResult{Outcome::kOk, Failure::kNone, {}};
+  });
+  return outcomes.empty() ? std::move(refusal) : reply_of(std::move(outcomes));
+}
+
+// While a successor is about to take over, appends go on, because the disk's reserve lasts until
+// then.
+bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) const {
+  return wanted_bytes && !node_.has_successor();
+}
+
+RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request,
+                                              const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
+  if (node_.coordinating() && refusal_of_truncation(request.to)) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+  }
+  std::optional<Failed> refusal;
+  // The holds are checked inside the callback, so that the fiber does not wait between that check
+  // and the write.
+  Answer written = write(starting, [&](Log::Writer& writer) {
+    refusal = refusal_of_truncation(request.to);
+    return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
+                   : writer.truncate(request.to);
+  });
+  if (refusal) return *refusal;
+  auto* const failed = std::get_if<Failed>(&written);
+  if (failed != nullptr && failed->kind == ErrorKind::kBadTruncate) {
+    failed->text += "; it is " + std::to_string(request.to.value) + ", and the log has positions " +
+                    std::to_string(reader_.beginning().value) + " to " +
+                    std::to_string(reader_.learned().value_or(Position{}).value);
+  }
+  return written;
+}
+
+std::optional<Failed> RequestHandler::refusal_of_truncation(Position to) const {
+  const auto refuse = [](const std::string& why) {
+    return Failed{.kind = ErrorKind::kBadTruncate, .text = "nothing written: " + why};
+  };
+  if (has_program_ && service_ == nullptr)
+    return refuse("the state machine inside this member truncates the log itself");
+  if (service_ != nullptr && to > service_->needs_from()) {
+    return refuse("the service needs the positions from " +
+                  std::to_string(service_->needs_from().value) +
+                  " on, and truncates the log itself after each snapshot");
+  }
+  const Retention kept = retention();
+  if (const Retention::Hold* const hold = kept.lowest_hold(); hold != nullptr && hold->from < to) {
+    return refuse("the reader " + hold->name + " holds the positions from " +
+                  std::to_string(hold->from.value) +
+                  " on; truncate less, or run `holdfast retention release " + hold->name + "`");
+  }
+  return std::nullopt;
+}
+
+RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, Instant deadline) {
+  const NodeId self = node_.options().self;
+  if (!node_.members().contains(request.to)) {
+    return Failed{
+        .kind = ErrorKind::kBadRequest,
+        .text = "member " + std::to_string(int{request.to.value}) + " is not in this cluster"};
+  }
+  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (request.to == self) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+    return HandedOver{self};
+  }
+  if (!node_.hand_over(request.to)) {
+    return Failed{.kind = ErrorKind::kLostElection,
+                  .text = "this member stopped coordinating before it could hand over"};
+  }
+  if (!leadership_.await_coordinator(deadline)) {
+    return Failed{.kind = ErrorKind::kUnknown,
+                  .text = "this member stepped down, but has not heard of a new coordinator yet"};
+  }
+  return HandedOver{*node_.coordinator()};
+}
+
+// --- members
+
+// The list that `holdfast restore` writes has no addresses, so the founders' addresses are filled
+// in.  The next change of the members stores them.
+MemberList RequestHandler::present_list() const {
+  MemberList list = node_.members().describe();
+  for (ListedMember& member : list.members) {
+    const auto founder = std::ranges::find(host_.founders, member.id, &ListedMember::id);
+    const bool is_founder = founder != host_.founders.end() && member.directory == DirectoryId{};
+    if (is_founder && member.address.empty()) member = *founder;
+  }
+  return list;
+}
+
+ListOfMembers RequestHandler::members() const {
+  const MemberList now = present_list();
+  return {.version = now.members_version(),
+          .members = listed_clients(now.version == 0 ? host_.founders : now.members),
+          .goal = listed_clients(now.goal),
+          .waits_for = node_.change_waits_for(),
+          .founders = node_.options().membership.founders().members,
+          .format = now.format};
+}
+
+RequestHandler::Answer RequestHandler::answer(const MembersRequest&, Instant) {
+  return members();
+}
+
+RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& request,
+                                              const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
+  if (request.purpose == ChangeMembersRequest::Purpose::kMarkMoved) {
+    const ListedClient& moved = *request.moved;
+    if (auto refusal = refusal_in(node_.mark_moved(moved.id, moved.address, deadline)))
+      return std::move(*refusal);
+    return members();
+  }
+  if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (progress_of(request, members()) != ChangeProgress::kAbsent ||
+      !wanted_members(present_list(), request, host_.founders)) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+    if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  }
+  if (auto failed = refusal_by_list(node_.members().list(), starting.request))
+    return std::move(*failed);
+  const MemberList now = present_list();
+  if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
+  auto goal = wanted_members(now, request, host_.founders);
+  if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
+  const bool replaces =
+      request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
+  ChangeResult result = node_.change_members(std::move(*goal),
+                                             now.version,
+                                             deadline - node_.scheduler().now(),
+                                             replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
+  const bool finishes = request.purpose == ChangeMembersRequest::Purpose::kFinishUpgrade;
+  if (result.ok() && finishes && node_.members().list())
+    result = raise_format(node_, request.format, deadline);
+  if (auto refusal = refusal_in(result)) return std::move(*refusal);
+  ListOfMembers after = members();
+  const ChangeProgress progress = progress_of(request, after);
+  // A coordinator that has stepped down cannot tell whether a quorum has the last list.
+  const bool coordinates = result.ok() || node_.coordinating();
+  if (progress == ChangeProgress::kUnderWay || (progress == ChangeProgress::kDone && coordinates)) {
+    return after;
+  }
+  if (coordinates && !finishes && after.version != now.members_version()) return overruled(after);
+  return Failed{.kind = ErrorKind::kUnknown,
+                .text =
+                    "outcome unknown: the members may have changed, or may still change; see "
+                    "`holdfast member list`: " +
+                    std::string(failure_text(result.failure))};
+}
+
+// --- machines without a vote
+
+Branch RequestHandler::branch() const {
+  const Listener& listener = node_.listener();
+  const NodeOptions& options = node_.options();
+  Branch branch{.member = options.self,
+                .votes = node_.image().metadata().status == Status::kVoting,
+                .age = node_.feeds().age(),
+                .learned = reader_.learned(),
+                .upstreams = listener.upstreams(),
+                .places = static_cast<std::uint32_t>(options.feeds_max),
+                .format_max = kNewestFormat};
+  if (listener.listens()) {
+    branch.upstream = listener.upstream();
+    if (branch.upstream) branch.depth = static_cast<std::uint32_t>(listener.path().size() + 1);
+    if (!branch.upstream) branch.waits_for = listener.refused_for();
+  }
+  for (const Feeds::Fed& fed : node_.feeds().fed())
+    branch.listeners.push_back({fed.address, fed.client_address, fed.http_address});
+  return branch;
+}
+
+RequestHandler::Answer RequestHandler::answer(const ListenersRequest&, Instant) {
+  return branch();
+}
+
+RequestHandler::Answer RequestHandler::answer(const KickListenerRequest& request, Instant) {
+  if (node_.kick_listener(request.address)) return branch();
+  return Failed{.kind = ErrorKind::kBadRequest,
+                .text = request.address + " does not learn from this machine"};
+}
+
+RequestHandler::Answer RequestHandler::answer(const ResetUpstreamsRequest& request, Instant) {
+  if (!node_.listener().listens()) {
+    return Failed{.kind = ErrorKind::kBadRequest,
+                  .text = "this machine is a member; only those without a vote learn from others"};
+  }
+  for (const std::string& upstream : request.upstreams) {
+    if (upstream == node_.options().address) {
+      return Failed{.kind = ErrorKind::kBadRequest,
+                    .text = upstream + " is this machine itself: name another one"};
+    }
+    const auto address = Address::parse(upstream);
+    if (address) continue;
+    return Failed{.kind = ErrorKind::kBadRequest, .text = upstream + ": " + address.error()};
+  }
+  node_.reset_upstreams(request.upstreams);
+  return branch();
+}
+
+// --- reads
+
+RequestHandler::Answer RequestHandler::answer(const ReadRequest& request, Instant) {
+  if (reads_ >= limits_.reads_max) return too_many_reads();
+  const Counted counted(reads_);
+  const Position from = request.from.value_or(reader_.beginning());
+  const auto end = reader_.learned();
+  // A read without an end gets an empty page, and no error, if nothing is learned from `from` on.
+  if (!request.to && (!end || from > *end)) return Entries{};
+  return read(from, request.to ? *request.to : *end);
+}
+
+RequestHandler::Answer RequestHandler::read(Position from, Position to) {
+  // A range that ends before it begins is passed on unchanged, so that the reader refuses it.
+  const Position last =
+      to < from ? to
+                : from + std::min<std::uint64_t>(to.value - from.value, limits_.page_positions - 1);
+  auto found = reader_.read_page(from, last, limits_.page_bytes);
+  if (!found) return failed_read(found.error(), node_.image().begin().position);
+  Entries page;
+  page.entries.reserve(found->entries.size());
+  for (Entry& entry : found->entries)
+    page.entries.push_back({entry.position,
+                            std::move(entry.bytes),
+                            entry.key,
+                            entry.stamp.time_ms,
+                            entry.stamp.is_unsure()});
+  if (found->last < to) page.next = found->last.next();
+  return page;
+}
+
+RequestHandler::Answer RequestHandler::answer(const CatchupRequest&, Instant deadline) {
+  const auto upto = reader_.barrier(deadline - node_.scheduler().now());
+  if (!upto) return failed_read(upto.error(), node_.image().begin().position);
+  return CaughtUp{*upto};
+}
+
+RequestHandler::Answer RequestHandler::answer(const StatusRequest&, Instant) {
+  return status();
+}
+
+MemberStatus RequestHandler::status() const {
+  const LogImage& image = node_.image();
+  MemberStatus status{
+      .member = node_.options().self,
+      .status = image.metadata().status,
+      .role = node_.coordinating() ? MemberRole::kCoordinator : MemberRole::kFollower,
+      .begin = image.begin().position,
+      .end = image.end(),
+      .learned = reader_.learned(),
+      .coordinator = node_.coordinator(),
+      .incarnation = image.metadata().incarnation,
+      .connected = host_.connected(),
+      .uptime = node_.scheduler().now() - started_,
+      .waits_for = why_no_vote(node_),
+      .disk = host_.disk ? host_.disk() : std::nullopt,
+      .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes()),
+      .age = node_.feeds().age(),
+      .out_of_touch = node_.feeds().is_out_of_touch(),
+      .scrub_age = node_.scrub_age(),
+      .founding = node_.members().founding()};
+  for (const NodeId id : node_.members().now().members) {
+    const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
+    if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);
+  }
+  for (const Interval& run : image.learned_intervals())
+    if (run.first > status.begin) status.learned_above += run.last.value - run.first.value + 1;
+  if (service_ != nullptr) status.service = service_->status();
+  if (service_ != nullptr && status.waits_for.empty()) status.waits_for = service_->trouble();
+  if (host_.describe) host_.describe(status);
+  return status;
+}
+
+// --- times and retention
+
+Retention RequestHandler::retention() const {
+  const MemberListPtr& list = node_.members().list();
+  return list ? list->retention : Retention();
+}
+
+LearnedLog RequestHandler::learned_log() {
+  return {.begin = reader_.beginning(),
+          .end = node_.image().first_missing(Position{}),
+          .last = node_.image().last_stamp(),
+          .read =
+              [this](Position from, Position to) {
+                return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
+              },
+          .filled = node_.image().filled().list(),
+          .lost_bytes = &lost_bytes_};
+}
+
+RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instant) {
+  if (reads_ >= limits_.reads_max) return too_many_reads();
+  const Counted counted(reads_);
+  const auto found =
+      despite_truncation([&] { return find_since(learned_log(), request.since_ms); });
+  if (!found) return failed_read(found.error(), reader_.beginning());
+  return Found{*found};
+}
+
+RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
+                                              const StartingRequest& starting) {
+  using Purpose = RetentionRequest::Purpose;
+  // Pins are ignored while the disk is low, because appends matter more than a backup.  The disk is
+  // read now, because a recording has its state only for the start of the request.
+  const auto pinned = [this, is_low = host_.wanted_bytes().has_value()] {
+    return is_low ? std::nullopt : pins_.lowest(node_.scheduler().now());
+  };
+  if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
+  if (request.purpose == Purpose::kPin) return pin(request.hold, starting.deadline);
+  const bool carries_out = request.purpose == Purpose::kCarryOut;
+  if (request.purpose == Purpose::kShow) {
+    // Only RetentionKeeper sets `now_ms`.  Its request needs no barrier, because the truncation
+    // that may follow needs a quorum anyway.
+    const Duration timeout = starting.deadline - node_.scheduler().now();
+    if (auto failed = request.now_ms == 0 ? confirm_list(reader_, timeout) : std::nullopt)
+      return std::move(*failed);
+  } else if (!carries_out) {
+    if (auto failed = change_retention(request, starting)) return std::move(*failed);
+  }
+  Retention kept = retention();
+  Access access = node_.members().describe().access;
+  if (request.purpose == Purpose::kShow) {
+    std::string why = apply(request, kept);
+    if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  }
+  if (carries_out && pinned()) kept.holds.push_back({"backup", *pinned()});
+  const std::uint64_t now_ms = carries_out ? request.now_ms : starting.wall_ms;
+  auto report = despite_truncation([&] { return plan_retention(learned_log(), kept, now_ms); });
+  if (!report) {
+    Failed failed = failed_read(report.error(), reader_.beginning());
+    if (request.purpose == Purpose::kShow || carries_out) return failed;
+    return Failed{.kind = ErrorKind::kUnknown,
+                  .text = "the change is made, but its report failed; repeat it: " + failed.text};
+  }
+  report->access = std::move(access);
+  report->has_times = has_times();
+  if (!carries_out || !report->is_due) return std::move(*report);
+  // A limit may have been raised while plan_retention() waited for its reads.
+  if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
+  }
+  if (pinned() && *pinned() < report->keep_from)
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
+  // The holds are checked here first.  Otherwise the truncation would wait for a barrier, during
+  // which the limits could change again.
+  if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
+  Answer written = answer(TruncateRequest{report->keep_from}, starting);
+  return std::holds_alternative<Failed>(written) ? written : std::move(*report);
+}
+
+std::optional<Position> RequestHandler::pinned() const {
+  return host_.wanted_bytes() ? std::nullopt : pins_.lowest(node_.scheduler().now());
+}
+
+RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instant deadline) {
+  if (!pins_.set(wanted, node_.scheduler().now())) {
+    return Failed{.kind = ErrorKind::kBadRequest,
+                  .text = "too many backups are running, or the name of this one is too long"};
+  }
+  // The barrier waits for any truncation that began before the pin, so that the reported beginning
+  // is final.
+  if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
+  return RetentionReport{.begin = reader_.beginning()};
+}
+
+std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& request,
+                                                       const StartingRequest& starting) {
+  const Instant deadline = starting.deadline;
+  const auto refuse = [](ErrorKind kind, std::string why) {
+    return Failed{.kind = kind, .text = std::move(why)};
+  };
+  std::optional<Failed> refusal;
+  const auto edit = [&](MemberList& list) {
+    const std::size_t bytes_max =
+        std::max({list.size(), node_.options().entry_bytes_max, kListBytesAlways});
+    refusal = apply_settings(starting.request, starting.wall_ms, list);
+    if (!refusal && list.format >= kFormat3 && list.size() > bytes_max)
+      refusal = refuse(ErrorKind::kBadRequest,
+                       "the settings would exceed entry_bytes_max; remove holds or names");
+    return refusal ? refusal->text : "";
+  };
+  if (MemberList wanted = node_.members().describe();
+      !node_.members().list() || !edit(wanted).empty() || wanted == *node_.members().list()) {
+    if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
+  }
+  if (!node_.members().list()) {
+    return refuse(
+        ErrorKind::kChangeRefused,
+        "the members' directories still have the format of release 0.1.0, which knows "
+        "no retention or roles: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
+        "open them");
+  }
+  const bool holds = request.purpose == RetentionRequest::Purpose::kHold;
+  const auto too_late = [&](const char* rest) {
+    Failed failed =
+        failed_read({ReadError::Kind::kTruncated, request.hold.from}, reader_.beginning());
+    failed.text += rest;
+    return failed;
+  };
+  if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
+  const ChangeResult changed = node_.change_settings(edit, deadline);
+  if (changed.failure == Failure::kBadMembers) return refusal;
+  if (!changed.ok()) {
+    const std::string why =
+        changed.why.empty() ? std::string(failure_text(changed.failure)) : changed.why;
+    // These failures occur before the new list is proposed, so nothing was changed.
+    if (changed.failure == Failure::kNotElected || changed.failure == Failure::kBusy ||
+        !changed.why.empty()) {
+      return refuse(ErrorKind::kDeadline, "nothing was changed; repeat it: " + why);
+    }
+    return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
+  }
+  if (!holds) return std::nullopt;
+  // The barrier waits for any truncation that began before the hold, and may have passed it.
+  if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
+    return refuse(ErrorKind::kUnknown,
+                  "the hold is not confirmed; repeat it: " + upto.error().text());
+  }
+  if (request.hold.from >= reader_.beginning()) return std::nullopt;
+  return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,98 @@
+#include "protocol/server/retention_keeper.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+#include "protocol/env/check.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+using Purpose = RetentionRequest::Purpose;
+
+// The keeper warns if the clocks differ by more than this.  A smaller difference only delays a
+// truncation.
+constexpr std::uint64_t kSkewMaxMs = 60'000;
+constexpr std::uint64_t kMuchBytes = 16 << 20;
+
+}  // namespace
+
+RetentionKeeper::RetentionKeeper(const Node& node,
+                                 Dispatcher& dispatcher,
+                                 const ClientConnection::Context& context,
+                                 Journal& journal,
+                                 const QuorumClock::Settings& settings)
+    : node_(node),
+      dispatcher_(dispatcher),
+      context_(context),
+      journal_(journal),
+      interval_(settings.interval),
+      clock_(node, dispatcher, context, journal, settings),
+      timer_(context.loop, [this] { tick(); }) {
+  timer_.set(context_.loop.now() + interval_);
+}
+
+void RetentionKeeper::tick() {
+  timer_.set(context_.loop.now() + interval_);
+  if (is_asking_) return;
+  const MemberListPtr& list = node_.members().list();
+  if (!node_.is_ready() || !node_.coordinating() || !list || !list->retention.has_limit()) {
+    report_.reset();
+  } else if (!report_ || !report_->is_due) {
+    ask({.purpose = Purpose::kShow, .now_ms = dispatcher_.wall_ms()});
+  } else {
+    carry_out();
+  }
+}
+
+void RetentionKeeper::ask(const RetentionRequest& request) {
+  HOLDFAST_REQUIRE(!is_asking_);
+  is_asking_ = true;
+  dispatcher_.handle({.body = request},
+                     [this, request](const Response& response) { take(request, response); });
+}
+
+// This may run inside a step of the node, so the next request is sent later, from the timer.
+void RetentionKeeper::take(const RetentionRequest& request, const Response& response) {
+  HOLDFAST_CHECK(is_asking_);
+  is_asking_ = false;
+  const auto* const report = std::get_if<RetentionReport>(&response.body);
+  if (request.purpose == Purpose::kShow) {
+    report_ = report == nullptr ? std::nullopt : std::optional(*report);
+    if (report_ && report_->is_due) timer_.set(context_.loop.now());
+    return;
+  }
+  HOLDFAST_CHECK(report_.has_value());
+  // The next tick asks again whether a truncation is due.
+  report_->is_due = false;
+  if (report == nullptr || !report->is_due) return;
+  removed_bytes_ += report->bytes_to_go;
+  // After a large truncation the next check comes sooner, because under a high load the log would
+  // grow far beyond its limit in a whole interval.
+  if (report->bytes_to_go >= kMuchBytes) timer_.set(context_.loop.now() + interval_ / 4);
+  journal_.say(Level::kInfo,
+               "retention_truncated",
+               {{"to", std::to_string(report->keep_from.value)},
+                {"bytes", std::to_string(report->bytes_to_go)}});
+}
+
+void RetentionKeeper::carry_out() {
+  const auto known = clock_.bounds();
+  const bool waits = report_->retention.age_ms != 0 && (!known || known->width_ms() > kSkewMaxMs);
+  if (waits && context_.loop.now() >= next_warning_) {
+    next_warning_ = context_.loop.now() + OncePerMinute::kMinute;
+    const std::string why = known ? "the clocks of the members that answer differ by " +
+                                        std::to_string(known->width_ms() / 1000) + " s"
+                                  : "too few members tell their time";
+    journal_.say(
+        Level::kWarning, "retention_waits", {{"why", why}, {"next", "run `holdfast doctor`"}});
+  }
+  // The error of timestamps is subtracted, because an entry may be that much younger than its time
+  // says.
+  const std::uint64_t earliest_ms = known ? known->earliest_ms : 0;
+  ask({.purpose = Purpose::kCarryOut,
+       .now_ms = earliest_ms - std::min(earliest_ms, ClockReadings::kErrorMaxMs)});
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,137 @@
+#include "protocol/server/rpc/read_call.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace holdfast::protocol_service {
+namespace {
+
+// One wait for an entry lasts at most this long, because the member is not told when a client
+// leaves.
+constexpr Duration kWait = Duration::seconds(10);
+// The call pauses for this long before it repeats a read that an overloaded member has refused.
+constexpr Duration kPause = Duration::milliseconds(20);
+
+}  // namespace
+
+RpcReadCall::RpcReadCall(RpcEndpoint& endpoint,
+                         std::shared_ptr<const Peer> peer,
+                         RpcReading reading)
+    : RpcCall(endpoint, std::move(peer)),
+      reading_(std::move(reading)),
+      again_(endpoint.loop(), [this] { read_on(); }) {}
+
+void RpcReadCall::begin() {
+  if (reading_.wrong) return fail(*reading_.wrong);
+  reading_.await ? await_first() : catch_up_first();
+}
+
+void RpcReadCall::await_first() {
+  const Duration left = timeout();
+  const bool again = left > kWait;
+  ask(ReadRequest{reading_.await, reading_.await, reading_.await},
+      std::min(left, kWait),
+      [this, again](const Response& response) {
+        const auto* failed = std::get_if<Failed>(&response.body);
+        // It is no error if the awaited position is truncated.  The read fails later if its range
+        // is truncated too.
+        if (failed == nullptr || failed->kind == ErrorKind::kTruncated) return catch_up_first();
+        if (again && failed->kind == ErrorKind::kNotCaughtUp) return await_first();
+        fail(*failed);
+      });
+}
+
+void RpcReadCall::catch_up_first() {
+  if (!reading_.linearizable) return find_first();
+  ask(CatchupRequest{}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    find_first();
+  });
+}
+
+void RpcReadCall::find_first() {
+  if (!reading_.since_ms) return choose_range();
+  ask(FindRequest{*reading_.since_ms}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    reading_.from = std::get<Found>(response.body).position;
+    if (reading_.to && *reading_.to < *reading_.from) return end({});
+    choose_range();
+  });
+}
+
+void RpcReadCall::choose_range() {
+  ask(StatusRequest{}, [this](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    take_range(std::get<MemberStatus>(response.body));
+  });
+}
+
+void RpcReadCall::take_range(const MemberStatus& status) {
+  const Position after = status.learned ? status.learned->next() : status.begin;
+  next_ = reading_.from.value_or(reading_.follow ? after : status.begin);
+  if (reading_.to) {
+    last_ = *reading_.to;
+  } else if (after > next_) {
+    last_ = after.previous();
+  } else if (reading_.follow) {
+    // No new entry exists yet, so the call waits for the next position.
+    last_ = next_;
+  } else {
+    return end({});
+  }
+  read_on();
+}
+
+void RpcReadCall::read_on() {
+  if (ended()) return;
+  const auto await = reading_.follow ? std::optional(next_) : std::nullopt;
+  ask(ReadRequest{next_, last_, await},
+      reading_.follow ? std::min(timeout(), kWait) : timeout(),
+      [this, to = last_](const Response& response) { take_page(response, to); });
+}
+
+void RpcReadCall::take_page(const Response& response, Position to) {
+  if (const auto* failed = std::get_if<Failed>(&response.body)) {
+    if (failed->kind == ErrorKind::kOverloaded) {
+      again_.set(endpoint().loop().now() + kPause);
+    } else if (reading_.follow && failed->kind == ErrorKind::kNotCaughtUp) {
+      // No entry arrived within the timeout, so the call waits again.
+      read_on();
+    } else {
+      fail(*failed);
+    }
+    return;
+  }
+  Entries page = std::get<Entries>(response.body);
+  auto charge = endpoint().page_budget().take(connection(), page);
+  if (!charge) return wait_for_memory(page);
+  charge_ = std::move(*charge);
+  next_ = page.next.value_or(to.next());
+  // If `since_ms` lies in the future, entries appended after the search can still be too early.
+  const auto is_early = [this](const ReadEntry& entry) {
+    return entry.time_ms != 0 && !entry.is_time_unsure &&
+           entry.time_ms < reading_.since_ms.value_or(0);
+  };
+  if (std::erase_if(page.entries, is_early) > 0 && page.entries.empty()) return written();
+  page.next = next_;
+  write(page);
+}
+
+// The wait needs no deadline, because the transport cancels the call at the client's deadline.
+void RpcReadCall::wait_for_memory(const Entries& page) {
+  const auto resume = [this, weak = weak_from_this()] {
+    if (const auto alive = weak.lock()) read_on();
+  };
+  endpoint().page_budget().wait(page, {connection(), weak_from_this(), resume});
+}
+
+void RpcReadCall::written() {
+  charge_.reset();
+  if (next_ <= last_) return read_on();
+  if (!reading_.follow) return end({});
+  reading_.from = next_;
+  choose_range();
+}
+
+}  // namespace holdfast::protocol_service

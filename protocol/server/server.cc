@@ -1,0 +1,130 @@
+#include "protocol/server/server.h"
+
+#include <memory>
+#include <utility>
+
+#include "protocol/env/check.h"
+
+#include "protocol/client/health.h"
+#include "protocol/client/request_traits.h"
+#include "protocol/service/replicator.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+// The flag is shared, because the parts of the server copy a reply.
+Server::Reply checked_reply(std::uint64_t id, Server::Reply reply) {
+  return [id, is_answered = std::make_shared<bool>(false), reply = std::move(reply)](
+             Response response) {
+    HOLDFAST_CHECK(!*is_answered, id);
+    HOLDFAST_CHECK(response.id == id, response.id, id);
+    *is_answered = true;
+    reply(std::move(response));
+  };
+}
+
+}  // namespace
+
+Server::Server(Node& node, Host host, Settings settings)
+    : node_(node),
+      host_(std::move(host)),
+      disk_(host_.loop,
+            host_.journal,
+            settings.disk_reserve_bytes,
+            [this] { return free_bytes(); },
+            {.commit_waits = [this] { return commit_waits(); },
+             .silence_limit = settings.disk_silence,
+             .checked = [this] { on_disk_checked(); }}),
+      dispatcher_(node, host_.loop, host_.machine, with_disk(settings.limits)),
+      context_{
+          .loop = host_.loop,
+          .dial = host_.dial,
+          .address_of = [this](NodeId id) { return client_address_in(dispatcher_.members(), id); },
+          .hello = settings.hello,
+          .limits = settings.connection_limits,
+          .call_deadline = settings.call_deadline,
+          .configured_address_of = std::move(settings.configured_address_of)},
+      forwarder_(node,
+                 dispatcher_,
+                 context_,
+                 {.writes_max = settings.limits.requests_max,
+                  .checks_roles =
+                      [this, has_tls = settings.has_tls] {
+                        return !has_tls || has_roles() || log_has_roles();
+                      },
+                  .listener_refuses_writes = settings.listener_refuses_writes}),
+      retention_(node,
+                 dispatcher_,
+                 context_,
+                 host_.journal,
+                 {.interval = settings.retention_interval, .mesh = host_.mesh}),
+      guard_(node, dispatcher_, context_, host_.mesh, forwarder_),
+      admission_(host_.loop,
+                 host_.journal,
+                 std::move(settings.roles),
+                 {&node.members(), settings.has_tls, host_.identifies_clients}),
+      shutdown_(host_.loop,
+                node,
+                dispatcher_,
+                {.handle = std::bind_front(&Server::handle, this),
+                 .wind_down = host_.wind_down,
+                 .waiting = host_.requests_waiting}) {}
+
+Dispatcher::Limits Server::with_disk(Dispatcher::Limits limits) const {
+  limits.disk = &disk_;
+  return limits;
+}
+
+std::optional<std::uint64_t> Server::free_bytes() const {
+  const auto free = host_.free_bytes();
+  return free ? std::optional(host_.ballast.balance(*free)) : std::nullopt;
+}
+
+// The disk does not count as silent before the node is ready, because opening a large directory
+// takes long even on a healthy disk.
+Duration Server::commit_waits() const {
+  return node_.is_ready() ? host_.commit_waits() : Duration();
+}
+
+void Server::on_disk_checked() {
+  if (service_ != nullptr) service_->watch();
+  update_fitness();
+  if (host_.disk_checked) host_.disk_checked();
+}
+
+void Server::serve(Replicator& service) {
+  service_ = &service;
+  dispatcher_.serve(service, host_.journal);
+}
+
+void Server::handle(Request request, Reply reply) {
+  // A reply may run on a fiber, also while Forwarder works through its writes.  A new write from
+  // there would enter Forwarder a second time.
+  HOLDFAST_REQUIRE(
+      !node_.scheduler().in_fiber() || traits_of(request).effect == RequestTraits::Effect::kNone,
+      request.body.index());
+  reply = checked_reply(request.id, host_.observe(request, std::move(reply)));
+  if (auto refusal = admission_.admit(request, reply))
+    return reply({request.id, std::move(*refusal)});
+  guard_.handle(std::move(request), std::move(reply));
+}
+
+// A coordinator hands over only to a member that is fit, so it keeps its role if all members are
+// unfit.
+void Server::update_fitness() {
+  if (!node_.is_ready()) return;
+  const bool is_short_of_space = disk_.wanted_bytes().has_value();
+  // identifies_clients() also makes the port for members refuse clients' certificates.  Calling it
+  // here does that even on a member that gets no requests.
+  const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
+  const bool is_unfit = is_short_of_space || refuses_clients ||
+                        (service_ != nullptr && service_->is_unfit()) ||
+                        (host_.certificates_are_ending && host_.certificates_are_ending());
+  if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_unfit(is_unfit);
+}
+
+bool Server::is_ready() const {
+  return node_.is_ready() && why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,174 @@
+#include "protocol/server/stamp_search.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace holdfast::protocol_service {
+namespace {
+
+// A search reads at most this many positions at a time while it skips positions without entries.
+constexpr std::uint64_t kStepMax = 64;
+
+struct Stamped {
+  Position position;
+  Stamp stamp;
+  // Stamp::total_bytes without the size of this entry.
+  std::uint64_t bytes_before = 0;
+};
+
+// Searches a log by its stamps.  After a read has failed, every search finds nothing, and error()
+// says why.
+class Search {
+ public:
+  explicit Search(const LearnedLog& log) : log_(log) {}
+
+  const std::optional<ReadError>& error() const { return error_; }
+
+  // Returns the first entry at or above `from` and below `end`.
+  std::optional<Stamped> first(Position from, Position end) {
+    for (std::uint64_t step = 1; from < end && !error_; step = std::min(2 * step, kStepMax)) {
+      const Position last = std::min(from + (step - 1), end.previous());
+      const auto entries = log_.read(from, last);
+      if (!entries) error_ = entries.error();
+      if (entries && !entries->empty()) {
+        const Entry& entry = entries->front();
+        const auto lost = lost_from_.upper_bound(entry.position);
+        const std::uint64_t total =
+            entry.stamp.total_bytes + (lost == lost_from_.end() ? 0 : lost->second);
+        return Stamped{entry.position,
+                       {entry.stamp.time_ms, total, entry.stamp.unsure_from},
+                       total - std::min<std::uint64_t>(total, entry.bytes->size())};
+      }
+      from = last.next();
+    }
+    return std::nullopt;
+  }
+
+  // Returns the last entry for which `is_old` is true.  Requires: `is_old` is also true for all
+  // entries before that one.
+  template <typename IsOld>
+  std::optional<Stamped> last_old(const IsOld& is_old) {
+    std::optional<Stamped> found;
+    Position low = log_.begin;
+    Position high = log_.end;
+    // The search tries the first entry before it bisects, because usually not even that entry is
+    // old.
+    for (Position at = low; low < high; at = low + (high.value - low.value) / 2) {
+      const auto entry = first(at, high);
+      if (entry && is_old(*entry)) {
+        found = entry;
+        low = entry->position.next();
+      } else {
+        high = at;
+      }
+    }
+    return found;
+  }
+
+  std::optional<Stamped> last_below(Position end) {
+    return last_old([end](const Stamped& entry) { return entry.position < end; });
+  }
+
+  // Returns the last stamped entry that is surely older than `since_ms`, or begins before the byte
+  // total `bytes_from`.
+  std::optional<Stamped> last_before(std::uint64_t since_ms, std::uint64_t bytes_from) {
+    std::optional<Stamped> found;
+    // An entry with an unsure time may be young, and so may the unsure entries before it.  So the
+    // search is repeated below the first of them.
+    for (Position sure_end = log_.end;;
+         sure_end = std::min(found->stamp.unsure_from, found->position)) {
+      found = last_old([&](const Stamped& entry) {
+        const bool is_older = entry.stamp.time_ms < since_ms && entry.position < sure_end;
+        return !entry.stamp || is_older || entry.bytes_before < bytes_from;
+      });
+      if (!found || !found->stamp) return std::nullopt;
+      if (!found->stamp.is_unsure() || found->bytes_before < bytes_from) return found;
+    }
+  }
+
+  // Corrects the byte totals of later searches, so that they leave out appends that an election has
+  // replaced by NOPs.
+  void leave_out_lost_bytes() {
+    std::map<Position, std::uint64_t> lost;
+    for (const Interval& nops : log_.filled) {
+      LostBytes& known = *log_.lost_bytes;
+      known.erase(known.begin(), known.lower_bound(log_.begin));
+      if (nops.first <= log_.begin) continue;
+      if (!known.contains(nops.last)) {
+        const auto after = first(nops.last.next(), log_.end);
+        const auto before = after && after->stamp ? last_below(nops.first) : std::nullopt;
+        if (!after || error_) break;
+        const std::uint64_t total =
+            before && before->stamp ? before->stamp.total_bytes : after->bytes_before;
+        known[nops.last] = {after->position,
+                            after->bytes_before - std::min(total, after->bytes_before)};
+      }
+      lost.insert(known.at(nops.last));
+    }
+    std::uint64_t sum = 0;
+    for (auto each = lost.rbegin(); each != lost.rend(); ++each)
+      lost_from_[each->first] = sum += each->second;
+  }
+
+  std::optional<Stamped> first_stamped() {
+    const auto before = last_old([](const Stamped& entry) { return !entry.stamp; });
+    return first(before ? before->position.next() : log_.begin, log_.end);
+  }
+
+ private:
+  const LearnedLog& log_;
+  std::optional<ReadError> error_;
+  // Maps the position of an entry to the bytes that were lost right before that entry or later.
+  std::map<Position, std::uint64_t> lost_from_;
+};
+
+// Returns `now - limit - more`.  Returns 0 if `limit` is 0, which means no limit, or if the result
+// would not be positive.
+std::uint64_t back_from(std::uint64_t now, std::uint64_t limit, std::uint64_t more) {
+  return limit == 0 || limit >= now || more >= now - limit ? 0 : now - limit - more;
+}
+
+}  // namespace
+
+ReadResult<Position> find_since(const LearnedLog& log, std::uint64_t since_ms) {
+  Search search(log);
+  const auto last = search.last_before(since_ms, 0);
+  if (search.error()) return tl::unexpected(*search.error());
+  return last ? last->position.next() : log.begin;
+}
+
+ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
+                                           const Retention& retention,
+                                           std::uint64_t now_ms) {
+  RetentionReport report{.retention = retention, .begin = log.begin, .keep_from = log.begin};
+  Search search(log);
+  const auto last_to_go = [&](bool with_slack) {
+    const auto back = [with_slack](std::uint64_t now, std::uint64_t limit) {
+      return back_from(now, limit, with_slack ? limit / kRetentionSlack : 0);
+    };
+    return search.last_before(back(now_ms, retention.age_ms),
+                              back(log.last.total_bytes, retention.bytes));
+  };
+  search.leave_out_lost_bytes();
+  const auto oldest = search.first_stamped();
+  auto last = oldest ? last_to_go(false) : std::nullopt;
+  const Retention::Hold* const hold = retention.lowest_hold();
+  if (last && hold != nullptr && hold->from <= last->position) {
+    report.held_by = hold->name;
+    last = search.last_below(hold->from);
+  }
+  if (oldest) {
+    report.oldest_ms = oldest->stamp.time_ms;
+    report.bytes = log.last.total_bytes - oldest->bytes_before;
+  }
+  if (last) {
+    report.keep_from = last->position.next();
+    report.bytes_to_go = last->stamp ? last->stamp.total_bytes - oldest->bytes_before : 0;
+    report.is_due = last_to_go(true).has_value();
+  }
+  if (search.error()) return tl::unexpected(*search.error());
+  return report;
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,145 @@
+#include "protocol/server/wanted_retention.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "protocol/client/roles.h"
+#include "protocol/text/terminal_text.h"
+
+namespace holdfast::protocol_service {
+namespace {
+
+using Purpose = RetentionRequest::Purpose;
+
+// With lower limits, a log would lose entries and their keys before a client could repeat an
+// append.
+constexpr std::uint64_t kAgeMinMs = 1000;
+constexpr std::uint64_t kBytesMin = 1 << 20;
+
+// The name of a hold has few allowed characters, because it appears in messages, log lines and
+// labels of metrics.
+bool is_name(const std::string& name) {
+  return !name.empty() && name.size() <= Retention::kNameBytesMax &&
+         std::ranges::all_of(name, [](char c) {
+           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                  std::string_view("._-").find(c) != std::string_view::npos;
+         });
+}
+
+std::string apply_limits(const RetentionRequest& request, Retention& retention) {
+  const std::uint64_t age_ms = request.age_ms.value_or(retention.age_ms);
+  const std::uint64_t bytes = request.bytes.value_or(retention.bytes);
+  if (age_ms != 0 && (age_ms < kAgeMinMs || age_ms > kRetentionAgeMaxMs)) {
+    return "the age must be between 1s and 36500d";
+  }
+  if (bytes != 0 && bytes < kBytesMin) return "the size must be at least 1MiB";
+  retention.age_ms = age_ms;
+  retention.bytes = bytes;
+  if (request.age_ms || request.bytes) std::erase(retention.holds, restored_hold());
+  return "";
+}
+
+// This name is recorded as the author and owner for a request with a member's certificate.
+constexpr const char* kByMember = "(a member)";
+
+std::string apply_roles(const RoleTable& wanted, MemberList& list) {
+  if (list.format < kFormat3)
+    return "roles in the log need format 3: run `holdfast upgrade --finish` first";
+  RoleTable& roles = list.access.roles;
+  if (wanted.empty()) roles.clear();
+  for (const auto& [role, names] : wanted) {
+    if (std::ranges::count(kRoleNames, role) == 0)
+      return "the roles are read, append, truncate and administer";
+    roles[role] = names;
+  }
+  std::size_t bytes = 0;
+  for (const auto& [role, names] : roles) {
+    for (const std::string& name : names) {
+      if (name.empty() || name.size() > Access::kNameBytesMax)
+        return "the name of a client has 1 to 256 bytes";
+      bytes += name.size();
+    }
+  }
+  return bytes > Access::kTableBytesMax
+             ? "the names of all roles exceed 16 KiB; let clients share a name"
+             : "";
+}
+
+std::optional<Failed> refusal_by_owner(const Request& request, const Access& access) {
+  const auto owner = access.owners.find(std::get<RetentionRequest>(request.body).hold.name);
+  if (owner == access.owners.end() || !request.client || owner->second == request.client ||
+      has_role(access.roles, Role::kAdminister, *request.client)) {
+    return std::nullopt;
+  }
+  return Failed{
+      .kind = ErrorKind::kNotAllowed,
+      .text = "nothing was done: the hold " + owner->first + " belongs to " +
+              terminal_text(owner->second) +
+              "; use another name, or the certificate of that client or of an administrator"};
+}
+
+void note_author(const Access::Author& author, const MemberList& before, MemberList& list) {
+  Access& access = list.access;
+  const Retention& now = list.retention;
+  if (access.roles != before.access.roles) access.authors["roles"] = author;
+  if (now.age_ms != before.retention.age_ms || now.bytes != before.retention.bytes)
+    access.authors["limits"] = author;
+  for (const Retention::Hold& hold : now.holds) {
+    if (std::ranges::count(before.retention.holds, hold) != 0) continue;
+    access.authors["hold " + hold.name] = author;
+    access.owners.try_emplace(hold.name, author.name);
+  }
+  for (const Retention::Hold& hold : before.retention.holds) {
+    if (std::ranges::count(now.holds, hold.name, &Retention::Hold::name) != 0) continue;
+    access.authors.erase("hold " + hold.name);
+    access.owners.erase(hold.name);
+  }
+  if (access.roles.empty()) access.owners.clear();
+}
+
+}  // namespace
+
+Retention::Hold restored_hold() {
+  return {.name = "restored", .from = Position{0}};
+}
+
+std::string apply(const RetentionRequest& request, Retention& retention) {
+  if (request.purpose == Purpose::kCarryOut) return "";
+  if (request.purpose == Purpose::kShow || request.purpose == Purpose::kSet) {
+    return apply_limits(request, retention);
+  }
+  const Retention::Hold& wanted = request.hold;
+  if (!is_name(wanted.name)) return "the name of a hold has 1 to 64 letters, digits and . _ -";
+  std::vector<Retention::Hold>& holds = retention.holds;
+  const auto at = std::ranges::lower_bound(holds, wanted.name, {}, &Retention::Hold::name);
+  const bool is_there = at != holds.end() && at->name == wanted.name;
+  if (request.purpose == Purpose::kRelease) {
+    if (is_there) holds.erase(at);
+  } else if (is_there) {
+    at->from = wanted.from;
+  } else if (holds.size() < Retention::kHoldsMax) {
+    holds.insert(at, wanted);
+  } else {
+    return "the log has " + std::to_string(holds.size()) +
+           " holds, which is the limit; release one";
+  }
+  return "";
+}
+
+std::optional<Failed> apply_settings(const Request& request,
+                                     std::uint64_t now_ms,
+                                     MemberList& list) {
+  const auto& body = std::get<RetentionRequest>(request.body);
+  const MemberListPtr before(list);
+  if (auto refusal = refusal_by_list(before, request)) return refusal;
+  if (auto refusal = refusal_by_owner(request, list.access)) return refusal;
+  std::string why = body.purpose == RetentionRequest::Purpose::kSetRoles
+                        ? apply_roles(body.roles, list)
+                        : apply(body, list.retention);
+  if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
+  if (list.format >= kFormat3) note_author({name, now_ms}, *before, list);
+  return std::nullopt;
+}
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,78 @@
+#include "real/daemon/crash_watch.h"
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <utility>
+
+#include <signal.h>
+#include <string.h>
+#include <time.h>
+
+#include "protocol/env/check.h"
+
+namespace holdfast::real {
+namespace {
+
+constexpr std::array kFatalSignals{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+// The loop polls, because the crash may have happened inside malloc, which a post would call.
+constexpr Duration kCrashPoll = Duration::milliseconds(100);
+constexpr Duration kTimeForReplies = Duration::milliseconds(300);
+// The crashed thread waits no longer than this, because the loop may need a lock that it holds.
+constexpr int kCrashWaitMaxMs = 5000;
+
+// A signal handler can reach only statics.
+std::array<struct sigaction, kFatalSignals.size()> earlier_handlers{};
+pthread_t watched_thread;
+std::atomic<int> fatal_signal{0};
+std::atomic<bool> may_end{false};
+
+void restore_earlier_handlers() {
+  for (std::size_t i = 0; i < kFatalSignals.size(); ++i)
+    ::sigaction(kFatalSignals[i], &earlier_handlers[i], nullptr);
+}
+
+void delay_crash(int number, siginfo_t* info, void*) {
+  if (::pthread_equal(::pthread_self(), watched_thread) != 0) {
+    fatal_signal = number;
+    const timespec millisecond{.tv_nsec = 1'000'000};
+    for (int waited = 0; !may_end && waited < kCrashWaitMaxMs; ++waited)
+      ::nanosleep(&millisecond, nullptr);
+  }
+  restore_earlier_handlers();
+  // A real fault recurs when this handler returns, but a signal from kill() must be raised again.
+  if (info->si_code <= 0) ::raise(number);
+}
+
+}  // namespace
+
+CrashWatch::CrashWatch(protocol_link::Loop& loop,
+                       pthread_t thread,
+                       std::function<void(const std::string&)> tell)
+    : loop_(loop),
+      tell_(std::move(tell)),
+      timer_(loop, [this] { look(); }) {
+  watched_thread = thread;
+  struct sigaction action = {};
+  action.sa_sigaction = delay_crash;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+  for (std::size_t i = 0; i < kFatalSignals.size(); ++i)
+    HOLDFAST_CHECK(::sigaction(kFatalSignals[i], &action, &earlier_handlers[i]) == 0);
+  timer_.set(loop_.now() + kCrashPoll);
+}
+
+CrashWatch::~CrashWatch() {
+  restore_earlier_handlers();
+}
+
+void CrashWatch::look() {
+  if (fatal_signal == 0) return timer_.set(loop_.now() + kCrashPoll);
+  if (std::exchange(has_told_, true)) {
+    may_end = true;
+    return;
+  }
+  tell_(::sigabbrev_np(fatal_signal));
+  timer_.set(loop_.now() + kTimeForReplies);
+}
+
+}  // namespace holdfast::real

@@ -1,0 +1,131 @@
+#include "real/daemon/status_json.h"
+
+#include <algorithm>
+
+#include "protocol/client/notices.h"
+
+namespace holdfast::real {
+namespace {
+
+using nlohmann::ordered_json;
+
+template <typename T>
+ordered_json number_or_null(const std::optional<T>& value) {
+  return value ? ordered_json(value->value) : ordered_json(nullptr);
+}
+
+// Returns null for a member of release 0.1.0, which does not report its disk.
+ordered_json disk_json(const std::optional<DiskStatus>& disk) {
+  if (!disk) return nullptr;
+  return {{"free_bytes", disk->free_bytes},
+          {"wanted_bytes", disk->wanted_bytes ? ordered_json(*disk->wanted_bytes) : nullptr},
+          {"silent_ms", disk->silent.ns() / 1'000'000}};
+}
+
+}  // namespace
+
+ordered_json status_json(const MemberStatus& status) {
+  ordered_json out{
+      {"status", status_name(status.status)},
+      {"role", role_name(status.role)},
+      {"begin", status.begin.value},
+      {"end", number_or_null(status.end)},
+      {"learned", number_or_null(status.learned)},
+      {"coordinator", number_or_null(status.coordinator)},
+      {"incarnation", status.incarnation.value},
+      {"connected", status.connected},
+      {"uptime_ms", status.uptime.ns() / 1'000'000},
+      {"waits_for", status.waits_for},
+      {"refuses_appends", status.refuses_appends},
+      {"age_ms", status.age ? ordered_json(status.age->ns() / 1'000'000) : nullptr},
+      {"out_of_touch", status.out_of_touch},
+      {"scrub_age_ms",
+       status.scrub_age ? ordered_json(status.scrub_age->ns() / 1'000'000) : nullptr},
+      {"disk", disk_json(status.disk)},
+      {"version", version_of(status)},
+      {"certificate_expires",
+       status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
+      {"clock_ms", status.clock_ms != 0 ? ordered_json(status.clock_ms) : nullptr}};
+  if (const auto& service = status.service) {
+    out["service"] = {{"ready", service->is_ready},
+                      {"next", service->next.value},
+                      {"unapplied", unapplied_of(status)},
+                      {"snapshot", service->snapshot.value},
+                      {"snapshot_bytes", service->snapshot_bytes},
+                      {"sessions", service->sessions}};
+  }
+  return out;
+}
+
+namespace {
+
+ordered_json row_json(const Survey& found, const Survey::Row& row) {
+  ordered_json out = {{"member", row.member.id.value},
+                      {"client_address", row.member.address.text()},
+                      {"reachable", row.status.has_value()}};
+  if (!row.status) {
+    out["error"] = {{"kind", error_name(row.status.error().kind)},
+                    {"text", row.status.error().text}};
+    return out;
+  }
+  out.update(status_json(*row.status));
+  out["lag"] = row.lag;
+  out["percent_learned"] = percent_learned(found, row.lag);
+  return out;
+}
+
+ordered_json listener_json(const Survey& found, const Survey::Listener& listener) {
+  ordered_json out = {{"address", listener.address},
+                      {"upstream", listener.upstream},
+                      {"depth", listener.depth},
+                      {"reachable", listener.branch.has_value()},
+                      {"trouble", trouble_of(found, listener)}};
+  if (!listener.branch) return out;
+  out["lag"] = listener.lag;
+  out["percent_learned"] = percent_learned(found, listener.lag);
+  out["age_ms"] = listener.branch->age.ns() / 1'000'000;
+  return out;
+}
+
+ordered_json notices_json(const Survey& found) {
+  ordered_json out = ordered_json::array();
+  for (const Notice& notice : notices_of(found))
+    out.push_back(
+        {{"topic", notice.topic}, {"text", notice.text}, {"next_step", notice.next_step}});
+  return out;
+}
+
+}  // namespace
+
+ordered_json survey_json(const Survey& found, const std::string& cluster) {
+  const HealthSummary& health_summary = found.health_summary;
+  const bool refused = std::ranges::any_of(
+      found.rows, [](const Survey::Row& row) { return row.status && row.status->refuses_appends; });
+  ordered_json out = {{"schema", "holdfast/status/1"},
+                      {"answer", health_summary.answer},
+                      {"next_step", health_summary.next_step},
+                      {"level", name_of(health_summary.level)},
+                      {"notices", notices_json(found)},
+                      {"change", found.change},
+                      {"cluster", cluster},
+                      {"quorum_votes", health_summary.level != HealthSummary::Level::kStopped},
+                      {"appends_refused", refused},
+                      {"members", ordered_json::array()},
+                      {"listeners", ordered_json::array()},
+                      {"has_more_listeners", found.has_more_listeners}};
+  for (const Survey::Row& row : found.rows)
+    out["members"].push_back(row_json(found, row));
+  for (const Survey::Listener& listener : found.listeners)
+    out["listeners"].push_back(listener_json(found, listener));
+  return out;
+}
+
+std::string json_text(const ordered_json& json, int indent) {
+  return json.dump(indent, ' ', false, ordered_json::error_handler_t::replace) + "\n";
+}
+
+std::string_view role_name(MemberRole role) {
+  return role == MemberRole::kCoordinator ? "coordinator" : "follower";
+}
+
+}  // namespace holdfast::real

@@ -1,0 +1,92 @@
+#include "real/daemon/surveyor.h"
+
+#include <chrono>
+#include <csignal>
+#include <memory>
+#include <utility>
+
+#include "real/wire/monotonic.h"
+
+namespace holdfast::real {
+namespace {
+
+constexpr Duration kPatience = Duration::seconds(1);
+// The other members are asked at most once in this time, however many pages are requested.
+constexpr std::chrono::milliseconds kPause(500);
+// The pause between surveys grows by this much for each listener.
+constexpr std::chrono::milliseconds kPausePerListener(10);
+// The connections are closed after this time without a call of look().
+constexpr std::chrono::seconds kIdle(10);
+// An older survey is discarded, because it says nothing about the present.
+constexpr Duration kAgeMax = Duration::seconds(15);
+
+// The client gives up on a silent member after half of kPatience, which leaves time to ask another
+// one for the member list.
+tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr& tls) {
+  // The member's own TLS context is used, because the files may hold certificates that it refused.
+  if (tls != nullptr) config.tls.reset();
+  auto options = config.client_options();
+  if (!options) return options;
+  if (tls != nullptr && tls->mode() != TlsMode::kAllow) options->tls = tls;
+  options->silence = kPatience / 2;
+  return options;
+}
+
+}  // namespace
+
+Surveyor::~Surveyor() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_over_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+tl::expected<AgedSurvey, std::string> Surveyor::look() {
+  const std::lock_guard lock(mutex_);
+  is_wanted_ = true;
+  changed_.notify_all();
+  if (!thread_.joinable()) {
+    // The new thread blocks all signals, so that they go to the member's own thread.
+    sigset_t all;
+    sigset_t before;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_BLOCK, &all, &before);
+    thread_ = std::thread([this] { work(); });
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  }
+  const Duration age = monotonic_now() - made_;
+  if (age > kAgeMax) return tl::unexpected(std::string());
+  if (!latest_) return tl::unexpected(latest_.error());
+  return AgedSurvey{*latest_, age};
+}
+
+void Surveyor::work() {
+  std::unique_ptr<Client> client;
+  std::unique_lock lock(mutex_);
+  const auto is_due = [this] { return is_over_ || is_wanted_; };
+  while (true) {
+    if (!changed_.wait_for(lock, kIdle, is_due)) {
+      client.reset();
+      changed_.wait(lock, is_due);
+    }
+    if (is_over_) return;
+    is_wanted_ = false;
+    lock.unlock();
+    tl::expected<Survey, std::string> found;
+    if (!client) {
+      const auto options = options_of(config_, tls_);
+      if (options) client = std::make_unique<Client>(*options);
+      if (!options) found = tl::unexpected(options.error());
+    }
+    if (client) found = survey_with_holds(*client, kPatience);
+    lock.lock();
+    latest_ = std::move(found);
+    made_ = monotonic_now();
+    const auto listeners = static_cast<int>(latest_ ? latest_->listeners.size() : 0);
+    changed_.wait_for(lock, kPause + listeners * kPausePerListener, [this] { return is_over_; });
+  }
+}
+
+}  // namespace holdfast::real

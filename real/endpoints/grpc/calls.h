@@ -1,0 +1,190 @@
+#pragma once
+
+// The gRPC calls in progress, implemented as reactors of gRPC's callback API.  They only carry
+// messages; the classes in protocol/server/rpc make all decisions.
+//
+// gRPC's threads create a call and notify it of events.  Each event is posted to the event loop's
+// thread, which is the only thread that touches the call's state or ends the call.  An ended call
+// is destroyed once gRPC no longer needs it.
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include <grpcpp/server_context.h>
+#include <grpcpp/support/server_callback.h>
+
+#include "protocol/server/rpc/append_stream_call.h"
+#include "protocol/server/rpc/read_call.h"
+
+#include "real/endpoints/grpc/convert.h"
+#include "real/endpoints/grpc/credentials.h"
+#include "real/endpoints/grpc/payload.h"
+
+namespace holdfast::real::grpc_api {
+
+// The set of calls in progress on one endpoint, and the state that they share.
+class Calls : public RpcEndpoint {
+ public:
+  // The arguments passed by reference must outlive this object.
+  Calls(Loop& loop, const Config& config, const Credentials& credentials, Handle handle)
+      : RpcEndpoint(loop, std::move(handle)),
+        config_(config),
+        credentials_(credentials) {}
+
+  // Registers `call` and keeps it alive until remove().  Returns false after stop(), in which case
+  // the call must not begin.  May be called from any thread.
+  bool add(const std::shared_ptr<RpcCall>& call);
+  // Leaves the destruction of the call to the loop's thread.  May be called from any thread.
+  void remove(std::shared_ptr<RpcCall> call);
+
+  // Ends all calls in progress with RpcCall::stop(), and lets no new call begin.  Call it on the
+  // loop's thread.
+  void stop();
+
+  const Config& config() const { return config_; }
+
+  const Credentials& credentials() const { return credentials_; }
+
+ private:
+  const Config& config_;
+  const Credentials& credentials_;
+
+  std::mutex mutex_;
+  bool stopped_ = false;
+  std::set<std::shared_ptr<RpcCall>> calls_;
+};
+
+// Returns the status with which a call ends, and adds the details of an error to `context`.
+grpc::Status final_status(const RpcEnd& how,
+                          grpc::CallbackServerContext& context,
+                          const Config& config);
+
+// Returns the time until the client's deadline, or nullopt if the client has set none.
+std::optional<Duration> time_left_of(const grpc::CallbackServerContext& context);
+
+// Returns an error if the call's metadata demands another cluster.
+std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& context,
+                                         const Config& config);
+
+// The base class of all calls.  It joins a reactor of gRPC with a class derived from RpcCall.
+template <typename Reactor, typename Decisions>
+class ReactorCall : public Reactor, public Decisions {
+ public:
+  // `more` are the remaining arguments of the constructor of Decisions.
+  template <typename... More>
+  ReactorCall(Calls& calls, grpc::CallbackServerContext& context, More... more)
+      : Decisions(calls, calls.credentials().peer_of(context), std::move(more)...),
+        calls_(calls),
+        context_(context),
+        connection_(kStreamsPages ? context.peer() : "") {}
+
+  // Begins the call, unless it is meant for another cluster.  Requires: not ended().
+  void begin_if_meant() {
+    const auto refusal = refusal_of_cluster(context_, config());
+    refusal ? this->fail(*refusal) : this->begin();
+  }
+
+  void OnCancel() override {
+    this->post([this] { this->cancel(); });
+  }
+
+  void OnDone() override { calls_.remove(this->shared_from_this()); }
+
+ protected:
+  const Config& config() const { return calls_.config(); }
+
+ private:
+  void finish(const RpcEnd& how) override { this->Finish(final_status(how, context_, config())); }
+
+  std::optional<Duration> time_left() const override { return time_left_of(context_); }
+
+  std::string connection() const override { return connection_; }
+
+  static constexpr bool kStreamsPages = std::is_same_v<Decisions, RpcReadCall>;
+
+  Calls& calls_;
+  grpc::CallbackServerContext& context_;
+  const std::string connection_;
+};
+
+// A call that streams several messages to the client, one at a time.
+template <typename Reactor, typename Decisions>
+class WriterCall : public ReactorCall<Reactor, Decisions> {
+ public:
+  using ReactorCall<Reactor, Decisions>::ReactorCall;
+
+  void OnWriteDone(bool ok) override {
+    this->post([this, ok] {
+      // The buffer is released now, because an idle Tail call would otherwise keep its last page.
+      outgoing_.Clear();
+      ok ? this->written() : this->cancel();
+    });
+  }
+
+ protected:
+  void send(const google::protobuf::MessageLite& message) {
+    outgoing_ = payload_of(message);
+    this->StartWrite(&outgoing_);
+  }
+
+ private:
+  grpc::ByteBuffer outgoing_;
+};
+
+// `fill(out, body, config)` converts the member's response into the gRPC message.
+template <typename Out, typename Answer>
+class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor, RpcUnaryCall> {
+ public:
+  using Fill = void (*)(Out&, const Answer&, const Config&);
+
+  UnaryCall(Calls& calls,
+            grpc::CallbackServerContext& context,
+            Question question,
+            grpc::ByteBuffer& payload,
+            Fill fill)
+      : ReactorCall(calls, context, std::move(question)),
+        payload_(payload),
+        fill_(fill) {}
+
+ private:
+  void respond(const Response& response) override {
+    Out out;
+    fill_(out, std::get<Answer>(response.body), config());
+    payload_ = payload_of(out);
+  }
+
+  grpc::ByteBuffer& payload_;
+  Fill fill_;
+};
+
+class ReadCall final : public WriterCall<grpc::ServerWriteReactor<grpc::ByteBuffer>, RpcReadCall> {
+ public:
+  using WriterCall::WriterCall;
+
+ private:
+  void write(const Entries& page) override;
+};
+
+class AppendStreamCall final
+    : public WriterCall<grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
+                        RpcAppendStreamCall> {
+ public:
+  using WriterCall::WriterCall;
+
+  void OnReadDone(bool ok) override;
+
+ private:
+  void read() override { StartRead(&incoming_); }
+
+  void write(const std::vector<RpcAppended>& results) override;
+
+  grpc::ByteBuffer incoming_;
+};
+
+}  // namespace holdfast::real::grpc_api

@@ -1,0 +1,113 @@
+#include "real/endpoints/grpc/credentials.h"
+
+#include <string>
+#include <utility>
+
+#include <grpc/grpc.h>
+#include <grpcpp/version_info.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+
+#include "protocol/env/check.h"
+
+#include "real/wire/certificates.h"
+
+namespace holdfast::real {
+namespace {
+
+// Wraps credentials of gRPC's C API, because the C++ API takes certificates either only once, or
+// from files that holdfast has not validated.
+class FetchedCredentials final : public grpc::ServerCredentials {
+ public:
+#if GRPC_CPP_VERSION_MINOR >= 64
+  explicit FetchedCredentials(grpc_server_credentials* owned) : ServerCredentials(owned) {}
+#else
+  explicit FetchedCredentials(grpc_server_credentials* owned)
+      : credentials_(owned, ::grpc_server_credentials_release) {}
+
+  void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {
+    HOLDFAST_UNREACHABLE("clients are known by their certificates alone");
+  }
+
+ private:
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
+    return ::grpc_server_add_http2_port(server, address.c_str(), credentials_.get());
+  }
+
+  std::unique_ptr<grpc_server_credentials, void (*)(grpc_server_credentials*)> credentials_;
+#endif
+};
+
+template <typename Write>
+std::string pem_of(Write write) {
+  const std::unique_ptr<BIO, int (*)(BIO*)> out(::BIO_new(::BIO_s_mem()), ::BIO_free);
+  HOLDFAST_CHECK(out != nullptr);
+  write(out.get());
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(out.get(), &bytes);
+  return {bytes, static_cast<std::size_t>(size)};
+}
+
+// gRPC ends a certificate chain only at a root, or at a certificate that is marked as trusted.
+void write_as_trusted(BIO* out, const X509* authority) {
+  const std::unique_ptr<X509, void (*)(X509*)> copy(::X509_dup(authority), ::X509_free);
+  HOLDFAST_CHECK(copy != nullptr &&
+                 ::X509_add1_trust_object(copy.get(), ::OBJ_nid2obj(NID_client_auth)) == 1 &&
+                 ::PEM_write_bio_X509_AUX(out, copy.get()) == 1);
+}
+
+grpc_ssl_server_certificate_config* config_of(const Certificates& certificates) {
+  const std::string authorities = pem_of([&](BIO* out) {
+    for (const auto& authority : certificates.client_authorities())
+      write_as_trusted(out, authority.get());
+  });
+  const std::string chain = pem_of([&](BIO* out) {
+    for (const auto& certificate : certificates.own())
+      HOLDFAST_CHECK(::PEM_write_bio_X509(out, certificate.get()) == 1);
+  });
+  const std::string key = pem_of([&](BIO* out) {
+    HOLDFAST_CHECK(::PEM_write_bio_PrivateKey(
+                       out, certificates.key(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
+  });
+  const grpc_ssl_pem_key_cert_pair own{key.c_str(), chain.c_str()};
+  return ::grpc_ssl_server_certificate_config_create(authorities.c_str(), &own, 1);
+}
+
+}  // namespace
+
+void Credentials::use(TlsPtr checked) {
+  const TlsPtr taken = std::move(checked);
+  const std::lock_guard lock(mutex_);
+  next_ = taken->certificates();
+}
+
+std::shared_ptr<grpc::ServerCredentials> Credentials::for_server() {
+  // gRPC does not start without certificates.  use() replaces these before the first connection.
+  const std::lock_guard lock(mutex_);
+  next_ = Certificates::read({config_.tls->files, config_.tls->client_authority}).value_or(nullptr);
+  return std::make_shared<FetchedCredentials>(::grpc_ssl_server_credentials_create_with_options(
+      ::grpc_ssl_server_credentials_create_options_using_config_fetcher(
+          GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch, this)));
+}
+
+grpc_ssl_certificate_config_reload_status Credentials::fetch(
+    void* self, grpc_ssl_server_certificate_config** out) {
+  Credentials& credentials = *static_cast<Credentials*>(self);
+  const std::lock_guard lock(credentials.mutex_);
+  const CertificatesPtr next = std::exchange(credentials.next_, nullptr);
+  if (next == nullptr) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+  *out = config_of(*next);
+  return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
+}
+
+// Members do not call each other over gRPC, so every caller is a client.
+std::shared_ptr<const Peer> Credentials::peer_of(const grpc::CallbackServerContext& context) const {
+  Peer peer;
+  if (const auto known = config_.tls ? context.auth_context() : nullptr) {
+    const auto names = known->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
+    if (!names.empty()) peer.name.assign(names.front().data(), names.front().size());
+  }
+  return std::make_shared<const Peer>(std::move(peer));
+}
+
+}  // namespace holdfast::real

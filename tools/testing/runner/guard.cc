@@ -1,0 +1,519 @@
+#include "tools/testing/runner/guard.h"
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <exception>
+#include <string_view>
+#include <typeinfo>
+#include <utility>
+
+#include <cxxabi.h>
+#include <dlfcn.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "protocol/env/check.h"
+
+#include "protocol/fiber/fiber.h"
+
+#include "real/trace/stack_overflow.h"
+
+#include "tools/holdfast-sim/base/record.h"
+#include "tools/testing/runner/stack.h"
+#include "tools/testing/runner/system_calls.h"
+
+// NOLINTNEXTLINE(readability-identifier-naming): the sanitizer's name
+extern "C" __attribute__((weak)) int __asan_report_present();
+
+namespace holdfast::tools {
+namespace {
+
+// The limit counts processor time, so a busy machine or a debugger does not use it up.
+constexpr std::int64_t kStepSecondsMax = 4;
+// The watching thread looks at the run's thread every kLookMs, and calls it blocked if it sleeps at
+// several looks in a row.  A wait for a lock gets fewer looks, because no other thread can release
+// the lock, while input may really be on its way.
+constexpr int kLookMs = 50;
+constexpr int kLooksAtLock = 4;
+constexpr int kLooksAtOther = 40;
+// A thread that has not stopped after this number of looks has blocked the signal, or is starved.
+constexpr int kLooksForStack = 200;
+
+// This signal stops the run's thread, which then records its stack.
+constexpr int kStopSignal = SIGSYS;
+constexpr std::array kHandledSignals{
+    kStopSignal, SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
+
+// A service has no Host, so the advice for state machines would not work.
+const char* objection_to_service(Escape escape) {
+  if (escape == Escape::kClock) {
+    return "The service or a client reads the real clock, which differs between machines.  Use "
+           "Command::time_ms,\nor Simulation::allow_real_clock() if nothing depends on the time.\n";
+  }
+  if (escape == Escape::kRandom) {
+    return "The service or a client draws a random number, which differs between machines.  Let "
+           "the client\nput the number into its command, with Session::draw().\n";
+  }
+  return "The service or a client sleeps, ends the process, or uses a thread, a process, a socket "
+         "or a file.\nA service may only compute; a client waits with Session::sleep_for().\n";
+}
+
+// Returns why the code may not do that, or null if it may.
+const char* objection_to(Escape escape, const GuardOptions& options) {
+  const auto either = [&](const char* to_machine, const char* to_protocol) {
+    return options.is_protocol ? to_protocol : to_machine;
+  };
+  if (escape == Escape::kClock && options.allows_clock) return nullptr;
+  const bool uses_machine = escape == Escape::kSleep || escape == Escape::kProcess ||
+                            escape == Escape::kSocket || escape == Escape::kFile ||
+                            escape == Escape::kOther;
+  if (uses_machine && options.allows_machine) return nullptr;
+  if (options.is_service && escape != Escape::kOther) return objection_to_service(escape);
+  switch (escape) {
+    case Escape::kClock:
+      return either(
+          "The state machine reads the real clock, so this run could not be replayed.  Use "
+          "host.scheduler().now(),\nor Simulation::allow_real_clock() if nothing depends on the "
+          "time.\n",
+          "The protocol reads the real clock, so this run could not be replayed.  Use "
+          "ports().clock,\nor set Protocol::may_read_real_clock if nothing depends on the time.\n");
+    case Escape::kRandom:
+      return either(
+          "The state machine draws a number that no seed decides.  Use "
+          "host.node().ports().random, or Call::draw().\n",
+          "The protocol draws a number that no seed decides.  Use ports().random.\n");
+    case Escape::kSleep:
+      return either(
+          "The state machine sleeps in real time, or polls, which stops its member.  Use "
+          "host.scheduler().sleep_for().\n",
+          "The protocol sleeps in real time, or polls.  Use set_timer().\n");
+    case Escape::kThread:
+      return either(
+          "The state machine starts a thread, whose order no seed decides.  Use "
+          "host.scheduler().spawn(),\nor host.files().run() for work that blocks.\n",
+          "The protocol starts a thread, whose order no seed decides.  Use ports().disk for work "
+          "that blocks.\n");
+    case Escape::kProcess:
+      return either(
+          "The state machine starts a process, which the simulated world does not have.  Start it "
+          "outside\nthe class.\n",
+          "The protocol starts a process.  Start it before protocol_main().\n");
+    case Escape::kSocket:
+      return either(
+          "The state machine opens a socket, which the simulated world does not have.  Keep "
+          "sockets outside\nthe class, and give it their requests as calls.\n",
+          "The protocol opens a real socket.  Use send(), or test the code as a Program.\n");
+    case Escape::kFile:
+      return either(
+          "The state machine writes or removes a real file, which no simulated crash can damage.  "
+          "Use host.files().\n",
+          "The protocol changes a real file.  Use save(), or test the code as a Program.\n");
+    case Escape::kOther:
+      return "The code under test would reach the real machine.  Make this call outside the run.\n";
+    case Escape::kSignal:
+    case Escape::kExit:
+      return either(
+          "The state machine ends the process or sends a signal.  To stop its member, use "
+          "host.stop().\n",
+          "The protocol ends the process or sends a signal.  To report a bug, throw an "
+          "exception.\n");
+  }
+  HOLDFAST_UNREACHABLE("kind of escape");
+}
+
+const char* objection_to_loop(const GuardOptions& options) {
+  if (options.is_service)
+    return "A call of the service, a client or a condition has run for seconds.  End its loop.\n";
+  if (options.is_protocol) {
+    return "A step does not end: a process or a judge has run for seconds, and nothing else can "
+           "happen until it\nreturns.  To wait, set an alarm and return.\n";
+  }
+  return "A step does not end: a fiber or a check has run for seconds without waiting, and nothing "
+         "else can happen\nuntil it waits.  Every loop needs a wait that really waits, such as "
+         "Follower::next() or Scheduler::sleep_for().\n";
+}
+
+const char* objection_to_wait(Wait wait, const GuardOptions& options) {
+  if (options.is_service) {
+    return "The service or a client waits for a lock or for input.  Neither needs a lock, because "
+           "only one of\nthem runs at a time.\n";
+  }
+  if (options.is_protocol) {
+    return "A step is blocked: it waits for a lock or for input, and nothing else can happen until "
+           "it returns.\nTo wait, set an alarm and return.\n";
+  }
+  if (wait == Wait::kLock) {
+    return "A step is blocked: it waits for a mutex, a condition variable or a future.  All fibers "
+           "share one thread,\nso no other fiber can release it.  Hold no mutex across a wait, and "
+           "wait with holdfast::Event.\n";
+  }
+  return "A step is blocked: it waits in a system call, which stops its member.  Keep input "
+         "outside "
+         "the class,\nand give it to the class as calls.\n";
+}
+
+std::string_view text_of_fault(const siginfo_t& info, const void* context) {
+  if (real::is_stack_overflow(info, context)) return real::kStackOverflowText;
+  if (info.si_signo == SIGSEGV || info.si_signo == SIGBUS)
+    return "The code under test has used a bad address.\n";
+  if (info.si_signo == SIGFPE) return "The code under test has divided by zero.\n";
+  return "The process has aborted.\n";
+}
+
+// A sanitizer that reports an error starts a process, waits for it, and exits.
+bool is_sanitizer_reporting() {
+  return __asan_report_present != nullptr && __asan_report_present() != 0;
+}
+
+void say(std::string_view text) {
+  if (::write(STDERR_FILENO, text.data(), text.size()) < 0) return;
+}
+
+class Guard;
+
+// This is set only on the thread of a run.  The replaced functions of the C library and the signal
+// handlers have no other way to find the guard.
+thread_local Guard* guard_here = nullptr;
+
+class Guard final : public testing::DeterminismGuard {
+ public:
+  explicit Guard(const GuardOptions& options) : options_(options) {}
+
+  void watch(const std::function<void()>& run) override;
+
+  void after_event() override { steps_.store(++steps_here_, std::memory_order_relaxed); }
+
+  void before_check(std::size_t keys) override {
+    seconds_max_ = kStepSecondsMax * static_cast<std::int64_t>(keys + 1);
+    after_event();
+  }
+
+  void set_last_words(std::string line) override { last_words_ = std::move(line); }
+
+  bool forbids_clock() const { return !options_.allows_clock; }
+
+  // Runs on the run's thread, and does not return if `escape` is forbidden.
+  void refuse(Escape escape) {
+    if (const char* const text = objection_to(escape, options_)) stop(text, 0);
+  }
+
+  // Runs on the run's thread.  An exception leaves its fiber before it turns out to be uncaught, so
+  // its stack has to be recorded when it is thrown.
+  void on_throw(const std::type_info* type) {
+    if (*type == typeid(Cancelled)) return;
+    thrown_type_ = type;
+    thrown_at_ = this_stack();
+  }
+
+ private:
+  enum class State : std::uint8_t { kRunning, kStopped, kEnded };
+
+  // The watching thread remembers this about the current step.
+  struct Step {
+    std::uint64_t number = 0;
+    std::int64_t began_ns = 0;
+    int looks_asleep = 0;
+  };
+
+  static void* thread_main(void* guard);
+  static void on_signal(int signal, siginfo_t* info, void* context);
+  [[noreturn]] static void on_terminate();
+  [[noreturn]] void stop(std::string_view text, int signal);
+  void enter(State state);
+
+  void start_thread();
+  void supervise();
+  void answer_call();
+  void look(Step& step, Wait wait);
+  void object(const char* text);
+  [[noreturn]] void report(std::string_view text) const;
+
+  const GuardOptions options_;
+  const std::function<void()>* run_ = nullptr;
+  pthread_t thread_{};
+  // This eventfd wakes the watching thread.
+  int wake_ = -1;
+  std::terminate_handler terminate_before_ = nullptr;
+
+  // The run's thread writes the following fields.
+  std::atomic<State> state_ = State::kRunning;
+  std::atomic<pid_t> thread_id_ = 0;
+  std::atomic<int> listener_ = -1;
+  std::atomic<std::uint64_t> steps_ = 0;
+  std::atomic<std::int64_t> seconds_max_ = kStepSecondsMax;
+  std::uint64_t steps_here_ = 0;
+  const std::type_info* thrown_type_ = nullptr;
+  Stack thrown_at_;
+  bool is_uncaught_ = false;
+  // These fields are valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
+  std::string_view stop_text_;
+  std::string last_words_;
+  Stack stopped_at_;
+  int signal_ = 0;
+
+  // The watching thread writes these fields before it sends kStopSignal.
+  std::atomic<const char*> objection_ = nullptr;
+  std::string_view refused_call_;
+};
+
+// --- the run's thread
+
+void* Guard::thread_main(void* guard) {
+  Guard& self = *static_cast<Guard*>(guard);
+  real::use_signal_stack();
+  self.thread_id_ = ::gettid();
+  self.listener_ = hold_system_calls();
+  static bool has_warned = false;
+  if (self.listener_ < 0 && !std::exchange(has_warned, true)) {
+    std::fprintf(stderr,
+                 "seccomp: %s.  Threads, sleeps, sockets and real files are not noticed; use Linux "
+                 "5.5 or later,\noutside of an emulator or a sandbox.\n",
+                 std::strerror(errno));
+  }
+  self.enter(State::kRunning);
+  guard_here = &self;
+  (*self.run_)();
+  guard_here = nullptr;
+  self.enter(State::kEnded);
+  return nullptr;
+}
+
+void Guard::enter(State state) {
+  state_ = state;
+  ::eventfd_write(wake_, 1);
+}
+
+// This thread may not start addr2line or exit, so the watching thread does the rest.
+void Guard::stop(std::string_view text, int signal) {
+  guard_here = nullptr;
+  stop_text_ = is_uncaught_ ? "Nothing catches the exception that is thrown here.\n" : text;
+  stopped_at_ = is_uncaught_ ? thrown_at_ : this_stack();
+  signal_ = signal;
+  enter(State::kStopped);
+  while (true)
+    ::pause();
+}
+
+void Guard::on_signal(int signal, siginfo_t* info, void* context) {
+  if (Guard* const guard = guard_here) {
+    if (const char* const text = guard->objection_) guard->stop(text, 0);
+    guard->stop(text_of_fault(*info, context), signal);
+  }
+  // The run's thread has stopped or ended just before the signal came.
+  if (signal == kStopSignal) return;
+  ::signal(signal, SIG_DFL);
+  ::raise(signal);
+}
+
+void Guard::on_terminate() {
+  if (Guard* const guard = guard_here) {
+    const std::type_info* const type = abi::__cxa_current_exception_type();
+    guard->is_uncaught_ = type != nullptr && type == guard->thrown_type_;
+    if (guard->terminate_before_ != nullptr) guard->terminate_before_();
+  }
+  std::abort();
+}
+
+// --- the watching thread
+
+void Guard::watch(const std::function<void()>& run) {
+  // The first stack trace loads the unwinder, which a signal handler could not do.
+  this_stack();
+  std::array<struct sigaction, kHandledSignals.size()> before{};
+
+  struct sigaction action {};
+
+  action.sa_sigaction = on_signal;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    ::sigaction(kHandledSignals[i], nullptr, &before[i]);
+    // A sanitizer's handler stays in place, because it says more about a fault.
+    if (before[i].sa_handler == SIG_DFL || kHandledSignals[i] == kStopSignal)
+      ::sigaction(kHandledSignals[i], &action, nullptr);
+  }
+  terminate_before_ = std::set_terminate(on_terminate);
+  run_ = &run;
+  wake_ = ::eventfd(0, EFD_CLOEXEC);
+  HOLDFAST_CHECK(wake_ >= 0, errno);
+  start_thread();
+  supervise();
+  // The watching thread no longer answers held system calls.  Closing the listener makes them fail,
+  // so that the run's thread can end.
+  if (listener_ >= 0) ::close(listener_);
+  ::pthread_join(thread_, nullptr);
+  ::close(wake_);
+  std::set_terminate(terminate_before_);
+  for (std::size_t i = 0; i < before.size(); ++i)
+    ::sigaction(kHandledSignals[i], &before[i], nullptr);
+}
+
+// Checks and protocols run on the thread's own stack, so it gets the size and the guard of a
+// fiber's stack.
+void Guard::start_thread() {
+  pthread_attr_t attributes;
+  ::pthread_attr_init(&attributes);
+  ::pthread_attr_setstacksize(&attributes, 8 << 20);
+  ::pthread_attr_setguardsize(&attributes, 1 << 20);
+  const int error = ::pthread_create(&thread_, &attributes, thread_main, this);
+  HOLDFAST_CHECK(error == 0, error);
+  ::pthread_attr_destroy(&attributes);
+}
+
+void Guard::supervise() {
+  Step step;
+  int looks_for_stack = 0;
+  while (state_ == State::kRunning && looks_for_stack < kLooksForStack) {
+    std::array<pollfd, 2> sources{{{wake_, POLLIN, 0}, {listener_, POLLIN, 0}}};
+    const bool is_quiet = ::poll(sources.data(), sources.size(), kLookMs) == 0;
+    eventfd_t wakes = 0;
+    if (sources[0].revents != 0) ::eventfd_read(wake_, &wakes);
+    if ((sources[1].revents & POLLIN) != 0) answer_call();
+    if ((sources[1].revents & POLLHUP) != 0 && state_ == State::kRunning)
+      report("The code under test has ended its thread.  Return from the function instead.\n");
+    if (objection_ != nullptr) {
+      ++looks_for_stack;
+    } else if (state_ == State::kRunning && !is_sanitizer_reporting()) {
+      look(step, is_quiet ? wait_of(thread_id_) : Wait::kNone);
+    }
+  }
+  if (state_ == State::kStopped) report(stop_text_);
+  if (const char* const text = objection_) report(text);
+}
+
+void Guard::answer_call() {
+  const auto call = receive_call(listener_, thread_id_);
+  if (!call) return;
+  const char* const text = call->escape ? objection_to(*call->escape, options_) : nullptr;
+  // A sanitizer's allocator reads the clock by a system call.
+  const bool is_of_sanitizer =
+      call->number == SYS_clock_gettime && __asan_report_present != nullptr;
+  if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting())
+    return allow_call(listener_, *call);
+  if (objection_ == nullptr) refused_call_ = system_call_name(call->number);
+  object(text);
+  // The C library blocks signals while it starts a thread, so the call has to return.
+  deny_call(listener_, *call);
+}
+
+void Guard::look(Step& step, Wait wait) {
+  clockid_t clock{};
+  timespec used{};
+  if (::pthread_getcpuclockid(thread_, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return;
+  const std::int64_t used_ns = used.tv_sec * 1'000'000'000 + used.tv_nsec;
+  if (const std::uint64_t number = steps_; number != step.number) step = {number, used_ns};
+  step.looks_asleep = wait == Wait::kNone ? 0 : step.looks_asleep + 1;
+  if (step.looks_asleep >= (wait == Wait::kLock ? kLooksAtLock : kLooksAtOther))
+    object(objection_to_wait(wait, options_));
+  if (used_ns - step.began_ns >= seconds_max_ * 1'000'000'000) object(objection_to_loop(options_));
+}
+
+void Guard::object(const char* text) {
+  if (objection_ != nullptr) return;
+  objection_ = text;
+  ::pthread_kill(thread_, kStopSignal);
+}
+
+void Guard::report(std::string_view text) const {
+  say(text);
+  if (!refused_call_.empty())
+    for (const std::string_view part : {{"The system call "}, refused_call_, {" was refused.\n"}})
+      say(part);
+  if (state_ != State::kStopped) ::_exit(kExitCrash);
+  say(last_words_);
+  if (options_.prints_stack) say(stack_text(stopped_at_));
+  // fork() holds all locks of the allocator.
+  if (options_.crash_text && refused_call_ != "clone") {
+    // The text needs memory, and the stopped thread may hold a lock of the allocator.
+    ::alarm(10);
+    // A loop or a recursion is stopped at another address each time, so its report names no
+    // address.
+    const bool has_place = signal_ != 0 && text != real::kStackOverflowText;
+    say(options_.crash_text(has_place ? place_of_signal(stopped_at_) : "guard"));
+  }
+  if (signal_ != 0) {
+    ::signal(signal_, SIG_DFL);
+    ::raise(signal_);
+  }
+  ::_exit(kExitCrash);
+}
+
+// --- functions of the C and C++ libraries
+
+// Returns the definition of `name` that this file hides: a sanitizer's, or else the library's.
+void* hidden(const char* name) {
+  std::array<char, 64> intercepted{};
+  std::snprintf(intercepted.data(), intercepted.size(), "__interceptor_%s", name);
+  void* const of_sanitizer =
+      ::dlsym(RTLD_DEFAULT, "__asan_init") ? ::dlsym(RTLD_DEFAULT, intercepted.data()) : nullptr;
+  return of_sanitizer != nullptr ? of_sanitizer : ::dlsym(RTLD_NEXT, name);
+}
+
+// An allocator looks at the clock to give memory back, which changes nothing in a run.
+bool is_allocator(void* caller) {
+  Dl_info info{};
+  return ::dladdr(caller, &info) != 0 && std::strstr(info.dli_fname, "alloc.so") != nullptr;
+}
+
+void before_clock(void* caller) {
+  if (guard_here != nullptr && guard_here->forbids_clock() && !is_allocator(caller))
+    guard_here->refuse(Escape::kClock);
+}
+
+void before(Escape escape) {
+  if (guard_here != nullptr) guard_here->refuse(escape);
+}
+
+void before_throw(const std::type_info* type) {
+  if (guard_here != nullptr) guard_here->on_throw(type);
+}
+
+}  // namespace
+
+std::unique_ptr<testing::DeterminismGuard> make_guard(const GuardOptions& options) {
+  return std::make_unique<Guard>(options);
+}
+
+// Defines the function that the linker knows as `symbol`, under another name, since headers declare
+// it in several ways.  The definition is weak, so that it gives way to a static library's.
+#define HOLDFAST_GUARDED(name, symbol, before, Result, parameters, arguments)   \
+  [[gnu::weak]] Result name parameters __asm__(symbol);                         \
+  Result name parameters {                                                      \
+    before;                                                                     \
+    static const auto next = reinterpret_cast<decltype(&name)>(hidden(symbol)); \
+    return next arguments;                                                      \
+  }
+#define HOLDFAST_CALLER __builtin_return_address(0)
+
+// clang-format off
+HOLDFAST_GUARDED(guarded_clock_gettime, "clock_gettime", before_clock(HOLDFAST_CALLER), int,
+                 (int clock, void* time), (clock, time))
+HOLDFAST_GUARDED(guarded_gettimeofday, "gettimeofday", before_clock(HOLDFAST_CALLER), int,
+                 (void* time, void* zone), (time, zone))
+HOLDFAST_GUARDED(guarded_time, "time", before_clock(HOLDFAST_CALLER), long, (void* time), (time))
+HOLDFAST_GUARDED(guarded_timespec_get, "timespec_get", before_clock(HOLDFAST_CALLER), int,
+                 (void* time, int base), (time, base))
+HOLDFAST_GUARDED(guarded_clock, "clock", before_clock(HOLDFAST_CALLER), long, (), ())
+HOLDFAST_GUARDED(guarded_rand, "rand", before(Escape::kRandom), int, (), ())
+HOLDFAST_GUARDED(guarded_random, "random", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_drand48, "drand48", before(Escape::kRandom), double, (), ())
+HOLDFAST_GUARDED(guarded_lrand48, "lrand48", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_mrand48, "mrand48", before(Escape::kRandom), long, (), ())
+HOLDFAST_GUARDED(guarded_random_device, "_ZNSt13random_device9_M_getvalEv", before(Escape::kRandom),
+                 unsigned, (void* device), (device))
+// exit() would destroy static objects before it makes its system call.
+HOLDFAST_GUARDED(guarded_exit, "exit", before(Escape::kExit), void, (int code), (code))
+HOLDFAST_GUARDED(guarded_throw, "__cxa_throw", before_throw(type), void,
+                 (void* object, const std::type_info* type, void (*destroy)(void*)),
+                 (object, type, destroy))
+// clang-format on
+
+}  // namespace holdfast::tools

@@ -1,0 +1,56 @@
+#include "tools/testing/runner/simulations.h"
+
+#include <cstdint>
+#include <set>
+
+#include "tools/common/build.h"
+#include "tools/holdfast-sim/base/print.h"
+#include "tools/testing/definition/check_needs.h"
+#include "tools/testing/runner/guard.h"
+#include "tools/testing/services/simulated_service.h"
+
+namespace holdfast::tools {
+namespace {
+
+// Release 0.2.0 accepted checks without the calls that they examine, so this is only a warning.
+void warn_of_unmet_needs(const testing::Definition& definition) {
+  static std::set<std::string> printed;
+  for (const testing::Check& check : definition.checks) {
+    const std::string need = unmet_need(check, definition.calls);
+    if (need.empty() || !printed.insert(definition.name + ' ' + need).second) continue;
+    print_error("warning: in the simulation {}, {}; add such a call with write() or read()\n",
+                definition.name,
+                need);
+  }
+}
+
+}  // namespace
+
+tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subjects_of(
+    std::span<const testing::Definition* const> definitions) {
+  using Error = tl::unexpected<std::string>;
+  if (definitions.empty()) return Error("there is no simulation; give main_of() at least one");
+  // A test program may call this function for each of thousands of runs.
+  static const std::uint64_t digest = program_digest();
+  const auto guard_of = [](const testing::Definition& definition) {
+    return make_guard({.allows_clock = definition.may_read_real_clock,
+                       .is_service = definition.service != nullptr});
+  };
+  std::vector<std::unique_ptr<testing::Simulated>> subjects;
+  std::set<std::string> names;
+  for (const testing::Definition* const definition : definitions) {
+    const std::string problem =
+        definition->service != nullptr ? validate_service(*definition) : validate(*definition);
+    if (!problem.empty()) return Error(problem);
+    if (!names.insert(definition->name).second)
+      return Error("two simulations are named \"" + definition->name + "\"; rename one");
+    warn_of_unmet_needs(*definition);
+    subjects.push_back(
+        definition->service != nullptr
+            ? std::make_unique<testing::SimulatedService>(*definition, guard_of, digest)
+            : std::make_unique<testing::Simulated>(*definition, guard_of, digest));
+  }
+  return subjects;
+}
+
+}  // namespace holdfast::tools
