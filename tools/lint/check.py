@@ -69,6 +69,9 @@ def main():
         for finding in sorted(set(checks[name](tree))):
             print(finding, flush=True)
             findings += 1
+    if "rooms" in names:
+        for warning in sorted(rooms.warnings(tree)):
+            print(warning)
     seconds = time.monotonic() - began
     verdict = "clean" if findings == 0 else f"{findings} finding{'s' if findings > 1 else ''}"
     print(f"check: {verdict} in {len(tree.sources)} sources ({', '.join(names)}; {seconds:.1f} s)")

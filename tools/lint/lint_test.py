@@ -115,6 +115,7 @@ class DevCheck(unittest.TestCase):
                  "internals/adr/0004-results-of-storage", "internals/testing", "internals/mutants",
                  "start/first-service")
         write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
+        write(cls.scratch, {rooms.ARCHITECTURE: "# A page\n\nThe folders are `protocol/env` and `storage`.\n"})
 
     @classmethod
     def tearDownClass(cls):
@@ -345,12 +346,18 @@ class Trees(unittest.TestCase):
         self.assertEqual(self.layers("protocol/paxos/x.cc", '"protocol/codec/y.h"'), set())
         self.assertEqual(self.layers("storage/files/x.cc", '"protocol/paxos/y.h"'), {"layer"})
 
-    def test_a_folder_has_few_sources(self):
+    def test_a_large_folder_is_a_warning(self):
         most = {f"tools/x/{number}.py": "" for number in range(rooms.SOURCES_MAX)}
-        self.assertEqual(self.found(rooms.check, most | {"tools/x/page.html": "", "tools/x/y/z.cc": ""}), set())
-        self.assertEqual(self.found(rooms.check, most | {"tools/x/z.cc": ""}), {("tools/x/0.py", "room-size")})
+        self.assertEqual(self.found(rooms.warnings, most | {"tools/x/page.html": "", "tools/x/y/z.cc": ""}), set())
+        self.assertEqual(self.found(rooms.warnings, most | {"tools/x/z.cc": ""}), {("tools/x/0.py", "room-size")})
+        self.assertEqual(self.found(rooms.check, most | {"tools/x/z.cc": ""}), set())
         core = {path.replace("tools/", "protocol/"): text for path, text in most.items()}
-        self.assertEqual(self.found(rooms.check, core | {"protocol/x/z.cc": ""}), {("protocol/x/0.py", "room-size")})
+        self.assertEqual(self.found(rooms.warnings, core | {"protocol/x/z.cc": ""}), {("protocol/x/0.py", "room-size")})
+
+    def test_a_folder_has_a_line_in_the_architecture(self):
+        files = {rooms.ARCHITECTURE: "| `real/a` | one topic; see `real/b/b.h` |\n", "real/a/a.h": "", "real/a/tests/t.cc": ""}
+        self.assertEqual(self.found(rooms.check, files), set())
+        self.assertEqual(self.found(rooms.check, files | {"real/b/b.h": ""}), {("real/b/b.h", "room-topic")})
 
     def test_folders_in_a_circle(self):
         files = {

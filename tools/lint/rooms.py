@@ -1,14 +1,19 @@
-"""A room for each job: folders stay small, and no two of them include each other, directly or not.
+"""Each folder is a topic with a line in architecture.md, and no two folders include each other.
 
 What is in a circle can only be read, built and tested as one."""
 
 import collections
+import re
 from collections.abc import Iterator
 
 from tree import Finding, Tree
 
 SOURCES_MAX = 45
 COUNTED = (".h", ".cc", ".py", ".js")
+ARCHITECTURE = "docs/internals/architecture.md"
+# Other pages describe the folders of tests, examples, benchmarks and single releases.
+_DESCRIBED_ELSEWHERE = re.compile(
+    r"(^|/)tests(/|$)|/\d+\.\d+\.\d+(/|$)|^tools/(examples|bench|fuzz)(/|$)")
 
 # Folder -> folder that it includes -> the first place where it does.
 Graph = dict[str, dict[str, tuple[str, int, str]]]
@@ -18,14 +23,26 @@ def _folder(path: str) -> str:
     return path.rpartition("/")[0]
 
 
-def _sizes(tree: Tree) -> Iterator[Finding]:
+def warnings(tree: Tree) -> Iterator[Finding]:
+    """A large folder may have several topics.  Its size alone fails no check."""
     sources = [path for path in tree.files if path.endswith(COUNTED)]
     for folder, count in collections.Counter(map(_folder, sources)).items():
         if count > SOURCES_MAX:
             first = next(path for path in sources if _folder(path) == folder)
             yield Finding(first, 1, "room-size",
-                          f"{folder}/ has {count} sources, {SOURCES_MAX} at most; give one of its "
-                          "jobs a folder of its own")
+                          f"warning: {folder}/ has {count} sources, more than {SOURCES_MAX}; if it "
+                          "has several topics, give one a folder of its own")
+
+
+def _topics(tree: Tree) -> Iterator[Finding]:
+    if ARCHITECTURE not in tree.files:
+        return
+    named = set(re.findall(r"`([\w/-]+?)/?`", tree.read(ARCHITECTURE)))
+    first_in = {_folder(source.path): source.path for source in reversed(tree.sources)}
+    for folder, path in first_in.items():
+        if folder not in named and not _DESCRIBED_ELSEWHERE.search(folder):
+            yield Finding(path, 1, "room-topic",
+                          f"{ARCHITECTURE} does not name `{folder}`; add a line with its topic")
 
 
 def _graph(tree: Tree) -> Graph:
@@ -65,5 +82,5 @@ def _cycles(tree: Tree) -> Iterator[Finding]:
 
 
 def check(tree: Tree) -> Iterator[Finding]:
-    yield from _sizes(tree)
+    yield from _topics(tree)
     yield from _cycles(tree)
