@@ -8,7 +8,8 @@
 namespace holdfast {
 namespace {
 
-// A wait of zero would only yield, so a loop around next() would never end the member's step.
+// A wait of zero would only yield to other fibers, so a loop around next() would keep the member
+// from ever handling its next event.
 constexpr Duration kShortestWait = Duration::milliseconds(1);
 // next() waits up to this long before it reports the same truncation again.
 constexpr Duration kRepeatAfter = Duration::milliseconds(100);

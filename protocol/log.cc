@@ -125,8 +125,8 @@ ReadResult<std::vector<Entry>> Log::Reader::read(Position from, Position to) {
   return std::move(page->entries);
 }
 
-// Judges expect a read to cover the range that it was called with, so the call is recorded only
-// afterwards, when the page's range is known.
+// The simulator's checks expect a read to cover the whole range in its kReadCalled event.  So that
+// event is recorded only after the read, when the page's range is known.
 ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
                                                      Position to,
                                                      std::size_t bytes_max) {
@@ -213,8 +213,8 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
     if (!w_.replica.has_membership()) return barrier_by_member(deadline);
     return tl::unexpected(ReadError{ReadError::Kind::kNotVoting, begin});
   }
-  // The note for the model checker leaves out `bounds`, because the waits that depend on them have
-  // their own notes.
+  // A StackNote hashes local variables for the model checker.  This one leaves out `bounds`,
+  // because the waits that depend on it have their own notes.
   const StackNote note(w_.scheduler, "barrier", [&](StateHash& hash) { hash.add(begin); });
   const auto bounds = proposer_.recover_bounds(deadline);
   if (!bounds) {

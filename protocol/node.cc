@@ -20,8 +20,8 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
-  // In format 3, a coordinator attaches the member list to its request.  A request without it comes
-  // from a machine that is searching for the list.
+  // From format 3 on, a coordinator attaches the member list to this request for a machine's state.
+  // A request without the list comes from a machine that is only searching for the list.
   if (std::holds_alternative<StandingRequest>(body))
     return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
@@ -178,9 +178,9 @@ void Node::on_line(ConnectionId line, const Frame& frame) {
   end_step();
 }
 
-// Handles a message from another log with the same ids.  Standing requests and replies are still
-// used, because a member that the other log does not list can discover that log only by its search
-// for the member list.
+// Handles a message from a log that has the same ids as this one, but was founded separately.
+// StandingRequest and StandingReply are still handled, because a member that the other log does not
+// list can discover that log only by asking for the member list with them.
 void Node::refuse_another_log(ConnectionId line, const LineBody& body) {
   ports_.tracer.reach(Point::kFrameForeign);
   non_voter_channel_.refuse(line, body);
@@ -282,8 +282,8 @@ bool Node::is_by_coordinator(const Envelope& envelope) const {
 }
 
 void Node::dispatch(Envelope& envelope, const Frame& frame) {
-  // The chosen pair is handled first, so that a member that voted for a new list learns that list
-  // before it is asked anything under it.
+  // The sender's statement of how far the log is chosen is handled first, so that a member that
+  // voted for a new member list learns that list before it handles a request under it.
   hear_chosen(envelope.chosen);
   if (envelope.list && envelope.list->founders == members_.founders()) {
     replica_.take_over(envelope.list);
@@ -296,7 +296,8 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
   const Asker asker{envelope.sender, envelope.boot, envelope.request};
   const bool must_drop = must_drop_for_overload(envelope.body);
   const auto reply = [&](auto&) {
-    // A reply that echoes no boot cannot belong to a request of this process.
+    // A reply repeats in `echo` the random number that identifies the process that asked.  Without
+    // that number, it cannot belong to a request of this process.
     if (envelope.echo == BootNonce{}) {
       ports_.tracer.reach(Point::kStaleAnswer);
       return;
@@ -314,8 +315,8 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
                    replica_.on_promise(asker, request);
                  },
                  [&](WriteRequest& request) {
-                   // Only a coordinator writes under the ballot of the chosen pair, because a fill
-                   // never uses an election's ballot.
+                   // `chosen.ballot` is an elected coordinator's ballot.  A write under it comes
+                   // from that coordinator, because ballots for single positions never reuse it.
                    if (request.ballot == envelope.chosen.ballot) {
                      elector_.on_coordinator_frame(envelope.sender, request.ballot);
                    }
@@ -351,9 +352,9 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
 
 void Node::dispatch(ConnectionId line, LineMessage& message) {
   replica_.hear_founders(message.founders);
-  // A listener may be left over from an earlier log with the same cluster id, so it is not trusted.
-  // Its chosen pair would make the members drop their votes, and its member list would replace
-  // theirs.
+  // A listener (a machine without a vote) may be left over from an earlier log with the same
+  // cluster id, so it is not trusted.  Its statement of how far the log is chosen would make the
+  // members drop their votes, and its member list would replace theirs.
   const bool is_trusted = is_by_member_or_upstream(message);
   if (is_trusted || message.list) replica_.hear_founding(message.founding);
   if (is_trusted) hear_chosen(message.chosen);
@@ -391,9 +392,9 @@ void Node::reply_with_status(ConnectionId line,
   if (never_voted && request.id != NodeId{} && request.id != options_.self) {
     invitation_ = request.id;
   }
-  // An id left over from a cancelled change may have been used by another member since, so the
-  // machine asks for a new one.  A machine that is among its own contacts has its id from the
-  // configuration, and cannot take another.
+  // An id left over from a cancelled membership change may have been used by another member since,
+  // so the machine asks for a new one.  A machine whose own address is in `options_.contacts` has
+  // its id from the configuration, and cannot take another.
   const bool can_take_another =
       callbacks_.invited && std::ranges::count(options_.contacts, options_.address) == 0;
   const bool wants_another = never_voted && request.id == NodeId{} && can_take_another &&
@@ -415,8 +416,8 @@ void Node::reply_with_status(ConnectionId line,
 }
 
 void Node::reply_to_barrier(ConnectionId line) {
-  // Barriers for listeners are limited, because more of them would take fibers away from this
-  // member's own clients.
+  // A listener asks for a barrier to find out how far it must read to be up to date.  At most this
+  // many run at once, because more would take fibers away from this member's own clients.
   constexpr std::size_t kMax = 16;
   const bool votes = replica_.image().metadata().status == Status::kVoting;
   if (!votes || barriers_ >= kMax) return non_voter_channel_.say(line, BarrierReply{});
@@ -432,8 +433,9 @@ void Node::reply_to_barrier(ConnectionId line) {
 
 void Node::hear_chosen(const ChosenUpto& chosen) {
   const ChosenUpto& known = peers_.chosen();
-  // Skip a pair that says nothing new.  The pair of an older ballot is not skipped, because it may
-  // show that this replica's votes at that ballot are chosen.
+  // `chosen` says that the coordinator of `ballot` has chosen all positions up to `upto`.  It is
+  // skipped if it says nothing new, but not merely for an older ballot, because it may show that
+  // this replica's votes at that ballot are chosen.
   if (chosen.ballot == Ballot{} || (chosen.ballot == known.ballot && chosen.upto <= known.upto)) {
     return;
   }
@@ -539,8 +541,8 @@ void Node::on_learned(const Action& action) {
   coordinator_.on_learned(action.position);
 }
 
-// Every tally starts again, because replies given under two member lists are not a quorum of either
-// list.
+// Every count of replies starts again, because replies given under two member lists are not a
+// quorum of either list.
 void Node::on_members_changed() {
   coordinator_.on_members_changed();
   elector_.on_members_changed();
@@ -575,8 +577,9 @@ WriteBatch initial_batch(const NodeOptions& options,
                             .list = {},
                             .directory = {},
                             .rounds_reserved = 0};
-  // The list has no addresses, so that all founders create the same list.  A founder without this
-  // list cannot choose a different first list, because that needs a confirmation by every founder.
+  // The first member list has no addresses, so that all founders (the initial members) create the
+  // same one.  A founder without this list cannot get a different first list chosen, because that
+  // needs a confirmation by every founder.
   if (options.first_format > kFormat2) {
     MemberList list = Members(options.membership).describe();
     list.version = 1;

@@ -141,7 +141,8 @@ void Coordinator::add_state(StateHash& hash) const {
     add_to(hash, pending->value);
 }
 
-// An acknowledged write never returns to the window, so a reply about it has no effect.
+// Returns true if `reply` can have no effect, because all writes that it answers are already
+// acknowledged and will never be in flight again.
 bool Coordinator::deaf_to(RequestId request, const WriteReply& reply) const {
   return elected() && request == request_ && reply.last() <= acknowledged_;
 }
@@ -251,10 +252,10 @@ StateName Node::state_name() const {
 
 // --- frames that can have no effect
 
-// The model checker asks this about frames in flight.  A reply is addressed to one boot and one
-// request, and neither ever returns.  Learned positions stay learned, and chosen pairs and
-// incarnations only rise.  A restart loses state that is not durable, so only durable state counts
-// if `losses` allows one.
+// Returns true if `frame` can never affect this node again.  The model checker asks this about
+// frames in flight.  A reply is addressed to one process and one request, and neither ever returns.
+// Learned positions stay learned, and what is known about chosen positions and replaced disks only
+// grows.  If `losses` allows a restart, only durable state counts.
 bool Node::deaf_to(const Frame& frame, Losses losses) const {
   const auto decoded = Codec().decode(*frame);
   if (!decoded) return true;
@@ -276,8 +277,9 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   const ChosenUpto& pair = envelope.chosen;
   const ChosenUpto& known = may_forget ? metadata.settled : peers_.chosen();
   if (pair.ballot != Ballot{}) {
-    // The pair of an older ballot could still mark votes that are in transit to this replica,
-    // unless the replica already knows all of those positions.
+    // `pair` says that the coordinator of `ballot` has chosen all positions up to `upto`.  Even for
+    // an older ballot, that could turn votes that are still in transit to this replica into learned
+    // values, unless the replica already knows all of those positions.
     const bool same = pair.ballot == known.ballot && pair.upto <= known.upto;
     const bool past = pair < known && replica_.knows_all_to(pair.upto, losses) &&
                       pair.ballot <= metadata.promised;

@@ -41,8 +41,8 @@ void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
   // No client of this run appended the value.  The judge `validity` checks whether it is older than
   // the run, or invented.
   if (appended == nullptr) return;
-  // If an older copy of a disk has forked the log, a position's second value is reported as chosen
-  // again at each ballot.  It counts only once.
+  // A member that runs on an older copy of its disk can cause a second value to be chosen at a
+  // position.  That value is reported as chosen again at each ballot, but counts only once.
   if (appended->chosen > 0 && appended->latest.position == decision.position) return;
   if (++appended->chosen == 1) appended->first = {decision.position, e.seq};
   appended->latest = {decision.position, e.seq};

@@ -9,7 +9,8 @@
 namespace holdfast::properties {
 namespace {
 
-// The judge ignores a gap in a read that is longer than this, because the check would be slow.
+// The positions between two entries that a read returns must hold no append.  This check is skipped
+// for a gap of more than this many positions, because it would be slow.
 constexpr std::uint64_t kGapMax = std::uint64_t{1} << 20;
 
 std::string see_event(std::uint64_t seq) {
@@ -142,7 +143,8 @@ History::Slot& History::place(const Event& e, Position p, std::uint64_t digest) 
     return slot;
   }
   slot = {.known = Known::kAppend, .op = 0, .digest = digest, .seq = e.seq};
-  // The entry was in a directory before the run began, so no client of this run appended it.
+  // An `inherited` entry was already in a member's data directory when the simulated run began, so
+  // no client of this run appended it.
   const ChosenSlot* chosen = facts().chosen().find(p);
   if (chosen != nullptr && chosen->inherited) return slot;
   Appended& appended = appended_.at(digest);

@@ -26,8 +26,9 @@ void RealTimeOrder::called(const Event& e) {
   Call& call = calls_.at(e.word(0));
   call = {.floor = acknowledged_, .number = ++numbers_[e.node.value], .again = false};
   if (e.kind != EventKind::kAppendCalled) return;
-  // If a value is appended again, the chosen entry may stem from the first call.  So the first
-  // call's floor, which is the lowest, is kept.
+  // A call's `floor` is the highest position that was acknowledged before the call began.  If a
+  // value is appended again, the chosen entry may stem from the first call, so the first call's
+  // floor, which is the lowest, is kept.
   const std::optional<Claim>* first = floors_.find(e.word(1));
   if (first == nullptr) {
     floors_.at(e.word(1)) = acknowledged_;

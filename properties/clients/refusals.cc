@@ -123,7 +123,8 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
     case Kind::kBadRange:
       return call.range.last < call.range.first ? "" : "but the range is valid";
     case Kind::kTruncated:
-      // A read may meet a tombstone that is being written before the node's `begin` has moved.
+      // Any chosen truncation justifies the error, because a read may find the truncation's marker
+      // (a tombstone) on the disk before the node has moved `begin`, its first position.
       return at < view.begin || at < facts().chosen().truncated() ? "" : "but it is not truncated";
     case Kind::kPastEnd:
       return view.learned.contains(at) ? learned_text(e.node, at) : "";

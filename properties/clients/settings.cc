@@ -85,7 +85,8 @@ void SettingsJudge::ended(std::uint64_t op, Outcome outcome) {
 }
 
 void SettingsJudge::read(std::uint64_t op, const Retention& retention, const RoleTable& table) {
-  // A log without a list has no limits and no holds.
+  // The retention settings are stored in the member list.  So until the log has such a list, empty
+  // settings are the right answer and need no check.
   if (versions_.empty() && retention == Retention()) return;
   Values& wanted = commands_.at(op).wanted;
   wanted = settings_of({}, {.retention = retention, .access = {.roles = table}});
@@ -122,7 +123,8 @@ void SettingsJudge::check_success(std::uint64_t op) {
 void SettingsJudge::adopted(NodeId node, const MemberList& list) {
   if (list.version <= latest_.version) return;
   const Values values = settings_of(list.members, list);
-  // The first list only records the founders, so no command has to explain it.
+  // Each change of the settings must stem from an operator's command.  The first member list is
+  // exempt, because it only records the members with which the log began.
   if (!versions_.empty()) explain(node, versions_.rbegin()->second, values);
   if (!list.goal.empty() && list.goal != latest_.goal)
     explain(node, values, settings_of(list.goal, list));

@@ -5,8 +5,9 @@
 namespace holdfast::properties {
 namespace {
 
-// Returns true if `needed` more voters, from the index `from` on, are different members and agree
-// with each other and with `taken`.  Backtracking is cheap, because there are few voters.
+// Returns true if `needed` more voters, from the index `from` on, can be added to `taken`.  All
+// must be different members, and none may know that another has voted with a disk that was since
+// replaced (Voter::agrees_with()).  Backtracking is cheap, because there are few voters.
 bool agreeing(const std::vector<Voter>& voters,
               const ByteSet& members,
               std::size_t from,
@@ -30,7 +31,8 @@ bool agreeing(const std::vector<Voter>& voters,
 void add_life(std::vector<Voter>& lives, const ByteSet& first_lives, const Voter& voter) {
   if (lives.empty()) {
     if (voter.first_life()) return;
-    // `lives` is empty, so all earlier votes came from members that had never lost a disk.
+    // `lives` records with which disk each member voted, and stays empty until a lost disk is
+    // involved.  So the earlier voters, none of which had lost a disk, are added now.
     for_each(first_lives, [&](std::size_t index) {
       Voter before;
       before.index = index;

@@ -286,8 +286,8 @@ Position Facts::needed_from() const {
   Position needed = Position::max();
   for (const NodeId id : members_.ids) {
     const ReplicaView& view = views_[id.value];
-    // After the loss of a disk `begin` is 0 again, which would keep the judges from ever
-    // forgetting.
+    // A member that has lost its disk reports 0 as its first position (`begin`) again.  It is
+    // skipped, because the judges could otherwise never free their data about old positions.
     if (view.disks_lost > 0 && (view.begin.value == 0 || view.begin < chosen_.forgotten()))
       continue;
     needed = std::min(needed, view.begin);

@@ -30,8 +30,8 @@ bool PositionSet::contains(Position p) const {
 bool PositionSet::contains_all(Position first, Position last) const {
   HOLDFAST_REQUIRE(first <= last, first, last);
   if (first <= frontier_ && last < frontier_) {
-    // The set has all positions from the floor up to the frontier, and no caller asks below the
-    // floor.
+    // `frontier_` is the lowest position that the set lacks, apart from the old positions that
+    // raise_floor() has dropped.  No caller asks about those.
     return true;
   }
   for (Position p = first; p <= last; p = p.next())

@@ -114,7 +114,8 @@ void Progress::met(const Event& e, Goal goal, std::uint64_t called) {
 }
 
 void Progress::finish() {
-  // A member need not come to vote if a change of the members has removed it in the meantime.
+  // The requirement that a member reaches the status VOTING lapses if the member has been removed
+  // from the cluster in the meantime.
   const auto is_gone = [&](const Requirement& requirement) {
     const auto member = requirement.by ? facts().member(*requirement.by) : std::nullopt;
     return requirement.goal == Goal::kVote && member &&

@@ -12,7 +12,8 @@ namespace holdfast::properties {
 void Conflict::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kStopped) {
-    // A listener that stops does not count, because the members with the conflict keep running.
+    // If two members have learned different values at one position, a member must stop.  It is not
+    // enough that a listener (a machine without a vote, whose status is kEmpty) stops.
     if (facts().replica(e.node).status == Status::kEmpty) return;
     noticed_ |= static_cast<StoreError::Kind>(e.word(0)) == StoreError::Kind::kConflict;
     return;

@@ -79,7 +79,8 @@ void Feeds::look_at_circles() {
     violated(
         node,
         fmt::format("this listener has been in a cycle of upstreams for {} ms", lasts / 1'000'000));
-    // The cycle's start moves far into the future, so that it is reported only once.
+    // The recorded start of this cycle of listeners that copy from each other moves far into the
+    // future, so that the cycle is reported only once.
     since = facts().time_ns() + longest_ns_ * 1000;
   }
 }
@@ -92,7 +93,8 @@ void Feeds::on_crash(NodeId node) {
 void Feeds::on_heal(std::span<const NodeId> core) {
   look_at_circles();
   healed_ns_ = facts().time_ns();
-  // Cycles through nodes that are not healed may last, because their faults last too.
+  // The simulator has ended the faults only for the nodes in `core`.  Other listeners are no longer
+  // checked, because their faults may keep them in a cycle of copying from each other.
   std::erase_if(listeners_, [&](const auto& entry) {
     return std::ranges::find(core, entry.first) == core.end();
   });

@@ -92,7 +92,8 @@ void LearnedIsChosen::said_chosen(const Event& e, const Vote& chosen) {
 // A position that a disk records as learned also needs a quorum that has accepted a value there.
 void LearnedIsChosen::restored(const Event& e, Position first, Position last) {
   const ChosenLog& log = facts().chosen();
-  // A position below a chosen TRUNCATE may hold a tombstone, for which no member has voted.
+  // A position below a chosen TRUNCATE may hold a tombstone, a marker of the truncation for which
+  // no member has voted.
   Position p = std::max({first, log.truncated(), log.forgotten()});
   for (; p <= last; p = p.next()) {
     if (p < log.frontier()) p = std::min(last, log.frontier().previous());

@@ -46,7 +46,8 @@ void Lists::confirmed(const Event& e) {
 void Lists::add(Ballot ballot, Position upto, NodeId node) {
   if (!facts().member(node)) return;
   const Voter voter = facts().voter(node);
-  // A later request of the same coordinator replaces its earlier requests for confirmation.
+  // Before a coordinator writes a new member list, members confirm that they have learned the log
+  // up to `upto`.  A later request of the same coordinator replaces its earlier ones.
   std::erase_if(confirmations_, [&](const Confirmation& old) {
     return old.ballot == ballot && old.upto <= upto && old.version <= voter.version &&
            !(old.upto == upto && old.version == voter.version);
@@ -101,11 +102,13 @@ void Lists::changed(const Event& e) {
 
 void Lists::written(const Event& e) {
   const Vote vote = Vote::of(e);
-  // A fill only repeats a list that another coordinator wrote, so it needs no confirmation.
+  // A proposer that was not elected at this ballot only repeats a member list that a coordinator
+  // wrote.  It need not have a quorum confirm that it has learned the earlier positions.
   if (facts().replica(e.node).elected != vote.ballot) return;
   const std::uint64_t version = facts().replica(e.node).version;
   const Electorate& list = facts().chosen().lists().at(version);
-  // A list at position 0 has no confirmation, because no position lies before it.
+  // Members confirm that they have learned all positions before a new member list.  A list at
+  // position 0 has no such confirmation, because no position lies before it.
   const Confirmation* const confirmation =
       vote.position == Position{} ? nullptr
                                   : find(vote.ballot, Position{vote.position.value - 1}, version);

@@ -107,7 +107,9 @@ void Monotonic::live(const Event& e, NodeDisk& d) {
   } else if (e.kind == EventKind::kProposed) {
     proposed(e, d);
   } else if (e.kind == EventKind::kOlderCopy) {
-    // A report with a higher incarnation may be about a former machine with the same id.
+    // The event says that the member's directory is an outdated copy.  It is checked only if it
+    // names the member's own incarnation (disk generation), because a higher one may belong to a
+    // former machine with the same id.
     const ReplicaView& view = facts().replica(e.node);
     if (!view.may_be_copy && view.incarnation.value == e.word(1)) {
       violated(e, "the member treats its directory as an old copy, but its disk has lost nothing");

@@ -16,7 +16,7 @@ void for_each_tally(const ChosenSlot& slot, Visit visit) {
 
 bool holds_vote_of(const Tally& tally, const Voter& life) {
   if (!tally.voters.contains(life.index)) return false;
-  // An empty `lives` means that no voter had lost a disk.
+  // `lives` records with which disk each member voted.  If it is empty, no voter had lost a disk.
   if (tally.lives.empty()) return life.incarnation == Incarnation{} && life.disks_lost == 0;
   return std::ranges::any_of(tally.lives,
                              [&](const Voter& voter) { return voter.same_disk_as(life); });
@@ -133,8 +133,8 @@ void Voting::vouched(std::size_t member, const Event& e) {
   if (of) store(member, *of, {static_cast<std::uint16_t>(e.word(1))});
 }
 
-// A recovering member takes over the incarnations that the others know.  They are on its disk by
-// the time that it reports its new status.
+// A recovering member takes over the incarnations (disk generations of all members) that the others
+// know.  They are on its disk by the time that it reports its new status.
 void Voting::adopted(std::size_t member) {
   const auto& known = replica(member).known;
   if (known == nullptr) return;
@@ -148,7 +148,8 @@ void Voting::store(std::size_t member, std::size_t of, Incarnation incarnation) 
   known[of] = std::max(known[of], incarnation);
 }
 
-// A safe vote stays safe, so only the first vote for a value at a ballot is checked.
+// A vote is safe if no other value can be chosen at a lower ballot.  A safe vote stays safe, so
+// only the first vote for a value at a ballot is checked.
 void Voting::accepted(const Event& e, std::size_t member) {
   const Vote vote = Vote::of(e);
   const ChosenSlot* slot = facts().chosen().find(vote.position);

@@ -7,7 +7,9 @@ namespace holdfast::properties {
 void WatermarkJudge::compare(const Event& e, const Watermark& shown) {
   if (e.kind == EventKind::kAccepted) {
     const Position position = Vote::of(e).position;
-    // A member need not store a vote for a value that it has already learned.
+    // `shown.end` is the highest position at which the member claims to have voted.  A vote above
+    // it is allowed for a learned or truncated position, because the member need not store that
+    // vote.
     if (position <= shown.end || facts().replica(e.node).truncated_or_learned(position)) return;
     violated(e,
              fmt::format("voted at position {}, but its watermark ends at position {}",

@@ -47,7 +47,8 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
   judge.look(kBound, {.status_says_yes = true});
   judge.excuse();
   judge.look(2 * kBound, {.status_says_yes = true});
-  // Now the status is wrong in the other direction.
+  // So far the status said that appends work while none was acknowledged.  Now it says that they do
+  // not work while one is acknowledged, which restarts the time for which it may be wrong.
   judge.look(4 * kBound, {.acknowledged = true, .coordinator_is_ready = true});
   judge.look(6 * kBound, {.coordinator_is_ready = true});
   EXPECT_EQ(run.count("truthful"), 0u);

@@ -41,7 +41,8 @@ RC_GTEST_PROP(Model, NoJudgeObjectsToACorrectHistory, ()) {
   RC_ASSERT(judge_set.verdict().clean());
 }
 
-// A Spoiler corrupts the tape at one suitable place.  It returns false if there is no such place.
+// A Spoiler corrupts the tape (the recorded events of a correct history) at one suitable place.  It
+// returns false if there is no such place.
 using Spoiler = std::function<bool(Tape&)>;
 
 // Applies `change` to a random event of this kind for which `fits` returns true.

@@ -55,7 +55,8 @@ TEST(Monotonic, TheVoteMayBeLearnedByThen) {
   EXPECT_CLEAN(run);
 }
 
-// Node 2 confirmed that member 3 has registered incarnation 2, and was about to vote with 1.
+// Before it crashed, node 2 confirmed two incarnations (disk generations) of member 3: 2 as the
+// highest that member 3 has registered, and 1 as the highest with which it was about to vote.
 EventScript vouched_and_crashed() {
   EventScript run;
   run.boot_all();

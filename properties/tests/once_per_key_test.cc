@@ -10,7 +10,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Keys are remembered for eight positions.
+// In this script, an append's idempotency key is remembered for eight positions.
 EventScript remembering() {
   EventScript run({{1}, {2}, {3}}, 2, Profile::kBudget, 8);
   run.boot_all();

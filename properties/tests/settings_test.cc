@@ -26,7 +26,8 @@ class SettingsTest : public testing::Test {
     judge.adopted(NodeId{1}, list);
   }
 
-  // Runs a command that sets or releases the hold, and succeeds.
+  // Runs a successful command that sets a hold, which protects the positions from `from` on against
+  // truncation.  Without `from`, the command releases the hold.
   void hold(std::uint64_t op, std::optional<Position> from) {
     judge.began(op, {SettingsJudge::hold("billing", from)});
     list.retention.holds.clear();

@@ -12,7 +12,8 @@ class TimesTest : public testing::Test {
  protected:
   static constexpr std::int64_t kSecond = 1'000'000'000;
 
-  // Positions 1 and 2 are acknowledged at about the time 0; the limit is ten seconds.
+  // Positions 1 and 2 are acknowledged at about the time 0.  The log is asked to keep each entry
+  // until it is ten seconds old.
   TimesTest() {
     judge.watch();
     judge.asked_for_age(10 * kSecond);

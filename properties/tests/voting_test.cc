@@ -112,7 +112,8 @@ TEST(Voting, WhatADirectoryHoldsIsPromisedWithoutBeingSaid) {
   EXPECT_EQ(run.count("voting"), 0u);
 }
 
-// Gap G2(a) of Mesos: a member that promised with a lost disk could vote at lower ballots again.
+// If a member forgets a promise with its lost disk, it can vote at lower ballots again.  The log of
+// Apache Mesos has this flaw (G2(a) in docs/internals/origins.md).
 TEST(Voting, ANewDiskThatForgotAPromise) {
   for (const bool adopts : {false, true}) {
     EventScript run = told();
@@ -129,7 +130,8 @@ TEST(Voting, ANewDiskThatForgotAPromise) {
   }
 }
 
-// Gap G2(b) of Mesos: members that do not know of the new disk go on counting the lost vote.
+// Members that do not know that a voter has lost its disk go on counting the lost vote.  The log of
+// Apache Mesos has this flaw (G2(b) in docs/internals/origins.md).
 TEST(Voting, ALostVoteThatIsStillCounted) {
   for (const bool known : {false, true}) {
     EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
@@ -150,8 +152,8 @@ TEST(Voting, ALostVoteThatIsStillCounted) {
   }
 }
 
-// A recovering member takes over the incarnations that the others know.  Here member 5 recovers
-// with the help of member 3, which then loses its disk as well.
+// A member that recovers from a lost disk takes over what the others know about replaced disks.
+// Here member 5 recovers with the help of member 3, which then loses its disk as well.
 TEST(Voting, ANewDiskThatKnowsOfOthers) {
   for (const bool adopts : {false, true}) {
     EventScript run = told({{1}, {2}, {3}, {4}, {5}}, 3);
@@ -173,7 +175,8 @@ TEST(Voting, ANewDiskThatKnowsOfOthers) {
     for (const std::uint8_t n : {1, 4, 5})
       run.promised(n, ballot(8, 4));
     run.accepted(4, 0, ballot(8, 4), entry(2));
-    // Unless it takes over that knowledge, member 3 could still form a quorum with members 2 and 5.
+    // Unless member 3 learns again that member 5 has replaced its disk, it could still form a
+    // quorum with members 2 and 5.
     EXPECT_EQ(run.count("voting"), adopts ? 0u : 1u) << run.describe();
   }
 }

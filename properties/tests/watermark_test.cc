@@ -8,7 +8,8 @@
 namespace holdfast::properties {
 namespace {
 
-// Compares an event of node 1 with a watermark at ballot(5) and position 3.
+// Checks an event of node 1 against a watermark, the node's claim that it has promised no ballot
+// above ballot(5) and has voted at no position above 3.
 void compare_with_watermark(EventScript& run,
                             EventKind kind,
                             const std::vector<std::uint64_t>& words) {

@@ -16,7 +16,8 @@ namespace {
 // The pause after an overload grows to at most this multiple of ClientOptions::pause.
 constexpr int kPausesMax = 32;
 // At most this many appends are in flight, which is many times what a member processes at once for
-// one connection.  Further appends would only wait in the socket until their `after` is too old.
+// one connection.  Further appends would only wait in the socket, until the coordinator refuses
+// them as too old to be checked for duplicates (AppendRequest::after).
 constexpr std::uint64_t kSentMax = 4096;
 // The status request can use the id 0, because the ids of appends begin at 1.
 constexpr std::uint64_t kStatusId = 0;
@@ -208,8 +209,8 @@ void AppendQueue::take(const Response& response, Instant now) {
 
 void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.kind == ErrorKind::kOverloaded) return hold_back(id, failed, now);
-  // A service sends no position if it has no answer to the command, and a repeat cannot change
-  // that.
+  // `is_too_old` without a position means that a replicated service has no stored answer to the
+  // command.  A repeat cannot change that, so the command fails.
   if (failed.is_too_old && !failed.position) return fail(id, failed);
   if (failed.is_too_old) {
     chosen_.note(failed.position, now);

@@ -38,12 +38,12 @@ class BackupCall {
     const auto source = choose_source();
     if (!source) return tl::unexpected(source.error());
     const Address& at = *source;
-    // The member catches up first.  Otherwise it may lack the first member list, and the backup
-    // would have no limits and holds.
+    // The member catches up first.  Otherwise it may lack the first member list, which stores the
+    // retention settings, and the backup would lack those settings.
     if (const auto current = control_.catch_up(at); !current)
       return tl::unexpected(current.error());
-    // The settings are read before the backup's end is chosen, so that no reader's hold lies beyond
-    // that end.
+    // The retention settings are read before the backup's end is chosen, so that no hold (a
+    // position that a reader protects from truncation) lies beyond that end.
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
     if (may_pin_) pin_.set(Position{});
@@ -60,11 +60,12 @@ class BackupCall {
     return copy(at, range);
   }
 
-  // A backup without limits and holds is better than no backup.  In format 3 the call fails
-  // instead, because a backup without its roles would let every client into the restored cluster.
+  // Reads the log's settings into `range`.  A backup without retention settings is better than no
+  // backup.  But from storage format 3 on the settings include the clients' access roles, so the
+  // call fails: a backup without them would let every client into the restored cluster.
   std::optional<Failed> ask_settings(const Address& at, BackupRange& range) {
-    // Until the upgrade is finished, a log has no settings, and its coordinator may not know the
-    // request for them.
+    // Until `upgrade --finish` has run, a log from an older release may have no stored member list
+    // and no settings, and its coordinator may not know the request for them.
     const auto list = client_.members(at, control_.timeout);
     if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) {
       range.retention = Retention();
@@ -109,7 +110,8 @@ class BackupCall {
   ClusterClient& client_;
   const BackupControl& control_;
   bool has_begun_ = false;
-  // True if the log can have retention limits, so that the backup needs a pin.
+  // True if the log may be truncated automatically.  The backup then needs `pin_`, which protects
+  // the entries that it has yet to copy.
   bool may_pin_ = false;
   Pin pin_{client_, "", control_.timeout};
 };

@@ -144,7 +144,8 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   return written;
 }
 
-// No earlier attempt can be in the log, so it is safe to give the request a newer `after`.
+// Sets `after` to a recently chosen position, above which the coordinator looks for duplicates of
+// the request.  That is safe only here, where no earlier attempt can be in the log.
 ClientResult<Response> ClusterClient::first_attempt(const Request& request,
                                                     std::optional<Position>& after,
                                                     Duration patience) {
@@ -181,7 +182,8 @@ ClientResult<Position> ClusterClient::truncate(Position to, Duration patience) {
 ClientResult<NodeId> ClusterClient::hand_over(NodeId to, Duration patience) {
   const Request request{.body = HandOverRequest{to}};
   std::optional<NodeId> named;
-  // If the coordinator that a member has named cannot be called, `to` gets the request.
+  // If a member names a coordinator that this client cannot reach, the request goes to `to`, the
+  // intended successor, instead.
   const auto attempt = [&](const WriteCall& call) {
     const ClientOptions::Member target = route_.target();
     auto response = ask(target.address, request, call.patience(dialer_->now()));
@@ -242,8 +244,8 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
 
 ClientResult<ListOfMembers> ClusterClient::members(const Address& at, Duration patience) {
   auto list = answer_of<ListOfMembers>(ask(at, {.body = MembersRequest{}}, patience));
-  // A list of version 0 is not adopted, because a listener takes such a list from its own
-  // configuration file.
+  // A member list of version 0 does not come from the log, and is not adopted: a listener (a
+  // machine without a vote) takes such a list from its own configuration file.
   if (list && list->version > 0) adopt(*list);
   return list;
 }
@@ -267,8 +269,8 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
                                                         const ChangeMembersRequest& request,
                                                         Duration patience) {
   HOLDFAST_REQUIRE(request.needs_no_quorum() && request.moved);
-  // The hello names no receiver, because the member list may still give this address to another
-  // member.
+  // The handshake does not say which member it expects at `at`, because the member list may still
+  // give this address to another member.
   const Duration grace = options().silence;
   const Instant deadline = dialer_->now() + patience + grace;
   const auto open = dialer_->open(at, hello_of(options(), NodeId{}), dialer_->now() + patience);

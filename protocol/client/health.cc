@@ -50,7 +50,8 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
     staleness = "its service is restoring a snapshot, applying the log, or stuck in a call";
-  // A listener with an upstream is ready without a vote, because it serves readers.
+  // A depth above 0 means a listener, which has no vote and copies the log from another machine.
+  // It only serves readers, so it is ready unless it is stale.
   if (branch.depth > 0) return staleness;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;

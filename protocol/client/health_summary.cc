@@ -232,7 +232,8 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   }
   if (!groups.low.empty())
     return {Level::kAtRisk, "Appends work, but " + disks_are_full(groups.low) + ".", kMakeSpace};
-  // A cluster that is too small to survive a failure was set up that way, so it counts as well.
+  // Here all members vote.  If the cluster still cannot survive a failure, it was set up that
+  // small, so its level is kWell and not kAtRisk.
   if (votes == quorum) return {Level::kWell, "Appends work; any failure stops them.", ""};
   return {Level::kWell, "Appends work.", ""};
 }

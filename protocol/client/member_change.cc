@@ -40,8 +40,9 @@ class MemberChange {
         return follow();
       const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
-      // The last request has little time left, and may therefore fail with another text.  That text
-      // must not count as progress, which would restart the wait.
+      // A request that is sent just before the timeout may fail with another error text for lack of
+      // time.  That text is ignored, because a new text counts as progress and restarts the
+      // timeout.
       const bool is_cut_short =
           waits_for_ && !has_changed && wait_.left() <= control_.poll_interval;
       if (!may_pass || !wait_for(is_cut_short ? *waits_for_ : failed.text)) return give_up(failed);
@@ -58,8 +59,8 @@ class MemberChange {
   // Reports that the change waits for `what`, and pauses once.  Returns false if the call must end.
   bool wait_for(const std::string& what) {
     if (waits_for_ != what) {
-      // The wait restarts for each new obstacle, except for the first one, on which the first
-      // request has already spent time.
+      // The timeout restarts whenever the change waits for something new.  It does not restart for
+      // the first obstacle, because the first request has already spent time waiting for it.
       if (waits_for_) wait_.restart();
       waits_for_ = what;
       control_.report(what);

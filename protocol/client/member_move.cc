@@ -38,7 +38,7 @@ class MoveAll {
  private:
   using Purpose = ChangeMembersRequest::Purpose;
 
-  // A member that answers.
+  // A member that has answered a status request, with the addresses that it has now.
   struct Found {
     ListedClient now;
     bool has_moved = false;
@@ -64,9 +64,10 @@ class MoveAll {
     return std::nullopt;
   }
 
-  // Configuration files are often outdated, so a member that answers at its listed client address
-  // stays there.  If only the address for members differs, a client cannot test it, and the file
-  // decides.
+  // Decides whether a member is at its addresses in the member list (`listed`) or in the
+  // configuration file (`wanted`).  Files are often outdated, so the list wins if the member
+  // answers at its listed client address.  If only the address for traffic between members differs,
+  // which a client cannot test, the file wins.
   void find(const ListedClient& listed, const ListedClient& wanted) {
     const bool has_two = wanted.client_address != listed.client_address;
     std::optional<MemberStatus> status = status_of(listed);
@@ -109,9 +110,9 @@ class MoveAll {
           "; start them or, if nothing runs at the old addresses, repeat the command with "
           "--old-machine-is-off");
     }
-    // Each phase ends at all members before the next one begins.  So no member disowns an old
-    // machine before all have checked the new one, and no member calls a new machine before all
-    // have disowned the old one.
+    // A member moves to a new machine in three phases, each of which ends at all members before the
+    // next begins.  They check the new machine, then stop counting the old one, and then connect to
+    // the new one.
     for (const Purpose purpose : {Purpose::kCheckMove, Purpose::kMarkMoved, Purpose::kCallMoved}) {
       for (const Found& moved : found_) {
         // A member that does not vote is skipped, because the others serve an empty or recovering

@@ -78,7 +78,8 @@ class Walk {
   ClusterClient& client_;
   const Instant deadline_;
   std::optional<Address> last_resort_;
-  // The age and the address of the least outdated member among the members that are out of touch.
+  // Among the members that are too stale for readers, the address of the least stale one, and the
+  // time since it was last up to date.
   std::optional<std::pair<std::optional<Duration>, Address>> youngest_;
   Failed last_error_{.kind = ErrorKind::kUnreachable, .text = "no member answers"};
 };

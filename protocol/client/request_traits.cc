@@ -58,7 +58,8 @@ RequestTraits traits_of_kind(const TruncateRequest&) {
           .repeat = Repeat::kNever};
 }
 
-// Clients need the status, the members and the listeners to find their way, so these take no role.
+// Clients need the status, the members and the listeners to find the right machine, so these
+// requests require no access role.
 RequestTraits traits_of_kind(const StatusRequest&) {
   return {.name = "status",
           .role = std::nullopt,
@@ -85,7 +86,8 @@ RequestTraits traits_of_kind(const CatchupRequest&) {
           .repeat = Repeat::kNever};
 }
 
-// Forwarder treats a hand-over to its own member specially (Forwarder::handle()).
+// Despite Forwarding::kNone, Forwarder::handle() may pass this request on to the coordinator, if
+// the member that receives it is the one that should take over.
 RequestTraits traits_of_kind(const HandOverRequest&) {
   return {.name = "hand_over",
           .role = Role::kAdminister,

@@ -126,14 +126,14 @@ void Route::add(std::vector<ListedClient> list) {
 // The client pauses after it has tried every member, and before it asks the same member again.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
   const NodeId before = target().id;
-  // Any failure at the configured address ends the fallback to it, because the machine there may no
-  // longer be the member.
+  // For a member in `silent_`, the client uses the address from its configuration instead of the
+  // member list.  Any failure there ends this, because that machine may no longer be the member.
   const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   unanswered_ = is_silent ? unanswered_ + 1 : 0;
   maybe(follow(why.members));
-  // Until the upgrade is finished, refusals carry no member list, so the client may lack the
-  // address of the named coordinator.
+  // In a log from an older release, refusals may carry no member list until `upgrade --finish`.
+  // The client may then lack the address of the coordinator that a refusal names.
   if (why.coordinator && why.members.empty())
     lacks_coordinator_ =
         options_.members[place_of(options_, *why.coordinator)].id != why.coordinator;

@@ -21,8 +21,9 @@ struct SeedPlace {
   bool is_seed = false;
 };
 
-// The caller asks the last place first, and gives it the most time.  The seeds are shuffled, so
-// that the same silent addresses do not use up the time of every search.
+// Returns the addresses to ask for the member list.  The caller asks the last one first, and gives
+// it the most time.  The addresses from DNS (`seeds`) are shuffled, so that the same silent ones do
+// not use up the time of every search.
 std::vector<SeedPlace> places_to_ask(Dialer& dialer,
                                      const ClientOptions& options,
                                      Instant deadline) {
@@ -68,8 +69,8 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     auto list = ask_seed<ListOfMembers>(
         **channel, {.id = 2, .body = MembersRequest{}}, dialer.now(), until);
     const bool votes = status->status == Status::kVoting;
-    // A listener's list of version 0 is ignored, because it comes from the listener's own
-    // configuration file.
+    // A list of version 0 from a machine that does not vote is ignored, because it comes from that
+    // machine's own configuration file and not from the log.
     if (!list || (list->version == 0 && !votes)) continue;
     if (!newest || list->version > newest->version) newest = std::move(list);
     if (votes && status->coordinator && !status->out_of_touch) break;

@@ -34,8 +34,8 @@ std::uint64_t missing_of(const Survey& found, const MemberStatus& status) {
   return lag == 0 ? 0 : lag - std::min(lag - 1, status.learned_above);
 }
 
-// Returns what the change waits for.  Members' addresses are replaced by their ids, because the
-// status output shows only client addresses.
+// Returns what the membership change in progress waits for.  Members' addresses are replaced by
+// their ids, because the status output shows only client addresses.
 std::string obstacle_of(const ListOfMembers& list) {
   std::string text = " " + list.waits_for + " ";
   for (const ListedClient& member : list.members) {
@@ -186,7 +186,8 @@ void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Durat
   found.health_summary = summarize(found);
 }
 
-// True if no member coordinates, and a member answers only at the client address in the file.
+// True if no member knows a coordinator, and some member answers at its client address from the
+// configuration file but not at the one from the member list.
 bool is_renumbered(ClusterClient& client, const Survey& found) {
   const auto knows_coordinator = [](const Survey::Row& row) {
     return row.status && row.status->coordinator;
@@ -251,7 +252,8 @@ bool finds_only_another_cluster(const Survey& found) {
                              [](const auto& row) { return is_other_cluster(row.status.error()); });
 }
 
-// Finds the listeners, from the members down.
+// Finds all listeners (machines that copy the log without a vote).  They form trees below the
+// members, so each machine is asked which listeners copy from it.
 class Descent {
  public:
   Descent(ClusterClient& client, Survey& found, Duration patience)
@@ -318,10 +320,11 @@ Survey survey(ClusterClient& client, Duration patience) {
   find_silent_coordinator(client, found, patience);
   for (Survey::Row& row : found.rows) {
     const auto lag = [&] { return row.status ? missing_of(found, *row.status) : 0; };
-    // The lag may only mean that this member was asked before the others.
+    // A member may seem to lag only because it was asked earlier than the others, so it is asked
+    // again.
     if (lag() > kFarBehind) ask_again(client, row, patience);
     row.lag = lag();
-    // Only the coordinator knows what a change waits for.
+    // Only the coordinator knows what a membership change in progress waits for.
     if (coordinates(row) && row.status->disk) {
       if (const auto list = client.members(row.member.id, patience))
         found.change = change_text(*list);
@@ -348,7 +351,8 @@ Survey survey_with_holds(ClusterClient& client, Duration patience) {
     if (row.status) row.entry_bytes_max = entry_limit_of(client, row.member, patience);
   if (found.health_summary.level == HealthSummary::Level::kStopped) return found;
   for (Survey::Row& row : found.rows) {
-    // Release 0.1.0, which reports no disk, does not know the request for the holds.
+    // A status without `disk` comes from release 0.1.0, which does not know the request for the
+    // retention settings.
     if (coordinates(row) && row.status->disk) ask_for_holds(client, found, row, patience);
   }
   return found;

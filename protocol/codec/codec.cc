@@ -203,7 +203,8 @@ void Codec::encode_run(std::span<const Action* const> actions,
   end_field(run, out);
 }
 
-// The record's type is serialized first, so two bytes are enough to recognise a run.
+// Returns true if the record is a run, which packs several entries.  The record's type is
+// serialized first, so two bytes are enough to tell.
 bool Codec::is_run(std::string_view record) {
   return record.size() >= 2 && record[0] == 0x08 && record[1] == log::Record::RUN;
 }

@@ -138,8 +138,9 @@ TEST(CodecGolden, OurFieldsKeepTheirBytes) {
                      "b1060300000000000000 b80604 c00605 ca060408011006 d00607"));
 }
 
-// A missing field `voted` means that the registered incarnation may have voted, as in records of
-// releases without that field.
+// The metadata has two incarnations (disk generations) for each member: the highest registered one,
+// and the highest that may have voted.  The second is not encoded if they are equal, as in records
+// of releases without the field `voted`.
 TEST(CodecGolden, ANumberThatMayHaveVotedNeedsNoWord) {
   Codec codec;
   const std::pair<std::string_view, Incarnations> golden[] = {

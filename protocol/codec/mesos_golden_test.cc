@@ -224,7 +224,8 @@ mesos::Record pick_record() {
   mesos::Record record = promise_only(codec::pick_position().value, any());
   if (!codec::pick_bool()) return record;
   mesos::Action& action = *record.mutable_action();
-  // Mesos may store a vote above its promise (gap G1).
+  // Mesos does not raise `promised` when it accepts a write, so the vote's ballot (`performed`) may
+  // lie above the promise.
   action.set_performed(any());
   if (codec::pick_bool()) action.set_learned(true);
   switch (codec::pick_of<int>({1, 2, 3})) {

@@ -5,7 +5,8 @@
 namespace holdfast::codec {
 namespace {
 
-// An age is limited to a year, so that the sum of two ages cannot overflow.
+// A machine's age, the time since it was last up to date with the log, is limited to a year (in
+// nanoseconds), so that the sum of two ages cannot overflow.
 constexpr std::uint64_t kAgeMax = std::uint64_t{366} * 24 * 3600 * 1'000'000'000;
 
 }  // namespace

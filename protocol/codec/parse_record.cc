@@ -77,8 +77,8 @@ bool Parser::append(log::Append& in, std::string_view where, Value& out) {
 }
 
 bool Parser::tombstone_fits(Position at, const Value& value, std::string_view where) {
-  // A tombstone cannot be at the largest position, because it moves `begin` to the next position,
-  // and the TRUNCATE that caused it lies above it.
+  // A tombstone marks the last truncated position.  It cannot be at the largest position, because
+  // the log begins at the next position, and the TRUNCATE that caused it lies above it.
   return !value.tombstone || at < Position::max() ||
          fail(where, "nop.tombstone", "stands at the largest position");
 }
@@ -125,8 +125,8 @@ bool Parser::known(const KnownField& in, std::string_view where, Incarnations& o
     }
     if (read.member <= before) return fail(where, "known", "is not ascending by member");
     if (read.registered == Incarnation{}) return fail(where, "known.incarnation", "is 0");
-    // A record without the field `voted` means that the registered incarnation may have voted,
-    // because older releases did not distinguish the two.
+    // `registered` is the member's highest known incarnation (disk generation), and `voted` the
+    // highest that may have voted.  Older releases stored only one number, which stands for both.
     read.voted = read.registered;
     if (entry.has_voted() && !incarnation(entry.voted(), where, "known.voted", read.voted)) {
       return false;

@@ -374,7 +374,8 @@ void print_body(const BarrierReply& m, wire::LineMessage& message) {
   if (m.upto) out.set_upto(m.upto->value);
 }
 
-// This overload serves the messages that cannot contain runs.
+// This overload serves the messages that cannot contain runs (several entries packed into one
+// record), and so ignores `packs_runs`.
 template <typename Body, typename Out>
 void print_body(const Body& body, Out& out, bool /*packs_runs*/) {
   print_body(body, out);

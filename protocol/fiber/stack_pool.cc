@@ -41,7 +41,8 @@ std::size_t mapped_bytes(std::size_t bytes) {
   return guard_bytes(bytes) + bytes + kStaggerRange;
 }
 
-// `nth` is the number of stacks that the pool has mapped before, and determines the stagger.
+// `nth` is the number of stacks that the pool has mapped before.  It determines how far the top of
+// this stack is lowered, so that the stacks use different cache sets.
 std::span<std::byte> map_stack(std::size_t bytes, std::size_t nth) {
   void* const mapping = ::mmap(nullptr,
                                mapped_bytes(bytes),

@@ -79,15 +79,17 @@ void Engine::hash_resumption(FiberState& fiber) {
   fiber.resumed_only_to_wait = false;
 }
 
-// The fiber only found that it must keep waiting, so this resumption is left out of its history.
+// A fiber's `history` hashes the states in which it was resumed, for the model checker.  This
+// resumption is left out, because the fiber only found that it must keep waiting.
 void Engine::still_waiting() {
   if (!watch_) return;
   current_->history = current_->history_before_turn;
   current_->resumed_only_to_wait = true;
 }
 
-// The fiber may have written to its ancestors' local variables, so their histories include this
-// resumption.  An ancestor in a NotedWait is skipped, because its notes hash the current values.
+// The fiber may have written to the local variables of the fibers that spawned it, so this
+// resumption is added to their `history` hashes.  An ancestor in a NotedWait is skipped, because
+// its StackNotes hash the current values of those variables.
 void Engine::hash_into_ancestors(FiberState& fiber) {
   if (fiber.resumed_only_to_wait) return;
   for (auto parent = fiber.parent.lock(); parent; parent = parent->parent.lock())
@@ -136,8 +138,9 @@ NotedWait::NotedWait(Scheduler& scheduler, std::string_view site) : StackNoteBas
   }
 }
 
-// The old history is restored only if the fiber was not resumed during the wait.  A resumption has
-// already replaced the history by a hash of the noted stack.
+// The constructor replaced the fiber's `history` (the hash of its past resumptions) by kNoted.  The
+// old hash is restored only if the fiber was not resumed since, because a resumption sets a new
+// one.
 NotedWait::~NotedWait() {
   if (fiber() && fiber()->history == internal::FiberState::kNoted) {
     fiber()->history = history_before_;

@@ -205,8 +205,8 @@ TEST(StackNote, LeavesAWaitThatIsNotNotedItsHistory) {
   }));
 }
 
-// A NotedWait that never waited must restore the history, because the values that the fiber saw may
-// still be on its stack.
+// A NotedWait leaves the values that the fiber saw earlier out of the fiber's hash.  If it ends
+// without a wait, those values must count again, because they may still be on the stack.
 TEST(StackNote, ForgetsNothingOverAWaitThatWasNone) {
   EXPECT_TRUE(counts_what_was_seen([](Watched& node) {
     { const NotedWait none(node.scheduler, "a"); }
@@ -228,8 +228,8 @@ TEST(StackNote, TellsWhereTheFiberWaits) {
   EXPECT_NE(a.name(), b.name());
 }
 
-// A note is evaluated each time the fiber is hashed, so it sees values that other code writes
-// during the wait.
+// A StackNote's function runs each time the fiber is hashed, so it sees values that other code
+// writes during the wait.
 TEST(StackNote, IsAskedAtTheWait) {
   Watched a;
   std::uint64_t value = 1;
@@ -269,7 +269,8 @@ void spawn_parents(Watched& node, std::string_view first, std::string_view secon
   });
 }
 
-// Nodes `a` and `c` have the same notes, but pair the parents with different children.
+// Nodes `a` and `c` have the same parent fibers and the same child fibers, but each child has the
+// other parent, so their hashes must differ.
 TEST(StackNote, OfAParentCountsForItsChildren) {
   Watched a;
   Watched b;
@@ -281,8 +282,8 @@ TEST(StackNote, OfAParentCountsForItsChildren) {
   EXPECT_NE(a.name(), c.name());
 }
 
-// A child's resumption leaves the hash unchanged, because the parent's notes cover whatever the
-// child wrote into the parent's frames.
+// A child fiber's resumption leaves the hash unchanged, because the parent's StackNotes already
+// hash whatever the child wrote into the parent's local variables.
 TEST(StackNote, OfAParentNamesWhatAChildDid) {
   Watched a;
   spawn_parents(a, "x", "y");

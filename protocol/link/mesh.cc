@@ -60,8 +60,8 @@ class Mesh::Link {
   }
 
   // Probes the member's address, because a process other than the connected one has called from
-  // `from`.  Either the member has restarted and this link has not noticed yet, or the caller is a
-  // copy.
+  // `from` with the member's id.  Either the member has restarted and this link has not noticed
+  // yet, or a second process runs with the same id.
   void verify(std::uint64_t caller, const std::string& from) {
     probed_for_ = caller;
     probe_late_.set(mesh_.loop_.now() + mesh_.options_.call_deadline);
@@ -83,8 +83,8 @@ class Mesh::Link {
 
   bool up() const { return up_; }
 
-  // Returns true if the process `caller` is known to be a copy that runs beside the connected
-  // process.
+  // Returns true if `caller` is known to be a second process with this member's id, which runs
+  // beside the connected process.
   bool is_copy(std::uint64_t caller) const { return up_ && caller == copy_; }
 
   // Requires: up().
@@ -231,7 +231,8 @@ class Mesh::Link {
   std::optional<WelcomeProbe> probe_;
   std::uint64_t probed_for_ = 0;
   std::optional<std::uint64_t> copy_;
-  // If the probe gets no answer, the caller's connection is closed.  Its next call starts another
+  // verify() probes the member's address when another process calls with the member's id.  If the
+  // probe gets no answer, that process's connection is closed, and its next call starts a new
   // probe.
   Timer probe_late_{mesh_.loop_, [this] { drop_impostors(); }};
   // The other member accepts frames up to this size.

@@ -134,8 +134,8 @@ ChangeResult Changer::change_settings(const ListEdit& edit, Instant deadline) {
   return coordinator_.change_members(std::move(next), required);
 }
 
-// Takes the first step of a change, which stores the goal in the log.  Before that, it completes
-// `list.goal` with the ids and addresses that the newcomers report.
+// Takes the first step of a membership change, which stores `list.goal`, the wanted members, in the
+// log.  Before that, it fills in the ids and addresses that the joining machines report.
 ChangeResult Changer::begin(MemberList& list, Duration patience) {
   const Stepping stepping(*this);
   const Instant deadline = w_.scheduler.now() + patience;

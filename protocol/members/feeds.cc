@@ -9,13 +9,14 @@
 namespace holdfast {
 namespace {
 
-// A listener that has sent no request for this many holds (see feed_hold()) loses its place.
+// This machine stops counting a listener as its own if the listener has sent no request for this
+// many times feed_hold(), the time for which a request may wait for new entries.
 constexpr std::int64_t kHoldsKept = 4;
-// If the application starts elections, a machine whose age exceeds this many holds may be cut off,
-// and accepts listeners only as their last resort.
+// If the application starts elections, a machine that has not been up to date for this many times
+// feed_hold() may be cut off.  It then accepts only listeners that all other machines refused.
 constexpr std::int64_t kHoldsOld = 15;
 constexpr Duration kSentAwayFor = Duration::seconds(60);
-// A machine reports at most this age.
+// The cap on the age that a machine reports, which is the time since it was last up to date.
 constexpr Duration kAgeTold = Duration::seconds(24 * 3600);
 
 }  // namespace
@@ -47,7 +48,8 @@ bool Feeds::kick(std::string_view address) {
   return true;
 }
 
-// Returns the listeners from the top of the tree down to this machine.  A member's path is empty.
+// Listeners copy the log from a member or from each other, and so form a tree.  Returns the
+// listeners from the top of that tree down to this machine.  A member's path is empty.
 std::vector<DirectoryId> Feeds::path() const {
   if (votes()) return {};
   std::vector<DirectoryId> path = listener_.path();
@@ -57,12 +59,14 @@ std::vector<DirectoryId> Feeds::path() const {
 
 Duration Feeds::age() const {
   if (coordinator_.elected()) return {};
-  // The age is clamped because the clock may jump.
+  // The age, the time since this machine was last up to date, is clamped because the clock may
+  // jump.
   return std::clamp(w_.scheduler.now() - freshness_.complete_at(), Duration(), kAgeTold);
 }
 
-// The limit grows with the depth, because in an idle cluster each machine above a listener delays
-// the coordinator's news by one hold.
+// Returns true if this machine has not been up to date for too long.  The limit grows with the
+// number of machines through which a listener gets the log, because in an idle cluster each of them
+// delays the coordinator's news by feed_hold().
 bool Feeds::is_out_of_touch() const {
   const auto depth =
       static_cast<std::int64_t>(listener_.listens() ? listener_.path().size() + 1 : 0);

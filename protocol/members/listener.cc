@@ -10,7 +10,8 @@
 namespace holdfast {
 namespace {
 
-// An upstream that has not replied for this many holds (see feed_hold()) is considered gone.
+// The upstream (the machine from which this listener copies the log) is considered gone if it has
+// not replied for this many times feed_hold(), the time for which it may delay a reply.
 constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
 // The listener leaves its upstream after more than this many replies in a row that lack entries
@@ -104,10 +105,10 @@ void Listener::begin_again() {
 // Connects to the next candidate for an upstream.  Returns false if there is none, or after a pause
 // when all candidates have been asked.
 bool Listener::find_next() {
-  // After losing an upstream, the listener normally begins a new search, because the earlier
-  // refusals are outdated.  But in release 0.2.0, and without the elector, a member that is cut off
-  // accepts every listener at first.  The search must then go on, or it would never reach the last
-  // resort.
+  // After losing its upstream (the machine that it copies from), the listener normally begins a new
+  // search, because the earlier refusals are outdated.  But in release 0.2.0, and without automatic
+  // elections, a member that is cut off accepts every listener at first.  The search must then go
+  // on, or it would never reach its last round, in which the coordinator accepts listeners too.
   const bool may_be_cut_off = w_.options.elections != Elections::kByElector ||
                               behind_ > kBehindMax ||
                               (reply_ && reply_->refusal == FeedRefusal::kOutOfDate);
@@ -171,8 +172,9 @@ FeedRequest Listener::request() const {
           .http_address = w_.options.http_address};
 }
 
-// Moves to a place closer to the members, or starts a search for one.  Any place is better than the
-// last resort, which may be the coordinator or be cut off.
+// Switches to an upstream (a machine to copy from) that is fewer hops from the members, or starts a
+// search for one.  An upstream that was taken as a last resort is left for any other, because it
+// may be the coordinator or be cut off.
 void Listener::move_up() {
   if (auto better = probe_.take()) {
     non_voter_channel_.hang_up(std::exchange(line_, better->line));
@@ -258,8 +260,8 @@ void Listener::take(FeedReply& reply) {
   const bool is_news = learned.upto >= wanted || learned.begin.position > wanted;
   const bool is_chosen = w_.peers.chosen().upto >= wanted;
   behind_ = is_news || !is_chosen ? 0 : behind_ + 1;
-  // A few replies without news are tolerated, because the upstream may be fetching the entries
-  // itself.
+  // `behind_` counts the replies in a row that lacked entries known to be chosen.  A few are
+  // tolerated, because the machine that sends them may be fetching the entries itself.
   if (behind_ > kBehindMax) return leave("it misses entries itself");
   refused_for_.clear();
   store(reply.learned);

@@ -20,8 +20,8 @@ bool is_another(const ListedMember& newcomer, const StandingReply& reply) {
   return !never_voted(reply) || !is_named;
 }
 
-// Fills in the newcomer from its first reply.  From then on the goal names this particular
-// directory.
+// Fills in the entry of a joining machine from its first reply.  From then on the membership change
+// is bound to this machine's data directory.
 void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& reply) {
   newcomer.directory = reply.directory;
   newcomer.client_address = reply.client_address;

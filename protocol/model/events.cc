@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t kWordsMax = 7;
 
-// This flag marks a word that may hold kNoPosition instead of a position.
+// This flag marks a word (a numeric field of an event) that may hold kNoPosition instead of a
+// position.
 constexpr bool kOrNone = true;
 
 struct NamedWord {

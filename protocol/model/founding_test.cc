@@ -11,7 +11,8 @@ namespace {
 
 using namespace std::string_literals;
 
-// Returns the founding of each founder of a new log.  A different `salt` gives a different log.
+// Returns a Founding, the random numbers that identify a log, for each initial member of a new log.
+// A different `salt` gives a different log.
 std::vector<Founding> initialised(std::size_t founders, std::uint32_t salt) {
   std::vector<Founding> all;
   for (std::size_t i = 0; i < founders; ++i) {

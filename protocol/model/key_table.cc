@@ -16,7 +16,8 @@ bool continues(const auto& before, IdempotencyKey key, Position p) {
 
 void KeyTable::add(Position p, IdempotencyKey key) {
   HOLDFAST_REQUIRE(key != IdempotencyKey{}, p);
-  // Usually an entry continues the span of the previous entry, which needs no search.
+  // A span is a series of consecutive positions with consecutive keys of one client.  Usually an
+  // entry continues the span of the previous entry, which needs no search.
   if (growing_.span != nullptr && key.sequence != 0 && continues(*growing_.span, key, p)) {
     ++growing_.span->second.count;
     highest_ = std::max(highest_, p);

@@ -72,7 +72,8 @@ TEST(KeyTable, OfAKeyAppendedAgainTheLaterEntryIsFound) {
   EXPECT_EQ(table.find(key(1)), Position{4});
 }
 
-// The keys are close to their positions, so that spans form, merge, and are split by repeated keys.
+// The keys are close to their positions, so that spans (consecutive positions with consecutive
+// keys) form, merge, and are split by repeated keys.
 RC_GTEST_PROP(KeyTable, RemembersAtLeastTheHighestPositions, ()) {
   const auto positions = *rc::gen::inRange<std::size_t>(1, 20);
   const auto adds = *rc::gen::container<std::vector<std::pair<std::uint64_t, std::uint64_t>>>(

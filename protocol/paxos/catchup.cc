@@ -131,8 +131,8 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     }
     window_.close();
     if (means == Means::kFetch) return false;
-    // Members that were too busy to answer a fetch would not keep up with many ballots either, so
-    // after silence only one fill runs at a time.
+    // A fill runs ballots to decide one missing position.  Members that were too busy to answer a
+    // fetch would not keep up with many ballots either, so then only one fill runs at a time.
     fill_round(to, patience, fetched == Fetched::kSilence ? 1 : w_.options.fills_in_flight);
   }
   silent_.clear();
@@ -236,9 +236,9 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
       asked + answer_time_,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        // If a quorum has not learned a short range, filling it is cheaper than waiting for more
-        // replies.  For a long range, or if fills are not allowed, the fetch waits for all members,
-        // because the only member that has the entries may always be the slowest.
+        // If a quorum has not learned a short range, running ballots for it is cheaper than waiting
+        // for more replies.  For a long range, or if ballots are not allowed, the fetch waits for
+        // all members, because the only member that has the entries may always be the slowest.
         const bool decide = means == Means::kFetchFill && !is_long;
         enough = sink(reply) || (is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
@@ -248,7 +248,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
   // entries takes.  So empty replies do not shorten the timeout while others are outstanding.
   const bool silence = !progressed && !enough && answers < others;
   note_answer_time(silence ? std::nullopt : std::optional(answered - asked));
-  // If the range's first position was learned in another way meanwhile, no fill is needed.
+  // If the range's first position was learned in another way meanwhile, it needs no ballot.
   if (progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }

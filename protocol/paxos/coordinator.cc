@@ -142,8 +142,8 @@ ElectResult Coordinator::elect() {
 
 Failure Coordinator::campaign(Ballot ballot, Position& end) {
   Tracer& tracer = w_.ports.tracer;
-  // The note need not say which phase is running, because each call below adds its own note for the
-  // model checker.
+  // A StackNote hashes local variables for the model checker.  This one need not say which phase of
+  // the election is running, because each call below adds its own note.
   const StackNote note(w_.scheduler, "campaign", [&](StateHash& hash) {
     hash.add(ballot);
     hash.add(end);
@@ -174,8 +174,8 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
   end = std::max(promised.end, w_.replica.image().voting_end());
   if (!w_.options.mesos_compat.d8) w_.replica.on_truncated(promised.begin);
   if (w_.replica.image().first_missing(Position{}) <= end) tracer.reach(Point::kElectFills);
-  // An election that can no longer be won stops filling, because its ballots would only obstruct
-  // the rival candidate.
+  // An election that can no longer be won stops running ballots for missing positions, because they
+  // would only obstruct the rival candidate.
   const auto lost = [this] { return superseded_ || abandoned_ != Failure::kNone; };
   const bool complete =
       catchup_.complete(end, CatchUp::Means::kFetchFill, RetryLimit{deadline_, lost});
@@ -233,7 +233,8 @@ Coordinator::Started Coordinator::start_append(std::uint64_t term,
   }
   Value value = Value::append(std::move(bytes), key);
   value.stamp.time_ms = time.ms;
-  // Position::max() is a placeholder, which stamp() replaces once the entry has a position.
+  // A time is unsure if no quorum of clocks agreed on it.  Position::max() only flags that here,
+  // and stamp() replaces it once the entry has a position.
   if (time.is_unsure && w_.members.format() >= kFormat3) value.stamp.unsure_from = Position::max();
   return start(term, std::move(value));
 }
@@ -308,8 +309,9 @@ void Coordinator::fill_window() {
   }
 }
 
-// Release 0.1.0 refuses both stamps and member lists, so the first stamp waits until the log has a
-// member list.  After the first stamped entry, every entry is stamped.
+// Gives an entry its stamp: its time and the log's cumulative size.  Release 0.1.0 refuses both
+// stamps and member lists, so stamps begin only once the log has a member list.  After the first
+// stamped entry, every entry is stamped.
 void Coordinator::stamp(Value& value, Position position) {
   if (value.type != ValueType::kAppend) return;
   if (stamp_ || (value.stamp && w_.members.list())) {
@@ -325,8 +327,8 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.position = acknowledged_ + (window_.size() + 1);
   slot.pending = std::move(pending);
   const Instant now = w_.scheduler.now();
-  // drive() adds its whole current sleep to `waited_`, including the part before this write, so the
-  // deadline gets one extra interval.
+  // Deadlines are measured in `waited_`, the total time that drive() has slept.  Its current sleep
+  // will count in full, including the part before this write, so one interval is added.
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
@@ -599,8 +601,9 @@ ChangeResult Coordinator::change_members(MemberList next, const std::vector<Node
     hash.add(next.digest());
   });
 
-  // This guard admits appends again, even if the caller's fiber is cancelled.  If the new list is
-  // already in the window, appends stay blocked, because the list must be alone there.
+  // This guard blocks appends during a membership change, and admits them again even if the
+  // caller's fiber is cancelled.  If the new member list is already in flight, appends stay
+  // blocked, because the list must be the only write in flight.
   class Changing {
    public:
     Changing(Coordinator& coordinator, std::uint64_t term) : of_(coordinator), term_(term) {
@@ -634,8 +637,9 @@ bool Coordinator::writes_list() const {
   return !window_.empty() && window_.front().pending->value.list;
 }
 
-// The members that confirm, together with the newcomers, must also be a quorum of `next`.
-// Otherwise nothing could be chosen after the change.
+// Has members confirm that they have learned the log so far, before the member list `next` is
+// written.  Together with the joining members, they must also be a quorum of `next`.  Otherwise
+// nothing could be chosen after the change.
 ChangeResult Coordinator::confirm(const MemberList& next, const std::vector<NodeId>& required) {
   // Appends are blocked during the confirmation, so it gets only a part of `write_deadline`.
   const Duration patience = w_.options.write_deadline / 4;
@@ -695,8 +699,8 @@ bool Coordinator::retire() {
 // --- other events
 
 void Coordinator::close(Position upto) {
-  // No window is larger than this, so a request that reaches further cannot be about writes in
-  // flight, and is ignored.
+  // This function appends NOPs up to `upto`.  No coordinator has more than this many writes in
+  // flight, so a request that reaches further cannot be about such writes, and is ignored.
   constexpr std::uint64_t kClosedMax = 4096;
   if (!elected()) return;
   const Position planned = acknowledged_ + (window_.size() + queue_.size());

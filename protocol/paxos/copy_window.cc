@@ -36,10 +36,11 @@ bool CopyWindow::on_round(Duration taken) {
   const Duration fastest = std::min(fastest_.value_or(taken), taken);
   const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / 2;
   const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
-  // If even the smallest window is slow, the window is not the cause, so this round's time becomes
-  // the new baseline.
+  // If a round of fetches is slow even with the smallest window (bytes requested per round), the
+  // window is not the cause, so this round's time becomes the new baseline.
   fastest_ = is_slow && bytes_ == least ? taken : fastest;
-  // The window grows to at most twice the bytes that the last round really brought.
+  // The window (bytes requested per round of fetches) grows to at most twice the bytes that the
+  // last round really brought.
   const std::size_t wanted = is_slow ? bytes_ / 2 : std::max(bytes_, last_.bytes * 2);
   const std::size_t before =
       std::exchange(bytes_, std::clamp(wanted, least, options_.catch_up_bytes));
@@ -55,8 +56,9 @@ void CopyWindow::close() {
 Duration CopyWindow::pause(std::uint64_t appended) const {
   if (last_.positions < 2 * appended) return {};
   const auto share = static_cast<std::int64_t>(std::min<std::size_t>(options_.catch_up_share, 100));
-  // The time is capped because a long round has probably waited for a silent member, which did not
-  // slow the clients down.
+  // The pause between two rounds of fetches is proportional to the last round's time.  That time is
+  // capped because a long round has probably waited for a silent member, which did not slow the
+  // clients down.
   return std::min(last_round_, options_.heartbeat_interval) * (100 - share) / share;
 }
 

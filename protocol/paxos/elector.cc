@@ -21,8 +21,8 @@ constexpr unsigned kHealthyDoublingsMax = 6;
 constexpr std::uint64_t kStalledTimeouts = 2;
 
 // After the connection to the coordinator has ended, a member waits between 1/32 and 1/8 of an
-// election timeout before it canvasses, so that candidates do not collide.  All members notice the
-// disconnection within the first time, and an election takes less than the second.
+// election timeout before it asks for support, so that candidates do not collide.  All members
+// notice the disconnection within 1/32 of the timeout, and an election takes less than 1/8.
 constexpr std::int64_t kDisconnectedLeast = 32;
 constexpr std::int64_t kDisconnectedMost = 8;
 
@@ -193,8 +193,9 @@ void Elector::beat() {
         [](NodeId) {},
         [] {});
   }
-  // A member whose disk lags for a moment reports "not ready", just like a member without space.
-  // Resetting `beats_` gives it as long to become ready again as at the start of a term.
+  // `beats_` counts the heartbeats since another member was last ready to take over.  A member
+  // whose disk lags for a moment reports "not ready", just like a member without space, so it gets
+  // as long to become ready again as at the start of a term.
   beats_ = fittest_other() ? 0 : std::min(beats_ + 1, kBeatsToAnswer);
   known_coordinator_ = {w_.options.self, ballot};
   silent_ = 0;
@@ -332,8 +333,9 @@ bool Elector::told_to_run() {
   return true;
 }
 
-// Each rank gets its own part of the timeout, so that a preferred member canvasses first.  Members
-// of the same rank are separated by a random delay.
+// Returns this member's delay before it seeks election.  Each rank in the configured preference
+// gets its own part of the timeout, so that a preferred member goes first.  Members of the same
+// rank are separated by a random delay.
 Duration Elector::draw_pause() {
   const auto& order = w_.options.preference;
   const bool all_named = std::ranges::all_of(configuration().members, [&](NodeId id) {
@@ -345,7 +347,8 @@ Duration Elector::draw_pause() {
   const Duration timeout = w_.options.election_timeout;
   const Duration least = disconnected_ ? timeout / kDisconnectedLeast : Duration();
   const Duration part = ((disconnected_ ? timeout / kDisconnectedMost : timeout) - least) / ranks;
-  // An unfit member waits until all members that could take appends have had their turn.
+  // A member whose disk is nearly full or stalled waits until all members that could take appends
+  // have had their turn to seek election.
   if (unfit()) {
     return least +
            w_.ports.random.between(RandomStream::kElection, part * ranks, part * (2 * ranks));

@@ -665,8 +665,9 @@ std::optional<Failed> too_new_for(std::uint16_t version, const Request& request)
   const std::uint16_t since = traits_of(request).since;
   if (version >= since) return std::nullopt;
   const std::string release = since == kAgesVersion ? "release 0.2.0 or older" : "an older release";
-  // kBadRequest is final, because another attempt would reach the same member.  Callers recognise
-  // release 0.1.0 by kRefused.
+  // The error is normally kBadRequest, which clients do not retry, because another attempt would
+  // reach the same member.  Requests that only release 0.1.0 lacks get kRefused, by which callers
+  // recognise that release.
   return Failed{
       .kind = since == kMembersVersion ? ErrorKind::kRefused : ErrorKind::kBadRequest,
       .text = "this member runs " + release + ", which does not support this request: upgrade it"};

@@ -16,7 +16,8 @@ class AppendQueueTest : public ::testing::Test, private Random {
         "entry", {1, 1}, [this](const auto& result) { result_ = result; }, Instant());
   }
 
-  // Connects to a member that has learned up to `learned`, and returns the append's `after`.
+  // Connects to a member that has learned up to `learned`.  Returns the field `after` of the append
+  // that is then sent: the position above which the coordinator looks for duplicates.
   std::optional<Position> connect(std::uint64_t learned) {
     queue_.on_connected(1 << 20, kClientVersion);
     const Request status = next();
@@ -100,7 +101,8 @@ TEST_F(AppendQueueTest, EachCommandHasItsOwnRequestAndAnswer) {
     EXPECT_EQ(sent.after, Position{7});
   }
   answer({2, Answered{{9}, "answer"}});
-  // This error has no position, so the queue must not repeat the command.
+  // `is_too_old` without a position means that the service has no stored answer to the command, so
+  // the queue must not repeat it.
   answer({3, Failed{.kind = ErrorKind::kUnknown, .is_too_old = true}});
   ASSERT_EQ(results.size(), 2u);
   EXPECT_EQ(results[0].value(), (Answered{{9}, "answer"}));

@@ -34,7 +34,8 @@ std::vector<SeenMember> cluster(std::string_view letters) {
   return members;
 }
 
-// `programs` has a letter for each member: a plain member, a Service, or a service that is Used.
+// `programs` has a letter for each member: p for a plain member, S for one that runs a replicated
+// service, and U for one whose service has a client session.
 Survey survey_of_programs(std::string_view roles, std::string_view programs) {
   std::vector<SeenMember> members = cluster(roles);
   Survey found;

@@ -38,7 +38,8 @@ struct TraitsRow {
   const char* traits;
 };
 
-// Programs of earlier releases rely on these answers, so a row must not change.
+// Returns each released kind of request with its expected traits.  Programs of earlier releases
+// rely on these traits, so a row must not change.
 std::vector<TraitsRow> released_requests() {
   using Change = ChangeMembersRequest::Purpose;
   using Purpose = RetentionRequest::Purpose;
