@@ -38,8 +38,9 @@ class Steps {
       if (!contains(now_.goal, member) && member.id != self_) return without(member);
     for (const ListedMember& member : now_.members) {
       if (contains(now_.goal, member)) continue;
-      // The coordinator leaves last, after a hand-over.  If it cannot hand over, it writes
-      // `step.next` itself and then steps down.
+      // If the coordinator itself is to be removed, it leaves last, after handing its role to
+      // another member.  If it cannot, it writes the member list without itself (`step.next`) and
+      // then steps down.
       MemberStep step = without(member);
       if (step.kind == MemberStep::Kind::kWrite) step.kind = MemberStep::Kind::kHandOver;
       return step;
@@ -98,8 +99,9 @@ class Steps {
     return write(std::move(next));
   }
 
-  // Returns the step that writes `next`, or waits if `next` would have no quorum of voters.  The
-  // last step also copies the addresses from the goal, and clears the goal.
+  // Returns the step that writes the member list `next`, or waits if `next` would have no quorum of
+  // voters.  If `next` has exactly the members that the operator asked for (its `goal`), the step
+  // also copies their addresses from `goal`, and clears `goal`.
   MemberStep write(MemberList next) const {
     const Quorum quorum(next.members.size());
     std::size_t ready = 0;
@@ -148,8 +150,8 @@ bool give_ids(MemberList& list) {
   for (ListedMember& member : list.goal) {
     if (member.id != NodeId{}) continue;
     NodeId best;
-    // The incarnation of an id starts at 0 and rises whenever a member joins or leaves under the
-    // id, so the lowest incarnation marks the least used id.
+    // An id's incarnation number starts at 0 and rises whenever a member joins or leaves under the
+    // id, so the free id with the lowest incarnation is the least used one.
     for (NodeId id{1}; id != NodeId{}; ++id.value) {
       if (is_free(id) && (best == NodeId{} || list.known.of(id) < list.known.of(best))) best = id;
     }

@@ -13,7 +13,8 @@ using StepKind = MemberStep::Kind;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-// Returns a founder or, if `directory` is given, a newcomer or a member that joined later.
+// Returns one of the log's initial members or, if `directory` (the id of a data directory) is
+// given, a machine that joins or has joined later.
 ListedMember member(std::uint8_t id, std::uint64_t directory = 0) {
   return {.id = {id}, .first_life = {}, .directory = {directory}};
 }
@@ -68,8 +69,8 @@ TEST(MemberSteps, silent_members_leave_first) {
   EXPECT_THAT(ids(step.next), ElementsAre(1, 2));
 }
 
-// In the list {1, 2}, member 1 could never finish its recovery, because it needs a quorum of other
-// members.
+// The recovery of a lost disk needs a quorum of other members.  So if the member list shrank to {1,
+// 2} while member 1 is recovering, member 1 could never finish.
 TEST(MemberSteps, no_step_leads_to_a_list_without_a_quorum_that_votes) {
   const MemberList now = list({member(1), member(2), member(3)}, {member(1), member(2)});
   auto statuses = all_ready(now);

@@ -55,7 +55,8 @@ Tally tally(Quorum quorum, const std::vector<std::pair<NodeId, Reply>>& replies,
   HOLDFAST_REQUIRE(replies.size() <= quorum.members(), replies.size(), quorum.members());
   Tally tally{.quorum = quorum};
   for (const auto& [from, reply] : replies) {
-    // A reply with the learned value is not a vote (D6), but it decides the phase by itself.
+    // A reply that reports the position's chosen value is not a vote, but it decides the phase by
+    // itself (docs/internals/origins.md, D6).
     if (learned(reply)) {
       tally.learned = true;
     } else {
@@ -93,8 +94,9 @@ std::vector<NodeId> accepted_by(const std::vector<std::pair<NodeId, PromiseReply
   return members;
 }
 
-// Returns the delay before the first resend.  It is short for the confirmation before a new member
-// list, because appends wait for it, and a member that lacks a few entries answers only when it is
+// Returns the delay before a request is first resent.  The delay is short for a request with
+// `whole`, which asks members to confirm that they have the whole log before the member list
+// changes: appends wait for that, and a member that lacks a few entries answers only when it is
 // asked again.
 Duration first_resend(const Message& message, const NodeOptions& options) {
   const auto* const promise = std::get_if<PromiseRequest>(&message);
@@ -267,8 +269,8 @@ bool Proposer::fill(Position position, const RetryLimit& patience) {
 }
 
 // A vote is void if a later election found nothing chosen at its position, because that election's
-// quorum no longer votes at lower ballots.  A fill must not adopt such a vote, since the client may
-// have appended the entry again (docs/internals/proofs.md, 7).
+// quorum no longer votes at lower ballots.  A proposer must not propose the value of such a vote,
+// since the client may have appended the entry again elsewhere (docs/internals/proofs.md, 7).
 bool Proposer::is_void(Position position, const Action& vote) const {
   if (w_.options.mesos_compat.d14) return false;
   const ChosenUpto& settled = w_.peers.chosen();
@@ -362,7 +364,8 @@ std::vector<Proposer::PeerStatus> Proposer::interview(const RecoverRequest& requ
   }
 }
 
-// Asks the members under one member list.  If the list changes, this returns with `heard` empty.
+// Sends the status request to the members of the present member list, and collects their replies in
+// `heard`.  If the list changes meanwhile, this returns with `heard` empty.
 void Proposer::interview_once(const RecoverRequest& request,
                               Instant deadline,
                               const Until& enough,
@@ -465,8 +468,8 @@ void Proposer::fetch(const FetchRequest& request,
     enough = sink(*reply) || enough;
     answered.notify_all();
   };
-  // Learned values are true in every incarnation and under every member list, so no reply is ever
-  // discarded.
+  // A fetch returns only chosen values, which stay true even if their sender loses its disk or the
+  // member list changes.  So the callback that would discard a member's replies does nothing.
   OpenRequest open(w_.requests, take, [](NodeId) {});
   w_.peers.broadcast(open.id(), request, wanted);
   const StackNote note(w_.scheduler, "fetch", [&](StateHash& hash) {

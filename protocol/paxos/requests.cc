@@ -12,7 +12,8 @@ void Requests::on_reply(const ReplySender& from, RequestId id, Message& reply) {
     tracer_.reach(Point::kStaleAnswer);
     return;
   }
-  // The sink is copied because it may close its own request, which destroys the original.
+  // The reply callback `sink` is copied, because it may close its own request, which destroys the
+  // original.
   const Sink sink = it->second.sink;
   sink(from, reply);
 }

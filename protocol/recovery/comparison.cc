@@ -10,8 +10,8 @@ namespace {
 // on a NOP or on an entry that a client appended again.
 constexpr std::uint64_t kPositions = 8;
 
-// A difference must persist for this many rounds, because members that share this member's log may
-// answer late.
+// A difference between this member's log and the others' must persist for this many rounds of
+// requests, because members whose logs agree with this member's may answer late.
 constexpr int kRounds = 3;
 
 // Compares two learned records of the same position.  A tombstone replaces a truncated value, so it
@@ -56,8 +56,8 @@ void Comparison::run() {
   }
 }
 
-// Every round compares the same positions.  Later ones would hide the difference, because a
-// catch-up copies them from the other members.
+// Every round compares the same positions.  Later positions could hide that the logs have diverged,
+// because this member copies those from the other members when it catches up.
 Comparison::Result Comparison::compare_with_retries(Position first, Position last) {
   for (int round = 1;; ++round) {
     const Result result = compare(first, last);

@@ -17,8 +17,9 @@ std::size_t count(const std::vector<Proposer::PeerStatus>& heard, Status status)
       heard, status, [](const Proposer::PeerStatus& t) { return t.reply.status; }));
 }
 
-// Returns true if the member of `t` also answered in the round `first`, from the same boot.  If the
-// second round began after the first had ended, the member had its reported state in between.
+// Returns true if the sender of `t` also answered in the earlier round of requests `first`, and has
+// not restarted since.  If the two rounds did not overlap, the member had its reported state
+// between them.
 bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer::PeerStatus& t) {
   const auto before = std::ranges::find(first, t.member, &Proposer::PeerStatus::member);
   return before != first.end() && before->boot == t.boot;
@@ -94,8 +95,8 @@ void Recovery::run() {
         attend_first_start();
         break;
       case Status::kRecovering:
-        // A directory that Mesos left in the middle of a recovery has no incarnation yet, so it
-        // starts like an empty one.
+        // A data directory that Apache Mesos left in the middle of a recovery has no incarnation
+        // (the number that counts a member's lost disks), so it starts like an empty one.
         if (report_.incarnation == Incarnation{} && !w_.options.mesos_compat.d2) {
           attend_first_start();
         } else {
@@ -134,9 +135,9 @@ void Recovery::vote_until_outnumbered() {
   }
 }
 
-// Tells the other members that this member's incarnation votes.  After a renumbering they know the
-// new incarnation only as registered, as if it had been lost before it voted.  An old copy of this
-// directory could then pass for the last one that voted.
+// Tells the other members that this member votes under its present incarnation (the generation
+// number of its disk).  After renumber() they know the new number, but not that it votes.  They
+// would then take an old copy of this data directory for the current one.
 void Recovery::announce() {
   constexpr std::int64_t kPauseGrowthMax = 64;
   const Incarnation mine = w_.replica.image().metadata().incarnation;
@@ -166,16 +167,16 @@ void Recovery::announce() {
   }
 }
 
-// This member's own reply is not counted, because it knows only its own incarnation and would
-// always vouch for itself.
+// Counts the replies for which `which` is true.  This member's own reply is left out, because the
+// member cannot testify that its own data directory is current.
 template <typename Which>
 std::size_t Recovery::count_others(const PeerStatuses& heard, Which which) const {
   return static_cast<std::size_t>(std::ranges::count_if(
       heard, [&](const PeerStatus& t) { return t.member != w_.options.self && which(t); }));
 }
 
-// A member that is itself outnumbered still counts as voting, unless a higher incarnation of it has
-// been confirmed to vote.
+// Returns true if the sender of `t` counts as a voter.  It does so even if a higher incarnation
+// (disk generation) is known for its id, unless that incarnation has been confirmed to vote.
 bool Recovery::votes(const PeerStatus& t) const {
   return t.reply.status == Status::kVoting && t.incarnation >= w_.peers.seen().voted(t.member);
 }
@@ -184,10 +185,10 @@ bool Recovery::vouches(const PeerStatus& t) const {
   return votes(t) && t.knows_voting <= w_.replica.image().metadata().incarnation;
 }
 
-// Finds out whether a later incarnation of this member may have voted.  Before it votes, an
-// incarnation is confirmed by a quorum of the other members.  So if q - 1 of them know of no such
-// confirmation, none has voted.  A mere registration proves nothing, because that incarnation may
-// have been lost before it voted.
+// Finds out whether a later incarnation (disk generation) of this member may have voted, which
+// would make this data directory an old copy.  An incarnation tells a quorum of q other members
+// before it votes, so none has voted if q - 1 others were not told.  That a higher number is merely
+// known proves nothing, because its disk may have been lost before it voted.
 Recovery::Current Recovery::ask_whether_current() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
   const auto doubts = [mine](const PeerStatus& t) { return t.knows_voting > mine; };
@@ -206,10 +207,10 @@ Recovery::Current Recovery::ask_whether_current() {
       Proposer::Witnesses::kAny));
 }
 
-// Gives this member a new incarnation while it keeps voting.  The higher incarnation that some
-// members know was lost before it voted, but makes them discard this member's votes.  Registering
-// with q - 1 other members is enough, because any quorum that a later incarnation asks includes one
-// of them.
+// Gives this member a new incarnation (disk generation) while it keeps voting.  Some members
+// discard its votes because they know a higher incarnation, whose disk was lost before it voted.
+// For a quorum size q, telling q - 1 other members the new number is enough, because any quorum
+// that a later incarnation asks includes one of them.
 void Recovery::renumber() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
   if (give_up_if_outnumbered()) return;
@@ -227,10 +228,10 @@ void Recovery::renumber() {
   w_.replica.renumber(next_);
 }
 
-// Registers `number` with q - 1 other members, which form a quorum together with this member.
-// Their replies need not be consistent (docs/internals/proofs.md, 10), or two outnumbered members
-// would wait for each other forever.  Instead they are asked twice in the same boots, which proves
-// that all of them knew the number at one moment between the rounds.
+// Has enough other members store the incarnation `number` to form a quorum with this member.  A
+// reply counts even if a higher incarnation is known for its sender, or two members in that state
+// would wait for each other forever (docs/internals/proofs.md, 10).  Instead each member must
+// answer twice without a restart, which proves that all knew the number at one moment.
 bool Recovery::register_twice(Incarnation number) {
   HOLDFAST_REQUIRE(number > w_.replica.image().metadata().incarnation, number);
   const RecoverRequest request{.registering = number};
@@ -256,8 +257,9 @@ bool Recovery::register_twice(Incarnation number) {
       .has_value();
 }
 
-// The directory is an old copy of one that was lost later.  Its records are still true, but it may
-// lack promises, so the member recovers as if it had lost its disk.
+// Called when this member's data directory is an old copy, and a newer directory may have voted
+// since.  The copy's records are still true, but it may lack promises, so the member recovers as if
+// it had lost its disk.
 void Recovery::start_over() {
   HOLDFAST_REQUIRE(status() == Status::kVoting, status());
   if (give_up_if_outnumbered()) return;
@@ -290,9 +292,10 @@ void Recovery::give_up(std::string why) {
   outnumbered_.wait();
 }
 
-// Takes the next incarnation.  Requires: a quorum of other VOTING members has answered this boot,
-// so that the new incarnation is above all registered ones.  Otherwise ballots, which contain the
-// incarnation, could be used twice.
+// Takes the next incarnation, the number that tells this member's successive disks apart.
+// Requires: a quorum of other VOTING members has answered since this process started, so that the
+// number is above any that they have stored.  Otherwise ballots, which contain the incarnation,
+// could be used twice.
 void Recovery::take_number() {
   if (w_.options.mesos_compat.d2) {
     w_.ports.tracer.reach(Point::kRecoveryBegins);
@@ -317,8 +320,9 @@ void Recovery::attend_first_start() {
   if (is_over()) return;
   const std::size_t voting = count(heard, Status::kVoting);
   const bool all = heard.size() == members().members.size();
-  // A STARTING member may vote as soon as another member does, unless its id is outnumbered.  In
-  // that case a lost directory of this member may have voted, and the member must recover.
+  // A STARTING member (one that is initialising a new log) may vote as soon as another member does,
+  // unless a higher incarnation is known for its id.  In that case a lost disk of this member may
+  // have voted, and the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
     w_.replica.become_voting();
@@ -355,9 +359,9 @@ void Recovery::attend_first_start() {
   pause();
 }
 
-// One round of replies is not enough, because members may lose their disks and recover in turn, and
-// each may happen to answer while it is EMPTY.  If every member is EMPTY or STARTING in two rounds
-// and in the same boot, all of them were so at one moment between the rounds.
+// Confirms that no member has a log yet.  One round of replies is not enough, because members may
+// lose their disks and recover in turn, and each may happen to answer while it is EMPTY.  If every
+// member is EMPTY or STARTING in two rounds, without a restart, all were so at one moment.
 bool Recovery::confirm_all_empty(const PeerStatuses& first) {
   const auto unborn = [](const PeerStatus& t) {
     return t.reply.status == Status::kEmpty || t.reply.status == Status::kStarting;
@@ -433,7 +437,7 @@ void Recovery::recover() {
 }
 
 // Learns every position up to `end`.  Returns false if the recovery must begin again, for example
-// because this member was outnumbered meanwhile.
+// because another member has reported a higher incarnation (disk generation) for this member's id.
 bool Recovery::learn_up_to(Position end) {
   constexpr std::int64_t kSpanGrowthMax = 64;
   const LogImage& image = w_.replica.image();
@@ -474,9 +478,9 @@ bool Recovery::learn_up_to(Position end) {
   }
 }
 
-// Tells q other members that this incarnation is about to vote.  Any q - 1 members that an old copy
-// of the directory asks then include one that knows it.  Returns false if the recovery must begin
-// again.
+// Tells a quorum of other members that this member's new incarnation (disk generation) is about to
+// vote.  If an old copy of the data directory is started later, it then hears that it is outdated.
+// Returns false if the recovery must begin again.
 bool Recovery::confirm() {
   report_.wait = RecoveryReport::Wait::kConfirmation;
   const RecoverRequest request{.registering = w_.replica.image().metadata().incarnation,

@@ -10,9 +10,9 @@ namespace {
 
 // A silent member is asked at least this many times within `witness_deadline`.
 constexpr std::int64_t kQuestions = 8;
-// This request id marks a recall that was sent in response to another recall.  Such a recall
-// prompts no further one, or two members whose requests overtake their replies would ask each other
-// forever.
+// A recall asks another member what it remembers of the sender's data directory.  A recall with
+// this request id was prompted by another recall, and prompts no further one.  Otherwise two
+// members whose requests overtake their replies would ask each other forever.
 constexpr RequestId kInReturn{1};
 
 }  // namespace
@@ -60,8 +60,9 @@ void Witness::disown() {
   w_.replica.disown();
 }
 
-// After a quiet period a new watermark is announced at once, so that the other members know even
-// the last few votes if this member's disk is then replaced by an older copy.
+// Broadcasts this member's watermark (its highest durable promise and position) whenever that
+// rises.  After a quiet period this happens at once, so that the other members know even the last
+// few votes if this member's disk is then replaced by an older copy.
 void Witness::announce() {
   while (true) {
     while (!w_.replica.watermark() || *w_.replica.watermark() == announced_) {
@@ -75,8 +76,9 @@ void Witness::announce() {
   }
 }
 
-// Watermarks are taken only from notices and never from votes, because an ACCEPT may confirm a
-// position that is learned only in memory.
+// A watermark states the highest promise and position on a member's disk.  It is taken only from a
+// WatermarkNotice and never inferred from a vote, because an ACCEPT may confirm a position that the
+// sender has only in memory.
 bool Witness::hear(const Envelope& envelope) {
   if (envelope.count && is_marked(envelope)) {
     VoterMark& known = marks_.at(envelope.sender);
@@ -85,9 +87,10 @@ bool Witness::hear(const Envelope& envelope) {
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
     if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
-    // The watermark of an unmarked boot is ignored, because it may come from a running copy and
-    // would make the original directory look old.  `envelope.count` shows that marks are in use
-    // even if this member has lost its disk, and with it the list that names the format.
+    // A report of what the sender has on disk is ignored until this member has checked the sender's
+    // process (is_marked()).  It could come from a running copy, and make the original data
+    // directory look old.  `envelope.count` shows that such checks are in use even if this member
+    // has lost its disk, and so does not know the log's format.
     const bool has_marks = envelope.count || w_.members.format() >= kFormat3;
     if (has_marks && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
@@ -107,15 +110,16 @@ void Witness::remember(NodeId member, const Watermark& watermark) {
   remembered_.try_emplace(member, watermark).first->second.raise(watermark);
 }
 
-// --- marks
+// --- marks: the latest known state of each other voter's data directory
 
 std::optional<VoterMark> Witness::mark_of(NodeId member) const {
   const auto known = marks_.find(member);
   return known == marks_.end() ? std::nullopt : std::optional(known->second);
 }
 
-// Marks apply only if both members have the same list.  Under different lists no vote counts
-// anyway, and one id may mean different members.
+// Members compare what they remember of each other's data directories (marks) only if both have the
+// same member list.  Under different lists no vote counts anyway, and one id may mean different
+// members.
 bool Witness::shares_marks(const Envelope& envelope) const {
   return w_.members.format() >= kFormat3 && envelope.version == w_.members.version();
 }
@@ -181,15 +185,16 @@ void Witness::object(NodeId witness, const Watermark& known) {
   answered_.notify_all();
 }
 
-// --- recalls
+// --- recalls: requests for what another member remembers of this member's data directory
 
 void Witness::recall(NodeId member, RequestId request, Position from) {
   w_.peers.ask(member, request, RecallRequest{mark_of(member), from});
 }
 
-// Answers a recall.  A proposer counts its own vote without sending a frame, so no mark covers that
-// vote.  The reply therefore returns the votes that this member cast under the sender's ballots,
-// but only once the sender's boot is marked, when no earlier boot can add another vote.
+// Tells the sender what this member remembers of the sender's data directory.  That misses the
+// votes which the sender cast for its own proposals, since no message reports them.  So the reply
+// also has this member's votes under the sender's ballots, but only once the sender's present
+// process is checked (is_marked()), when no earlier process can add another vote.
 void Witness::answer(const Envelope& envelope, Position from) {
   constexpr std::size_t kVoteBytes = 128;
   RecallReply reply{.watermark = {}, .mark = mark_of(envelope.sender)};
@@ -220,23 +225,26 @@ void Witness::on_request(const Envelope& envelope, const RecallRequest& request)
   const NodeId member = envelope.sender;
   check_self(member, request.mark);
   answer(envelope, request.from);
-  // The sender has just started, so it may have missed this member's recall.  Ask it again.
+  // The sender has just started, so it may have missed this member's own RecallRequest.  This
+  // member therefore asks again.
   if ((awaited_.contains(member) || !is_checked(envelope)) && envelope.request != kInReturn)
     recall(member, kInReturn);
-  // The sender may have forgotten this member's watermark in its restart.  From format 3 on the
-  // watermark is not repeated here, because the notice could prompt another recall.
+  // The sender may have forgotten in its restart what this member last announced to have on disk.
+  // From format 3 on the notice is not repeated here, because it could prompt another
+  // RecallRequest.
   if (announced_ != Watermark{} && w_.members.format() < kFormat3)
     w_.peers.ask(member, RequestId{}, WatermarkNotice{announced_});
 }
 
-// A boot is marked only from a reply, because a reply comes from the process at the member's
-// address.  A request could come from a copy that runs elsewhere.
+// A process is accepted as the current one of its member (marked) only from a reply, because a
+// reply comes from the member's address.  A request could come from a copy that runs elsewhere.
 void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
   const NodeId member = envelope.sender;
   if (reply.watermark && awaited_.contains(member)) {
     const Watermark& known = *reply.watermark;
-    // Only voters announce watermarks.  So a directory that does not vote is an older copy, unless
-    // its incarnation is above the remembered one.
+    // `known` is what this member once announced to have on disk, which only voters do.  So a data
+    // directory that does not vote is an older copy, unless its incarnation (disk generation) is
+    // above the one in `known`.
     const auto& own = w_.replica.watermark();
     const bool shows_less =
         own ? own->is_below(known) : w_.replica.image().metadata().incarnation <= known.incarnation;
@@ -245,7 +253,8 @@ void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
   check_self(member, reply.mark);
   if (objection_) return;
   if (shares_marks(envelope)) {
-    // The other member waits to hear that its boot is marked, so it is told at once.
+    // The other member waits to hear that this member has checked and accepted (marked) its present
+    // process, so it is told at once.
     if (reply.lineage && !is_marked(envelope) && mark(member, *reply.lineage)) answer(envelope, {});
     if (reply.mark && reply.mark->boot == w_.peers.boot()) take_votes(member, reply);
     if (w_.replica.count() && !marked_by_.contains(member)) return;
@@ -262,7 +271,8 @@ void Witness::take_votes(NodeId witness, const RecallReply& reply) {
   marked_by_.insert(witness);
 }
 
-// Passes the returned votes to the acceptor, which treats them as writes that arrive late.
+// `returned_` has the votes that other members cast under this member's ballots, and reported after
+// its start.  The local acceptor gets them as write requests that arrive late.
 void Witness::repeat_votes() {
   for (const auto& [key, value] : std::exchange(returned_, {})) {
     const auto [position, ballot] = key;

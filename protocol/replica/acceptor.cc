@@ -48,8 +48,9 @@ PromiseStep explicit_promise(const AcceptorView& view, const PromiseRequest& req
     return step;
   }
   if (!view.action) {
-    // The implicit promise covers a position that has no record.  An equal ballot is not a resend
-    // here, because an election's ballot is never used for an explicit promise.
+    // A position without a record is covered by the promise that an election got for all positions.
+    // An equal ballot is not a resend here, because an election's ballot is never used to ask for a
+    // promise at a single position.
     if (request.ballot <= view.promised) {
       step.reply.answer = Answer::kReject;
       step.reply.ballot = view.promised;
@@ -67,9 +68,9 @@ PromiseStep explicit_promise(const AcceptorView& view, const PromiseRequest& req
   step.reply.answer = Answer::kAccept;
   if (view.action->value) {
     step.reply.action = view.action;
-    // No message may carry a vote above its promise.  A record can hold such a vote only under
-    // Mesos's rule (MesosCompat::d1).  Raising the promise in the reply is harmless, because the
-    // proposer compares only `performed`.
+    // No message may carry a record whose vote ballot (`performed`) is above its `promised`.  Such
+    // a record arises only if a vote does not raise the promise, as in Mesos (MesosCompat::d1).
+    // Raising it in the reply is harmless, because the proposer compares only `performed`.
     step.reply.action->promised = std::max(view.action->promised, view.action->performed);
   }
   if (request.ballot > view.action->promised) {
@@ -119,9 +120,9 @@ WriteStep on_write(const AcceptorView& view, const WriteRequest& request) {
   if (view.action) HOLDFAST_CHECK(view.action->position == request.position, request.position);
   HOLDFAST_CHECK(!view.action || !view.action->learned || view.action->value, request.position);
   if (view.action && view.action->learned) {
-    // If the learned value was performed at the request's ballot, it is the value of this write, so
-    // the acceptor may repeat its vote.  Otherwise the reply carries the learned action and is not
-    // a vote (D6).
+    // If the learned value was voted for at the request's ballot, it is the value of this write, so
+    // the acceptor may repeat its vote.  Otherwise the reply carries the learned record and is not
+    // a vote (docs/internals/origins.md, D6).
     step.reply.answer = Answer::kAccept;
     const bool has_other_value = view.mesos.d3 && *view.action->value != request.value;
     if (view.action->performed != request.ballot || has_other_value)

@@ -26,8 +26,8 @@ Value entry(std::uint64_t n) {
   return Value::append(std::make_shared<const std::string>("v" + std::to_string(n)), {1, n});
 }
 
-// Returns a VOTING acceptor with the implicit promise 5 and records in [3, 9].  The TRUNCATE at
-// position 4 has moved its `begin` to 3.
+// Returns a VOTING acceptor that has promised ballot 5 for all positions without a record.  It has
+// records in [3, 9], because a TRUNCATE at position 4 has removed the positions below 3.
 AcceptorView voting(std::optional<Action> action = std::nullopt) {
   return {.status = Status::kVoting,
           .promised = b(5),
@@ -85,7 +85,7 @@ TEST(Acceptor, NonVotersIgnoreEvenWhatIsTruncatedOrLearned) {
   EXPECT_EQ(on_write(view, {b(6), slot(1), entry(1)}).reply.answer, Answer::kIgnored);
 }
 
-// --- implicit promises (docs/internals/protocol.md, 4; D4)
+// --- implicit promises, for all positions without a record (docs/internals/protocol.md, 4)
 
 TEST(Acceptor, ImplicitPromiseBelowTheOneGivenIsRefused) {
   const PromiseStep step = on_promise(voting(), {b(4), {}});
@@ -113,7 +113,7 @@ TEST(Acceptor, EqualImplicitBallotIsAResendAnsweredFromTheStateAsItIsNow) {
   EXPECT_FALSE(step.promised || step.record);
 }
 
-// --- an election that settles
+// --- an election's last phase (settling), which voids older votes above the end of the log
 
 PromiseRequest settling(std::uint64_t ballot) {
   return {.ballot = b(ballot), .position = {}, .settles = slot(9)};
@@ -155,7 +155,7 @@ TEST(Acceptor, AnImplicitPromiseSettlesNothing) {
   EXPECT_FALSE(on_promise(voting(), {b(6), {}}).settled);
 }
 
-// --- explicit promises (docs/internals/protocol.md, 4; D4, D11)
+// --- explicit promises, for a single position (docs/internals/protocol.md, 4)
 
 TEST(Acceptor, ExplicitPromiseBelowBeginIsToldTruncatedWhateverItsBallot) {
   for (const std::uint64_t ballot : {1, 5, 100}) {
@@ -204,8 +204,9 @@ TEST(Acceptor, ExplicitPromiseOnAPromisedPosition) {
 }
 
 TEST(Acceptor, ARecordBelowTheImplicitPromiseIsJudgedByItsOwnPromise) {
-  // This is safe, because the coordinator that holds the implicit promise got an `end` that covers
-  // this record, and so fills the position instead of writing to it.
+  // Promising ballot 3 for this position is safe, although ballot 5 is promised to a coordinator.
+  // That coordinator was told that the log extends over this record, so it runs both Paxos phases
+  // here instead of just writing.
   const PromiseStep step = on_promise(voting(promised_only(2)), {b(3), slot(7)});
   EXPECT_EQ(step.reply.answer, Answer::kAccept);
   EXPECT_EQ(step.record, promised_only(3));
@@ -245,7 +246,7 @@ TEST(Acceptor, ExplicitPromiseOnALearnedPositionIsToldTheOutcomeWhateverItsBallo
   }
 }
 
-// --- writes (docs/internals/protocol.md, 4; D1, D4, D6, D11)
+// --- writes (docs/internals/protocol.md, 4)
 
 TEST(Acceptor, WriteBelowBeginIsToldTruncated) {
   const WriteStep step = on_write(voting(), {b(9), slot(2), entry(1)});
@@ -283,8 +284,8 @@ TEST(Acceptor, WriteReplacesAnOlderVoteAndRaisesThePromise) {
 }
 
 TEST(Acceptor, AVoteForFiveKeepsOutAWriteOfThree) {
-  // This is Mesos's gap G1: the acceptor promises 3 and votes at 5, and then a delayed write at 3
-  // arrives.
+  // This is a safety gap of Mesos (docs/internals/origins.md, G1): the acceptor promises ballot 3
+  // and votes at ballot 5, and then a delayed write at ballot 3 arrives.
   AcceptorView view = voting();
   view.promised = b(3);
   view.action = on_write(view, {b(5), slot(7), entry(1)}).record;
@@ -294,7 +295,8 @@ TEST(Acceptor, AVoteForFiveKeepsOutAWriteOfThree) {
   EXPECT_FALSE(late.record);
 }
 
-// Under Mesos's rule the delayed write replaces the higher vote, which is the reason for D1.
+// In Mesos a vote does not raise the promise, so a delayed write at a lower ballot replaces the
+// vote.  The switch `d1` restores that rule, to show why holdfast differs.
 TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
   AcceptorView view = voting();
   view.mesos.d1 = true;
@@ -312,8 +314,8 @@ TEST(Acceptor, WithD1SwitchedBackAWriteOfThreeReplacesTheVoteForFive) {
   EXPECT_EQ(late.record->value, entry(2));
 }
 
-// A deposed Mesos coordinator continues under a ballot that was already used, which is the reason
-// for D3.
+// A deposed Mesos coordinator continues under a ballot that was already used, and acceptors take
+// its second value.  The switch `d3` restores that rule, to show why holdfast differs.
 TEST(Acceptor, WithD3SwitchedBackASecondValueUnderOneBallotReplacesTheFirst) {
   AcceptorView view = voting(voted(6, 6));
   view.mesos.d3 = true;
@@ -425,7 +427,7 @@ struct Model {
       RC_ASSERT(step.reply.answer == Answer::kAccept);
       RC_ASSERT(step.record->promised >= ballot);
       store(*step.record);
-      // A vote is a promise too (D1).
+      // A vote also promises to refuse lower ballots at its position.
       said[position] = std::max(said[position], ballot);
     }
     if (before.action && before.action->learned) {
@@ -456,8 +458,8 @@ RC_GTEST_PROP(AcceptorProperty, PromisesNeverFallAndNothingSaidIsTakenBack, ()) 
         model.promise(ballot, std::nullopt);
         break;
       case 1:
-        // Fills often get ballots from another range, because they never share a ballot with an
-        // election (D4).
+        // A promise for a single position often gets a ballot from another range, because real
+        // proposers never use an election's ballot for one.
         model.promise({ballot.value + 100 * (step / 1024 % 2)}, position);
         break;
       case 2:

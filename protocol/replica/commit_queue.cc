@@ -46,8 +46,8 @@ std::vector<Action> CommitQueue::in_order(std::vector<Action> records) {
   return sorted;
 }
 
-// A status can imply that every position up to some point is learned, so the records staged apart
-// must become durable no later than the metadata.
+// The member's status in the metadata can imply that every position up to some point is learned.
+// So join() adds the fetched records that wait in a separate buffer to the same batch.
 void CommitQueue::stage(const Metadata& metadata) {
   join();
   stage_uncounted(metadata);

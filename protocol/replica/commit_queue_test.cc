@@ -86,7 +86,7 @@ class CommitQueueTest : public ::testing::Test {
     return all;
   }
 
-  // This many records from fetched() fill the buffer of records staged apart.
+  // This many records from fetched() fill the queue's separate buffer for records of a catch-up.
   static constexpr std::size_t kPieceRecords = 3;
   static constexpr std::size_t kPieceBytes = 3000;
 
@@ -208,7 +208,8 @@ TEST_F(CommitQueueTest, ManyLazyRecordsStartABatchOfTheirOwn) {
   EXPECT_EQ(image_.batches.at(0).actions.size(), CommitQueue::kLazyPositionsMax);
 }
 
-// A lazily staged vote would be unsafe, because its reply would not wait for the disk.
+// Both functions queue a record without starting a disk write.  That would be unsafe for a vote,
+// because its reply would not wait for the disk.
 TEST_F(CommitQueueTest, AVoteIsNeverStagedLazily) {
   EXPECT_DEATH(queue_.stage_lazily(vote(1)), "require failed.*learned");
   EXPECT_DEATH(queue_.stage_apart(vote(1)), "require failed.*learned");

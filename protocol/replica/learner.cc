@@ -16,8 +16,9 @@ std::optional<Action> tombstone_for(const Begin& begin, const Begin& local) {
   Value value = Value::nop();
   value.tombstone = true;
   value.begin_at = begin.made_at;
-  // The ballots of a tombstone decide nothing, because no replica votes below `begin`.  They are 1
-  // because readers of the format expect a record with a value to have ballots.
+  // A tombstone is a learned NOP that stands for a truncated prefix of the log.  Its ballots decide
+  // nothing, because no replica votes at a truncated position.  They are 1 because readers of the
+  // format expect a record with a value to have ballots.
   return Action{.position = begin.position.previous(),
                 .promised = Ballot{1},
                 .performed = Ballot{1},

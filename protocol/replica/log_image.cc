@@ -148,8 +148,9 @@ std::vector<Position> LogImage::accepted_at(Ballot ballot, Position upto) const 
 void LogImage::became_durable(const Action& record) {
   if (!record.learned) return;
   Entry* const entry = entries_.find(record.position);
-  // A tombstone is never in `entries_`, and the record that it replaces stays there only until
-  // `begin` moves.  So the entry may be missing or unlearned.
+  // A tombstone (a NOP that stands for a truncated prefix) is never in `entries_`, and the record
+  // that it replaces stays there only until the truncation takes effect.  So the entry may be
+  // missing or unlearned.
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);

@@ -21,14 +21,15 @@ constexpr std::int64_t kHour = 3600 * kSecond;
 constexpr std::int64_t kWindowMax = 4096;
 constexpr std::int64_t kKeyPositionsMax = Restored::kKeyPositionsMax;
 
-// The default window holds more appends than arrive between two syncs of a fast disk, so the syncs
-// limit the throughput, and the window does not.
+// The window is the number of appends in flight.  Its default exceeds the appends that arrive
+// between two syncs of a fast disk, so the syncs limit the throughput, and the window does not.
 constexpr std::int64_t kWindow = 250;
-// A full window that is chosen at once must not start a batch of learned records by itself, because
-// the next appends would wait for that extra sync.
+// Learned records normally wait for the next disk write, but kLazyPositionsMax of them start their
+// own.  All appends in flight (kWindow) must stay below that if they are chosen at once, because
+// the next appends would wait for the extra sync.
 static_assert(kWindow < CommitQueue::kLazyPositionsMax);
-// A frame holds half of a full window of 1 KiB entries, including their overhead.  The disks can
-// then write one half while the other half is in transit.
+// At this size one message holds half of the appends in flight (kWindow) if each has 1 KiB plus
+// overhead.  The disks can then write one half while the other half is in transit.
 constexpr std::int64_t kFetchBytes = 136 << 10;
 // These defaults set the pace of a catch-up if `catch_up_bytes` is 0.  They leave most of the time
 // to clients.
@@ -64,8 +65,8 @@ constexpr Setting time(std::string_view name,
   return {name, field, Unit::kTime, numbers, text};
 }
 
-// Keep this order.  The simulator's plan files list the settings in it, and a recorded plan has a
-// digest of all its lines.
+// Keep this order.  The simulator's plan files, which replay a run, list the settings in this
+// order, and a recorded plan has a digest of all its lines.
 constexpr Setting kSettings[] = {
     number("window",
            &NodeOptions::window,
@@ -234,8 +235,8 @@ std::span<const NodeOptions::Setting> NodeOptions::settings() {
   return kSettings;
 }
 
-// If one member remembered fewer keys than another, a repeated append could be written a second
-// time after that member became coordinator.
+// Fixes how far back idempotency keys are remembered.  If one member remembered fewer than another,
+// a repeated append could be written a second time after that member became coordinator.
 NodeOptions NodeOptions::as_deployed() const {
   NodeOptions options = *this;
   options.key_positions = kKeyPositionsMax;

@@ -9,7 +9,7 @@ namespace holdfast {
 namespace {
 
 // Returns true if `message` is valid only while its sender keeps the same disk, as a vote or a
-// promise is.  Other replies, such as learned values and IGNORED, are true in any incarnation.
+// promise is.  Other replies, such as learned values and IGNORED, stay true if the disk is lost.
 bool depends_on_senders_disk(const Message& message) {
   if (const auto* promise = std::get_if<PromiseReply>(&message)) {
     return promise->answer != Answer::kIgnored;
@@ -35,9 +35,9 @@ void Peers::raise_chosen(const ChosenUpto& chosen) {
 }
 
 void Peers::set_known(const Incarnations& known) {
-  // The ids of removed members would lengthen every frame forever, so an entry that the member list
-  // already has is left out.  A receiver with the same list knows the entry, and a receiver with
-  // another list counts no vote in the frame.
+  // Every message carries `known_`, the incarnations (disk generations) of the members.  Removed
+  // members would lengthen it forever, so an entry that the member list already has is left out.  A
+  // receiver with the same list knows the entry, and one with another list counts no vote in it.
   const MemberListPtr& list = members_.list();
   known_ = {};
   for (const Incarnations::Entry& entry : known.list()) {
@@ -154,8 +154,8 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   heard_from_.raise(envelope.sender, envelope.incarnation);
   if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
     ports_.tracer.reach(Point::kFormerIncarnation);
-    // Tell the sender that it is outdated, unless its newer incarnation has already been heard
-    // from.  In that case this frame is merely late.
+    // The sender is told that a newer incarnation (disk generation) is known for its id, unless
+    // that incarnation has already sent a message.  In that case this message is merely late.
     if (outdated(envelope.sender, heard_from_.of(envelope.sender))) {
       tell_outdated(envelope.sender);
     }
@@ -164,13 +164,14 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   return std::move(*decoded);
 }
 
-// The notice carries this member's founding, which shows the sender that the logs differ.  A notice
-// is not answered, because two members would otherwise exchange notices forever.
+// Answers a message from another log that uses the same member ids.  The answer, a ChosenNotice,
+// carries the random numbers that identify this member's log, and so shows that the logs differ.  A
+// notice is not answered, because two members would otherwise exchange notices forever.
 void Peers::refuse_another_log(const Envelope& envelope) {
   ports_.tracer.reach(Point::kFrameForeign);
   if (!members_.contains(envelope.sender)) return;
-  // Only the frames of voters have a count.  A member with an empty directory proves nothing,
-  // because it adopts the first founding that it hears.
+  // Only voters set `envelope.count`.  A sender with an empty data directory is no evidence of
+  // another log, because it adopts the identity of the first log that it hears of.
   if (envelope.count) note_another_log(envelope.sender);
   if (!std::holds_alternative<ChosenNotice>(envelope.body))
     ask(envelope.sender, RequestId{}, ChosenNotice{});
@@ -194,9 +195,9 @@ void Peers::settle_lists(const Envelope& envelope) {
   ports_.network.send(envelope.sender, codec_.encode(notice));
 }
 
-// `member` may still be voting without knowing that a higher incarnation is registered for it,
-// because the members that know this may be down or have nothing to send to it.  The notice never
-// counts as a reply, so it may carry `seen_`, which is second-hand and not durable.
+// Tells `member` that a higher incarnation (disk generation) exists for its id.  It may still vote
+// unaware, because the members that know this may be down or have nothing to send to it.  The
+// notice never counts as a reply, so it may carry `seen_`, which is second-hand and not durable.
 void Peers::tell_outdated(NodeId member) {
   HOLDFAST_REQUIRE(member != options_.self, member);
   Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});

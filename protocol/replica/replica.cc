@@ -11,8 +11,8 @@
 namespace holdfast {
 namespace {
 
-// Before format 3, storing the other members' watermarks is delayed by kWitnessedDelay if more than
-// kFlowBytes were appended since they were last stored.
+// Before format 3, storing what the other members have announced to have on their disks is delayed
+// by kWitnessedDelay if more than kFlowBytes were appended since that was last stored.
 constexpr Duration kWitnessedDelay = Duration::seconds(10);
 constexpr std::uint64_t kFlowBytes = 256 << 10;
 
@@ -129,8 +129,8 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   if (const Metadata& found = image_.metadata(); found.status == Status::kVoting) {
     watermark_.restore({found.incarnation, found.promised, image_.voting_end()});
   }
-  // A newcomer may have stored the list that names it while it had no id.  It begins to vote now
-  // that it has been restarted with that id.
+  // A joining machine may have stored the member list that admits it before it had a member id.  It
+  // begins to vote now that it has been restarted with that id.
   if (membership_.is_named()) membership_.begin_to_vote();
   stage_boot();
   eraser_.start(first);
@@ -184,9 +184,9 @@ void Replica::begin_commit() {
   if (commits_.batch_positions() > 1) ports_.tracer.reach(Point::kBatchShared);
 }
 
-// Nothing may be stored below a `begin` that is not durable yet, because the record could replace
-// the tombstone.  Requests for such positions are dropped; the proposer resends them and then gets
-// TRUNCATED.
+// Returns true if a truncation that is not durable yet removes `p`.  Nothing may be stored there,
+// because the record could replace the one that marks the truncation (the tombstone).  Requests for
+// such positions are dropped; the proposer resends them and then gets TRUNCATED.
 bool Replica::about_to_truncate(Position p) const {
   return begin_pending_ && p < *begin_pending_;
 }
@@ -196,8 +196,9 @@ bool Replica::about_to_truncate(Position p) const {
 AcceptorView Replica::view(std::optional<Position> p) const {
   AcceptorView view = image_.view(p);
   view.mesos = options_.mesos_compat;
-  // Mesos's recovery (MesosCompat::d2) forgets promises.  A settled ballot that the recovering
-  // member hears from others would take their place and hide that gap.
+  // The test switch `d2` imitates Mesos, where a member that lost its disk forgets its promises.
+  // `view.settled`, an elected ballot that the member hears of from others, also rejects lower
+  // ballots, and would hide that bug.
   if (view.mesos.d2) view.settled = {};
   return view;
 }
@@ -223,14 +224,16 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
   if (request.whole && known.status == Status::kVoting) {
     if (step.reply.answer == Answer::kIgnored) {
       ports_.tracer.reach(Point::kSummaryIncomplete);
-      // If less than a window is missing, the entries are in transit, so the replica waits for the
-      // resent request.  After IGNORED it would not be asked again, and appends are waiting for the
-      // confirmation.
+      // The coordinator asks whether this replica has the whole log, and appends wait for the
+      // answer.  If fewer than `window` positions are missing, they are in transit.  The replica
+      // then stays silent and waits for the resent request, because after IGNORED it would not be
+      // asked again.
       const Position missing = image_.first_missing(Position{});
       if (missing + options_.window > *request.settles) return;
     }
-    // The metadata is staged even if the settled pair is unchanged.  This forces a batch, so that
-    // entries learned only in memory are durable before the confirmation leaves.
+    // This ACCEPT confirms that the whole log is on this replica's disk.  The metadata is staged
+    // even if it is unchanged, because that forces a sync, so that entries learned only in memory
+    // are durable before the reply leaves.
     if (step.reply.answer == Answer::kAccept) {
       Metadata& metadata = image_.metadata();
       metadata.confirmed_format = std::max(metadata.confirmed_format, request.format);
@@ -515,9 +518,9 @@ void Replica::on_learned(const Action& action, Source source) {
       ports_.tracer.reach(Point::kLearnedTwice);
       return;
     case LearnStep::kStore: {
-      // A voting member keeps voting on new entries while it catches up, so fetched entries go into
-      // batches of their own.  A position that already has a record here is staged as usual,
-      // because the store has little left to write for it.
+      // A voting member keeps voting on new entries while it catches up, so fetched entries are
+      // written to the disk in separate batches (`apart`).  A position that already has a record
+      // here goes into the usual batch, because the store has little left to write for it.
       const bool apart = source == Source::kFetched &&
                          image_.metadata().status == Status::kVoting &&
                          !image_.find(action.position);
@@ -595,14 +598,15 @@ void Replica::record_learned(const Action& action) {
                         action.value->to.value});
 }
 
-// A TRUNCATE is learned at once, but a tombstone is reported as learned only when `begin` moves
-// past it.  Both move `begin` only after their record is durable.
+// Queues a record that truncates the log: a TRUNCATE, or a tombstone, which stands for a prefix
+// that was truncated elsewhere.  Both move the log's first position only once they are durable.  A
+// TRUNCATE counts as learned at once, but a tombstone only then.
 void Replica::stage_begin(const Action& record) {
   HOLDFAST_REQUIRE(begin_from(record).has_value(), record.position);
   const Position begin = *begin_from(record);
   const bool tombstone = record.value->tombstone;
-  // Records staged apart must join this batch, because nothing may be stored below `begin` after it
-  // has moved.
+  // Fetched records that wait in a separate buffer must be written with this batch, because nothing
+  // may be stored at a position after it has been truncated.
   commits_.join();
   if (!begin_pending_ || *begin_pending_ < begin) begin_pending_ = begin;
   if (tombstone) {
@@ -698,8 +702,9 @@ void Replica::when_durable(std::function<void()> then) {
 
 // --- statuses
 
-// Peers gets the known incarnations before the wait, because the first vote under the new status
-// may leave before this fiber runs again, and that vote must carry them.
+// Changes this member's status, and waits until that is durable.  Peers gets the members' known
+// incarnations (disk generations) before the wait, because the first vote under the new status may
+// leave before this fiber runs again, and that vote must carry them.
 void Replica::enter(Status status) {
   image_.metadata().status = status;
   commits_.stage(image_.metadata());
@@ -731,8 +736,8 @@ void Replica::become_recovering(Incarnation incarnation) {
   enter(Status::kRecovering);
 }
 
-// The replica stores a higher incarnation for its own id in `known`.  That makes recovery take a
-// new incarnation, even after a restart.
+// Stops voting, because the data directory is an older copy.  Storing a higher incarnation (disk
+// generation) for the member's own id makes recovery take a new one, even after a restart.
 void Replica::disown() {
   Metadata& metadata = image_.metadata();
   const std::uint16_t number = metadata.incarnation.value;
@@ -753,7 +758,8 @@ void Replica::become_voting_again(Ballot floor, const Incarnations& known) {
   Metadata& metadata = image_.metadata();
   HOLDFAST_REQUIRE(metadata.status == Status::kRecovering);
   metadata.promised = std::max(metadata.promised, floor);
-  // The replies to the registration carried the pair that the lost disk had settled, or a higher
+  // `settled` is an election's ballot and the position above which it voided older votes.  The
+  // other members' replies during recovery carried the value that the lost disk had, or a higher
   // one (docs/internals/proofs.md, 7).
   metadata.settled = std::max(metadata.settled, peers_.chosen());
   for (const Incarnations::Entry& entry : known.list())

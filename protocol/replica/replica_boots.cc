@@ -1,5 +1,5 @@
-// This file maintains the count of synced batches and the list of boots of a replica's directory
-// (protocol/model/lineage.h).
+// This file maintains the number of synced batches and the list of process starts (boots) of a data
+// directory, which tell it from an older copy (protocol/model/lineage.h).
 
 #include "protocol/replica/replica.h"
 
@@ -12,8 +12,8 @@ std::optional<std::uint64_t> Replica::count() const {
 }
 
 std::optional<Lineage> Replica::durable_lineage() const {
-  // The incarnation comes from Peers, because the metadata in memory is ahead of the disk while the
-  // member takes a new incarnation.
+  // The incarnation (disk generation) comes from Peers, which has the durable value.  The metadata
+  // in memory is ahead of the disk while the member takes a new incarnation.
   if (count() > 0) return Lineage{peers_.incarnation(), count_, image_.metadata().boots};
   return std::nullopt;
 }
@@ -22,8 +22,9 @@ bool Replica::has_this_boot(const Metadata& metadata) const {
   return !metadata.boots.empty() && metadata.boots.back().nonce == peers_.boot();
 }
 
-// Adds this boot to the metadata.  begin_commit() calls this first, so the boot is in the same
-// batch as the status or the member list with which the directory starts to count.
+// Adds this run of the process to the metadata's list of boots.  begin_commit() calls this first,
+// so the boot is written in the same batch as the status or member list that makes the data
+// directory start counting its synced batches.
 void Replica::stage_boot() {
   Metadata& metadata = image_.metadata();
   if (!count() || has_this_boot(metadata)) return;

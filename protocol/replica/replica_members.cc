@@ -20,11 +20,13 @@ DirectoryId ReplicaMembers::draw_directory() {
 }
 
 bool ReplicaMembers::has_membership() const {
-  // A newcomer is never a founder, even if it has been given the id of a founder that left.
+  // Without a stored list, the members are the log's initial ones.  A machine that joins later is
+  // not among them, even if it has been given the id of one that left.
   if (!members_.list()) return !options_.newcomer && members_.contains(options_.self);
   const ListedMember* const seat = members_.list()->find(options_.self);
-  // An empty directory under a listed id has lost its data, and may recover.  A directory with an
-  // incarnation below `first_life` belongs to a former holder of the id.
+  // An empty data directory under a listed id has lost its data, and may recover.  A directory
+  // whose incarnation (generation number) is below `first_life` belongs to an earlier member with
+  // that id.
   return seat != nullptr && (image_.metadata().status == Status::kEmpty ||
                              seat->first_life <= image_.metadata().incarnation);
 }
@@ -38,7 +40,7 @@ void ReplicaMembers::hear_founders(std::uint64_t digest) {
 
 bool ReplicaMembers::take_over(const MemberListPtr& list) {
   if (!list || list->version <= members_.version()) return false;
-  // A list with other founders belongs to another log.
+  // A member list that names other initial members (`founders`) belongs to another log.
   if (list->founders != members_.founders()) return false;
   ports_.tracer.reach(Point::kListLearned);
   Metadata& metadata = image_.metadata();
@@ -80,15 +82,16 @@ void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList
   } else if (!is_empty && !has_membership() && metadata.status != Status::kRecovering) {
     ports_.tracer.reach(Point::kRetired);
     metadata.status = Status::kRecovering;
-    // The removed member goes on as a listener, and listeners are identified by directory ids.
+    // The removed member goes on as a listener, which copies the log without voting.  Listeners are
+    // identified by the ids of their data directories.
     if (metadata.directory == DirectoryId{}) metadata.directory = draw_directory();
     // The new status is reported before it is durable, because the member stops voting at once.  If
     // a crash loses the status, the member has still cast no vote that counts.
     record_status();
   }
-  // An unfinished recovery may have taken an incarnation that no other member knows, and the next
-  // holder of the id may get the same one.  Resetting the incarnation keeps this directory from
-  // passing for that holder.
+  // An unfinished recovery may have taken an incarnation (disk generation) that no other member
+  // knows, and the next machine with this member id may get the same one.  Resetting the
+  // incarnation keeps this data directory from being taken for that machine's.
   const bool id_has_new_holder =
       seat != nullptr && (had == nullptr || had->first_life != seat->first_life);
   if (metadata.status == Status::kRecovering && id_has_new_holder) metadata.incarnation = {};

@@ -80,9 +80,9 @@ std::vector<Action> Replica::read_store(Position from, Position to, std::size_t 
   return std::move(job->actions);
 }
 
-// A start does not read the records that the store's summary covers, so it cannot notice a lost
+// At startup the store reads a summary instead of the older records, so it cannot notice a lost
 // one.  This function checks that every learned position was found, so that a lost record is not
-// mistaken for a hole.
+// mistaken for a position that was never written.
 Replica::LearnedRange Replica::read_learned(Position from, Position to, std::size_t bytes_max) {
   const std::vector<Interval> learned = image_.learned_within(from, to);
   LearnedRange range = merge_learned(from, to, bytes_max);

@@ -7,10 +7,11 @@
 namespace holdfast {
 namespace {
 
-// The scrub works in small steps, because a client's read may have to wait for one step.
+// The background check of all stored records (the scrub) works in small steps, because a client's
+// read may have to wait for one step.
 constexpr std::int64_t kStepsPerSecond = 8;
-// The store saves the scrub's progress with its next note.  An idle log writes no notes, so the
-// scrubber causes one after this many steps.
+// The store saves the progress of the background check in a note, a small bookkeeping record.  An
+// idle log writes no notes, so the scrubber causes one after this many steps.
 constexpr std::uint64_t kStepsPerNote = 60 * kStepsPerSecond;
 
 }  // namespace

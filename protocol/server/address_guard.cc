@@ -18,7 +18,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// The number of checks is limited, because each check opens connections of its own.
+// At most this many requests have their addresses checked at a time, because each check opens
+// connections of its own.
 constexpr std::size_t kChecksMax = 16;
 
 std::string machine_text(NodeId id) {
@@ -123,8 +124,8 @@ class AddressGuard::Check {
     call_as_non_voter();
   }
 
-  // The move waits while the member is still connected at its old address, because the machine at
-  // the new address may be a copy of it.
+  // Handles a member's change of address that needs no quorum.  The request waits while the member
+  // is still connected at its old address, because the machine at the new one may be a copy of it.
   void end_without_quorum() {
     const ListedClient& moved = *change().moved;
     const Address address = *Address::parse(moved.address);
@@ -162,8 +163,8 @@ class AddressGuard::Check {
     call_as_non_voter();
   }
 
-  // This member's own addresses need other rules.  Reaching itself does not show that other
-  // machines reach it, and behind NAT it may not reach itself at all.
+  // Checks new addresses of this member itself, which a connection cannot test.  Reaching itself
+  // does not show that other machines reach it, and behind NAT it may not reach itself at all.
   void check_self() {
     for (const auto field : {&ListedMember::address, &ListedMember::client_address}) {
       const auto is_elsewhere = [&](const ListedMember& other) {
@@ -200,8 +201,9 @@ class AddressGuard::Check {
                                                    .body = StandingRequest{}}));
   }
 
-  // An older copy must be refused before any member marks it as moved, because that mark would
-  // disown the latest directory.
+  // Returns true if the machine at a member's new address has an older copy of that member's data
+  // directory.  It must be refused before the move, after which the members would count only this
+  // copy, and no longer the latest directory.
   bool is_older_copy(const StandingReply& standing) const {
     const VoterMarks& marks = node_.image().metadata().marks;
     return marks.contains(standing.id) &&

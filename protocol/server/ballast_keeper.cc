@@ -8,8 +8,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Returns the size of the ballast, or 0 if the file is missing or incomplete.  A process may have
-// ended while it created the file.
+// Returns the size of the ballast, a file that only reserves disk space.  Returns 0 if the file is
+// missing or incomplete, as when a process ended while creating it.
 std::uint64_t bytes_of(Files& files, const std::string& path, BallastSizes sizes) {
   std::uint64_t bytes = 0;
   return files.size(path, &bytes) != 0 || bytes < sizes.bytes ? 0 : bytes;
@@ -76,8 +76,8 @@ std::uint64_t BallastKeeper::balance(std::uint64_t free) {
   if (is_there() && (free < sizes_.removed_below() || is_missing(files_, path_))) {
     const std::uint64_t bytes = std::exchange(bytes_, 0);
     const int error = files_.remove(path_);
-    // The ballast counts as gone even if it cannot be removed, so that the error is logged only
-    // once.
+    // The file that reserves disk space (the ballast) counts as gone even if it cannot be removed,
+    // so that the error is logged only once.
     has_failed_ = error != 0 && error != ENOENT;
     given_back_ = has_failed_ ? 0 : bytes;
     journal_.say(Level::kError,

@@ -16,16 +16,17 @@ namespace {
 // long time.  Up to this many such connections do not count towards `connections_max`.
 constexpr std::size_t kMemberConnectionsMax = 16;
 
-// Polls are refused at most this often.  `holdfast tail` of releases up to 0.2.0 leaves a machine
-// after one error, but exits if errors continue.
+// A machine that lags far behind refuses a client's polls for new entries at most this often.
+// `holdfast tail` of releases up to 0.2.0 switches machines after one error, but exits if errors
+// continue.
 constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
-// The frame owns the charge, so the page counts against the budget until the connection has sent
-// it.
+// `charge` reserves memory for a page of entries that a client has read.  The frame owns it, so the
+// memory stays reserved until the connection has sent the frame.
 Frame frame_of(std::string bytes, PageBudget::Charge charge) {
   const auto both = std::make_shared<const std::pair<std::string, PageBudget::Charge>>(
       std::move(bytes), std::move(charge));
@@ -34,7 +35,7 @@ Frame frame_of(std::string bytes, PageBudget::Charge charge) {
 
 }  // namespace
 
-// Serves one client's connection.  The client is a stranger until its hello is accepted.
+// Serves one client's connection.  No request is served until the client's hello is accepted.
 class ClientConnections::Caller {
  public:
   Caller(ClientConnections& port, std::uint64_t number, ConnectionPtr connection)
@@ -250,7 +251,8 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
 void ClientConnections::start(std::uint64_t number, Request request, Instant deadline) {
   ++waiting_;
   const std::uint64_t id = request.id;
-  // A read is kept, because it has to be repeated if its page does not fit into the budget.
+  // A read request is kept, because it has to be repeated if its result does not fit into the
+  // memory budget for unsent responses.
   auto read = std::holds_alternative<ReadRequest>(request.body)
                   ? std::make_shared<const Request>(request)
                   : nullptr;

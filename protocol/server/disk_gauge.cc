@@ -9,11 +9,11 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// The interval between checks is long compared with the cost of a check, and short compared with
-// the time that a disk needs to write the reserve.
+// Free space is checked this often.  That is long compared with the cost of a check, and short
+// compared with the time that writes need to use up the space that is kept in reserve.
 constexpr Duration kEvery = Duration::milliseconds(200);
-// Space stops being low when the reserve and a margin are free.  The margin is a quarter of the
-// reserve, but at most this many bytes.
+// The disk stops counting as nearly full when the space to be kept in reserve and a margin are
+// free.  The margin is a quarter of the reserve, but at most this many bytes.
 constexpr std::uint64_t kMarginMax = 64 << 20;
 
 std::string ms(Duration time) {

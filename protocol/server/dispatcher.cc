@@ -83,8 +83,8 @@ std::optional<Failed> Dispatcher::staleness() const {
                         "; go on at the same position at another machine"};
 }
 
-// These refusals are not left to RequestHandler, because they depend on the connections, which a
-// recording does not contain.
+// These refusals depend on the connections to other members.  RequestHandler must not decide them,
+// because it can be replayed from a recording of its inputs, which lacks the connections.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {
     return Failed{.kind = ErrorKind::kNotReady,
@@ -214,8 +214,8 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
                         .wall_ms = append ? of_entry.ms : now_ms,
                         .is_time_unsure = append && of_entry.is_unsure});
   }
-  // The three calls nest: Host::step reads the machine's clock for the step, Host::record writes
-  // the requests to the recording, and Node::act() runs their fibers.
+  // The three calls nest: Host::step reads the machine's clock for this event, Host::record saves
+  // the requests for a later replay, and Node::act() runs their fibers.
   const auto begin = [&] { node_.act([&] { handler_.begin(std::move(starting)); }); };
   host_.step([&] {
     for (StartingRequest& one : starting) {

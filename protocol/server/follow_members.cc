@@ -21,8 +21,8 @@ void follow_members(const Node& node, Mesh& mesh) {
     const ListedMember* const listed = list->find(configured.id);
     if (listed != nullptr && listed->address.empty()) all.push_back(configured);
   }
-  // A listener skips the entry with its own id.  If it is a removed member, that id may belong to
-  // another machine by now.
+  // A listener (a machine that copies the log without voting) skips the address with its own id.
+  // If it is a removed member, that id may belong to another machine by now.
   if (node.listener().listens()) {
     std::erase_if(all, [&](const MemberAddress& one) { return one.id == node.options().self; });
   }

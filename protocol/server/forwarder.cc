@@ -16,9 +16,9 @@ namespace {
 // The forwarder checks its writes this many times per heartbeat interval, and pauses for one such
 // period before it sends refused writes again.
 constexpr int kPauseParts = 8;
-// After this many election timeouts, a dead coordinator would have been replaced.  So clients are
-// then redirected to a coordinator that this member cannot reach, and a listener gives up on a
-// silent member.
+// After this many election timeouts, a dead coordinator would have been replaced.  So if this
+// member still cannot reach the coordinator, it redirects clients there.  A non-voting machine (a
+// listener) gives up on a silent member after the same time.
 constexpr int kCallingTimeouts = 3;
 // The coordinator gets this many election timeouts to hand over.  After that, this member runs an
 // election without its help.
@@ -124,8 +124,8 @@ void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
 }
 
 void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
-  // Each entry of a packed request counts towards the limit.  Each also takes a number, so the
-  // entries need to be summed only if the numbers in use span the limit.
+  // Each entry of a request with several appends counts towards `writes_max`.  Each also uses up
+  // one key of `writes_`, so the entries need to be summed only if the keys span `writes_max`.
   std::size_t entries = writes_.size();
   if (entries > 0 && entries < settings_.writes_max &&
       last_ + 1 - writes_.begin()->first >= settings_.writes_max) {
@@ -220,8 +220,8 @@ NodeId Forwarder::wanted_target() {
   return guess_;
 }
 
-// On a listener, picks another member after the target has refused a write or failed.  `named` is
-// the coordinator that the target has named.
+// A listener (a machine without a vote) has to guess the coordinator.  This picks another member
+// after the last guess has refused a write or failed.  `named` is the coordinator that it named.
 void Forwarder::guess_again(std::optional<NodeId> named) {
   if (!listens() || guess_ != target_) return;
   if (named && *named != target_ && node_.members().contains(*named)) {
@@ -289,7 +289,8 @@ bool Forwarder::is_reached() {
 // Returns false if the connection's send queue is full.
 bool Forwarder::send(std::uint64_t number, Write& write) {
   HOLDFAST_REQUIRE(!write.is_sent, number);
-  // The machine may have become a listener while the write waited.
+  // While the write waited, this machine may have been removed from the members, and may now have
+  // to redirect the client instead of forwarding the write.
   if (only_redirects(write.request)) {
     finish(number, not_coordinator(target_, why_redirected(write.request)));
     return true;
@@ -318,8 +319,8 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
   return true;
 }
 
-// Splits a packed append into single appends, for a coordinator that runs an older release or has a
-// smaller limit on frames.
+// Splits a request with several appends into single appends, for a coordinator that runs an older
+// release or has a smaller limit on message sizes.
 void Forwarder::split(std::uint64_t number) {
   Write whole = std::move(writes_.extract(number).mapped());
   const AppendRequest all = std::get<AppendRequest>(std::move(whole.request.body));
@@ -346,7 +347,8 @@ void Forwarder::split(std::uint64_t number) {
   further_parts_ += all.more.size();
 }
 
-// This may run inside a step of the node, so further writes are sent later, from the timer.
+// This may be called from inside an event handler of the node, so further writes are sent later,
+// from the timer.
 void Forwarder::on_answer(std::uint64_t number, Response response) {
   heard_at_ = context_.loop.now();
   const auto found = writes_.find(number);

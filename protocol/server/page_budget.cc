@@ -7,8 +7,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// Waiters are also checked this often, for their deadlines, and because a read that was resumed
-// may fail and leave its memory unused.
+// Reads that wait for memory are also checked this often, for their deadlines, and because a read
+// that was resumed may fail and leave its memory unused.
 constexpr Duration kWaiterCheckInterval = Duration::milliseconds(100);
 
 std::size_t page_bytes_of(const ReadEntry& entry) {
@@ -24,15 +24,15 @@ PageBudget::PageBudget(Loop& loop, std::size_t bytes_max)
   HOLDFAST_REQUIRE(bytes_max > 0);
 }
 
-// A connection without a page may take an entry of any size.  Otherwise a large entry could never
-// be read.
+// A connection that has no unsent page of entries may take an entry of any size.  Otherwise a large
+// entry could never be read.
 bool PageBudget::admits(const std::string& connection, std::size_t bytes, std::size_t used) const {
   if (!bytes_by_connection_.contains(connection)) return used < bytes_max_;
   return used + bytes <= bytes_max_ - bytes_max_ / 4;
 }
 
-// With the default budget, 32 stalled readers hold whole pages, the next 256 hold 128 KiB each, and
-// the next 4,096 hold 16 KiB each.
+// Pages of entries get shorter as their memory budget fills.  With the default budget, 32 stalled
+// readers hold whole pages, the next 256 hold 128 KiB each, and the next 4,096 hold 16 KiB each.
 std::size_t PageBudget::page_bytes_max() const {
   if (bytes_ < bytes_max_ / 4) return bytes_max_ / 4;
   return bytes_ < bytes_max_ / 2 ? bytes_max_ / 1024 : bytes_max_ / 8192;

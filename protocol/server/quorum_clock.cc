@@ -9,12 +9,13 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// While entries wait for readings, an interval has this many ticks.  The wait ends after three
-// intervals: members that cannot reach each other's client addresses must still take appends.
+// While appends wait for readings of the other members' clocks, the timer ticks this many times per
+// Settings::interval.  The wait ends after three intervals, because members that cannot reach each
+// other's client addresses must still take appends.
 constexpr int kTicksPerInterval = 4;
 constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
 constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
-// While the clocks agree, they are read only once in this many intervals.
+// While the members' wall clocks agree, they are read only once per this many Settings::interval.
 constexpr int kIntervalsAtRest = 10;
 // This timeout covers both connecting to a member and its answer.
 constexpr Duration kRequestTimeout = Duration::seconds(2);
@@ -50,8 +51,8 @@ std::optional<ClockReadings::Bounds> QuorumClock::bounds() {
   return readings_.bounds(node_.members().now(), read_clocks());
 }
 
-// Returns the present time of this machine's two clocks.  Outdated readings are discarded, so that
-// appends wait for new ones.
+// Returns this machine's steady and wall time.  Outdated readings of the other members' clocks are
+// discarded, so that appends wait for new ones.
 ClockReadings::Now QuorumClock::read_clocks() {
   const ClockReadings::Now now{context_.loop.now(), dispatcher_.wall_ms()};
   for (const NodeId member : readings_.forget_outdated(now))
@@ -75,8 +76,9 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
-// Format 2 cannot flag an entry's time as unsure.  So appends wait longer for a quorum of readings
-// if a quorum has been reached before, which rules out closed ports.
+// Returns how long appends wait for readings of a quorum's clocks.  Log format 2 cannot flag a
+// timestamp as unreliable, so they wait longer there, but only if a quorum has been reached before,
+// which shows that no closed port prevents the readings.
 int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
   const Configuration& members = node_.members().now();
   const auto reached =
@@ -92,8 +94,8 @@ std::optional<EntryTime> QuorumClock::time_for_entry() {
   const Configuration& members = node_.members().now();
   if (!waits(now)) {
     if (!has_format_3() || agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
-    // The clocks disagree, so the entry gets the earliest time, flagged as unsure.  A time in the
-    // future would carry over to all later entries.
+    // The members' clocks disagree, so the entry gets the earliest possible time, flagged as
+    // unreliable.  A time in the future would carry over to all later entries.
     return EntryTime{readings_.bounds(members, now).value_or(ClockReadings::Bounds()).earliest_ms,
                      true};
   }

@@ -16,7 +16,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// A backup that stalls for this many election timeouts loses its pin.
+// A running backup keeps the positions that it has yet to copy from being truncated (a pin).  It
+// loses that protection if it stalls for this many election timeouts.
 constexpr std::int64_t kPinTimeouts = 60;
 // A member list of this size fits into a frame, whatever the tunables are.
 constexpr std::size_t kListBytesAlways = 60 << 10;
@@ -79,9 +80,9 @@ ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
   return node.change_settings(raise, deadline);
 }
 
-// Makes sure that this member's list is current, by a barrier, after which it has every list that
-// was chosen before.  A request that writes nothing needs this, because without a write no quorum
-// tells a deposed coordinator that its list is old.
+// Makes sure that this member's member list is current, by a read barrier, which waits until the
+// member has every entry chosen before.  A request that writes nothing needs this, because without
+// a write no quorum tells a deposed coordinator that its list is old.
 std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
   const auto upto = reader.barrier(timeout);
   if (upto) return std::nullopt;
@@ -91,8 +92,9 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
               upto.error().text()};
 }
 
-// Refuses an append if an earlier copy of it could go unnoticed.  Such a copy lies above `after`,
-// so the table of keys must reach back that far.
+// Refuses an append if an earlier attempt of it could be in the log unnoticed.  That attempt would
+// lie above the position `request.after`, so the table of idempotency keys must reach back that
+// far.
 std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
   if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
   const LogImage& image = node.image();
@@ -139,7 +141,8 @@ AppendOutcome outcome_with(Failed failed) {
 std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
   if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
     return outcome_with(too_large(request.entry->size(), max));
-  // The key is looked up here, because the writer checks only the last `key_positions` positions.
+  // The idempotency key is looked up here, because the writer searches only the last
+  // `key_positions` positions for an earlier attempt.
   const auto earlier = request.after ? node.image().keys().find(request.key) : std::nullopt;
   if (earlier > request.after && earlier >= node.image().begin().position)
     return AppendOutcome{*earlier};
@@ -147,8 +150,8 @@ std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest
   return std::nullopt;
 }
 
-// Appends the entries of `request`.  The fiber must not wait between the check of the keys and the
-// write.  Returns no outcomes if the writer is not elected.
+// Appends the entries of `request`.  The fiber must not wait between looking for duplicates of
+// their idempotency keys and the write.  Returns no outcomes if the writer is not elected.
 std::vector<AppendOutcome> append_all(const Node& node,
                                       Log::Writer& writer,
                                       const AppendRequest& request,
@@ -190,8 +193,8 @@ std::string why_no_vote(const Node& node) {
              : text + "; the last attempt failed: " + listener.refused_for();
 }
 
-// Forwarder keeps `forward` set on a hand-over to this member that the coordinator has not
-// answered.
+// Returns true if a client wants this member to become coordinator, and the present coordinator has
+// not answered the request to hand over.  Forwarder leaves `forward` set in that case.
 bool asks_to_take_over(const Node& node, const Request& request) {
   const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
   return hand_over != nullptr && request.forward && hand_over->to == node.options().self &&
@@ -200,8 +203,9 @@ bool asks_to_take_over(const Node& node, const Request& request) {
 
 // Runs an election although a coordinator is alive (docs/internals/proofs.md, 11).
 std::optional<Failed> take_over(Node& node) {
-  // The election is tried several times: a heartbeat ends an attempt whose round is not durable
-  // yet, and the first ballot may be too low.  The next attempt has neither problem.
+  // The election is tried several times: the coordinator's heartbeat ends an attempt whose ballot
+  // number is not yet reserved on disk, and the first ballot may be too low.  The next attempt has
+  // neither problem.
   constexpr int kAttempts = 3;
   if (node.feeds().age() > node.options().election_timeout) {
     return Failed{.kind = ErrorKind::kNotVoting,
@@ -294,8 +298,8 @@ RequestHandler::Answer RequestHandler::write(
 }
 
 std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& starting) {
-  // The state of the disk is read before the fiber waits, because a recording has it only for the
-  // start of the request.
+  // The lack of disk space is read before the fiber waits, because a recording for replay has that
+  // value only for the start of the request.
   const auto wanted = host_.wanted_bytes();
   // Only the coordinator's disk matters, so any other member redirects the client first.
   if (auto failed = leadership_.lead(starting.deadline)) return failed;
@@ -336,8 +340,8 @@ RequestHandler::Answer RequestHandler::answer(const AppendRequest& request,
   return outcomes.empty() ? std::move(refusal) : reply_of(std::move(outcomes));
 }
 
-// While a successor is about to take over, appends go on, because the disk's reserve lasts until
-// then.
+// A coordinator whose disk is nearly full refuses appends, unless another member is about to take
+// over.  The space that is kept in reserve lasts until then.
 bool RequestHandler::refuses_appends(std::optional<std::uint64_t> wanted_bytes) const {
   return wanted_bytes && !node_.has_successor();
 }
@@ -349,8 +353,8 @@ RequestHandler::Answer RequestHandler::answer(const TruncateRequest& request,
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
   }
   std::optional<Failed> refusal;
-  // The holds are checked inside the callback, so that the fiber does not wait between that check
-  // and the write.
+  // Holds (readers' claims that keep positions from being truncated) are checked inside the
+  // callback, so that the fiber does not wait between that check and the write.
   Answer written = write(starting, [&](Log::Writer& writer) {
     refusal = refusal_of_truncation(request.to);
     return refusal ? WriteResult{.failure = Failure::kBadTruncate, .position = {}}
@@ -471,7 +475,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (auto refusal = refusal_in(result)) return std::move(*refusal);
   ListOfMembers after = members();
   const ChangeProgress progress = progress_of(request, after);
-  // A coordinator that has stepped down cannot tell whether a quorum has the last list.
+  // A coordinator that has stepped down cannot tell whether a quorum has the final member list.
   const bool coordinates = result.ok() || node_.coordinating();
   if (progress == ChangeProgress::kUnderWay || (progress == ChangeProgress::kDone && coordinates)) {
     return after;
@@ -638,8 +642,9 @@ RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instan
 RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
                                               const StartingRequest& starting) {
   using Purpose = RetentionRequest::Purpose;
-  // Pins are ignored while the disk is low, because appends matter more than a backup.  The disk is
-  // read now, because a recording has its state only for the start of the request.
+  // Running backups do not prevent truncation while the disk is nearly full, because appends matter
+  // more.  The disk is checked now, because a recording for replay has its state only for the start
+  // of the request.
   const auto pinned = [this, is_low = host_.wanted_bytes().has_value()] {
     return is_low ? std::nullopt : pins_.lowest(node_.scheduler().now());
   };
@@ -647,8 +652,9 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (request.purpose == Purpose::kPin) return pin(request.hold, starting.deadline);
   const bool carries_out = request.purpose == Purpose::kCarryOut;
   if (request.purpose == Purpose::kShow) {
-    // Only RetentionKeeper sets `now_ms`.  Its request needs no barrier, because the truncation
-    // that may follow needs a quorum anyway.
+    // A client's query first confirms with a quorum that the settings are current.
+    // RetentionKeeper, which alone sets `now_ms`, skips that, because the truncation that may
+    // follow needs a quorum.
     const Duration timeout = starting.deadline - node_.scheduler().now();
     if (auto failed = request.now_ms == 0 ? confirm_list(reader_, timeout) : std::nullopt)
       return std::move(*failed);
@@ -673,14 +679,15 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   report->access = std::move(access);
   report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
-  // A limit may have been raised while plan_retention() waited for its reads.
+  // The log's limit on age or size may have been raised while plan_retention() waited for its
+  // reads.
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
   if (pinned() && *pinned() < report->keep_from)
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
-  // The holds are checked here first.  Otherwise the truncation would wait for a barrier, during
-  // which the limits could change again.
+  // Readers' claims on positions (holds) are checked here first.  Otherwise the truncation would
+  // wait for a read barrier, during which the limits on age and size could change again.
   if (auto refusal = refusal_of_truncation(report->keep_from)) return std::move(*refusal);
   Answer written = answer(TruncateRequest{report->keep_from}, starting);
   return std::holds_alternative<Failed>(written) ? written : std::move(*report);
@@ -695,8 +702,8 @@ RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instan
     return Failed{.kind = ErrorKind::kBadRequest,
                   .text = "too many backups are running, or the name of this one is too long"};
   }
-  // The barrier waits for any truncation that began before the pin, so that the reported beginning
-  // is final.
+  // confirm_list() waits for any truncation that began before this backup protected its positions,
+  // so that the reported beginning of the log is final.
   if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
   return RetentionReport{.begin = reader_.beginning()};
 }
@@ -749,7 +756,8 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
   }
   if (!holds) return std::nullopt;
-  // The barrier waits for any truncation that began before the hold, and may have passed it.
+  // The new hold keeps positions from being truncated, but a truncation that began earlier may have
+  // removed them.  The read barrier waits for any such truncation.
   if (const auto upto = reader_.barrier(deadline - node_.scheduler().now()); !upto) {
     return refuse(ErrorKind::kUnknown,
                   "the hold is not confirmed; repeat it: " + upto.error().text());

@@ -11,8 +11,8 @@ namespace {
 
 using Purpose = RetentionRequest::Purpose;
 
-// The keeper warns if the clocks differ by more than this.  A smaller difference only delays a
-// truncation.
+// A warning is logged if the members' clocks differ by more than this.  A smaller difference only
+// delays the truncation of old entries.
 constexpr std::uint64_t kSkewMaxMs = 60'000;
 constexpr std::uint64_t kMuchBytes = 16 << 20;
 
@@ -53,7 +53,8 @@ void RetentionKeeper::ask(const RetentionRequest& request) {
                      [this, request](const Response& response) { take(request, response); });
 }
 
-// This may run inside a step of the node, so the next request is sent later, from the timer.
+// This may be called from inside an event handler of the node, so the next request is sent later,
+// from the timer.
 void RetentionKeeper::take(const RetentionRequest& request, const Response& response) {
   HOLDFAST_CHECK(is_asking_);
   is_asking_ = false;

@@ -12,7 +12,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// The flag is shared, because the parts of the server copy a reply.
+// Wraps `reply` in a check that the request is answered only once.  `is_answered` is shared,
+// because the parts of the server copy the callback.
 Server::Reply checked_reply(std::uint64_t id, Server::Reply reply) {
   return [id, is_answered = std::make_shared<bool>(false), reply = std::move(reply)](
              Response response) {
@@ -80,8 +81,8 @@ std::optional<std::uint64_t> Server::free_bytes() const {
   return free ? std::optional(host_.ballast.balance(*free)) : std::nullopt;
 }
 
-// The disk does not count as silent before the node is ready, because opening a large directory
-// takes long even on a healthy disk.
+// Returns how long the oldest unfinished disk write has waited.  That is 0 until the node is ready,
+// because opening a large directory takes long even on a healthy disk.
 Duration Server::commit_waits() const {
   return node_.is_ready() ? host_.commit_waits() : Duration();
 }
@@ -98,8 +99,9 @@ void Server::serve(Replicator& service) {
 }
 
 void Server::handle(Request request, Reply reply) {
-  // A reply may run on a fiber, also while Forwarder works through its writes.  A new write from
-  // there would enter Forwarder a second time.
+  // A reply callback may run on a fiber, also while Forwarder iterates over its writes.  A write
+  // request from such a callback would re-enter Forwarder, so only requests without effects may
+  // come from a fiber.
   HOLDFAST_REQUIRE(
       !node_.scheduler().in_fiber() || traits_of(request).effect == RequestTraits::Effect::kNone,
       request.body.index());
@@ -109,8 +111,8 @@ void Server::handle(Request request, Reply reply) {
   guard_.handle(std::move(request), std::move(reply));
 }
 
-// A coordinator hands over only to a member that is fit, so it keeps its role if all members are
-// unfit.
+// Tells the node whether it is unfit to coordinate, for example for lack of disk space.  A
+// coordinator hands over only to a fit member, so it keeps its role if all members are unfit.
 void Server::update_fitness() {
   if (!node_.is_ready()) return;
   const bool is_short_of_space = disk_.wanted_bytes().has_value();

@@ -7,8 +7,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// These two limit the wait for another member's election, and then the wait for requests in
-// progress.
+// At a shutdown, kHandOver limits the wait for another member to become coordinator, and kDrain the
+// following wait for requests in progress.
 constexpr Duration kHandOver = Duration::seconds(2);
 constexpr Duration kDrain = Duration::seconds(2);
 // The process stays up for this long, so that the last responses can leave.

@@ -17,8 +17,8 @@ struct Stamped {
   std::uint64_t bytes_before = 0;
 };
 
-// Searches a log by its stamps.  After a read has failed, every search finds nothing, and error()
-// says why.
+// Searches a log by its entries' stamps: their times and running totals of bytes.  After a read has
+// failed, every search finds nothing, and error() says why.
 class Search {
  public:
   explicit Search(const LearnedLog& log) : log_(log) {}
@@ -70,12 +70,12 @@ class Search {
     return last_old([end](const Stamped& entry) { return entry.position < end; });
   }
 
-  // Returns the last stamped entry that is surely older than `since_ms`, or begins before the byte
-  // total `bytes_from`.
+  // Returns the last entry with a timestamp that is surely older than `since_ms`, or before which
+  // the log's running total of bytes is below `bytes_from`.
   std::optional<Stamped> last_before(std::uint64_t since_ms, std::uint64_t bytes_from) {
     std::optional<Stamped> found;
-    // An entry with an unsure time may be young, and so may the unsure entries before it.  So the
-    // search is repeated below the first of them.
+    // An entry whose timestamp is flagged as unreliable may be young, and so may the flagged
+    // entries before it.  So the search is repeated below the first of them.
     for (Position sure_end = log_.end;;
          sure_end = std::min(found->stamp.unsure_from, found->position)) {
       found = last_old([&](const Stamped& entry) {
@@ -87,8 +87,8 @@ class Search {
     }
   }
 
-  // Corrects the byte totals of later searches, so that they leave out appends that an election has
-  // replaced by NOPs.
+  // Each entry carries a running total of the bytes appended, which may include appends that an
+  // election has replaced by NOPs.  This makes later searches subtract those bytes.
   void leave_out_lost_bytes() {
     std::map<Position, std::uint64_t> lost;
     for (const Interval& nops : log_.filled) {
@@ -119,7 +119,8 @@ class Search {
  private:
   const LearnedLog& log_;
   std::optional<ReadError> error_;
-  // Maps the position of an entry to the bytes that were lost right before that entry or later.
+  // Maps the position of an entry to the size of the appends that elections replaced by NOPs right
+  // before that entry or later.
   std::map<Position, std::uint64_t> lost_from_;
 };
 

@@ -37,7 +37,8 @@ void WaitingReads::check_by(Instant deadline) {
   if (due < next_deadline_) timer_.set(next_deadline_ = due);
 }
 
-// One check serves all positions that are learned in the same step.
+// The check of the waiting reads is posted to the event loop, so that one check serves all
+// positions that are learned in the same event.
 void WaitingReads::on_learned() {
   if (reads_.empty() || std::exchange(is_check_posted_, true)) return;
   loop_.post([this, self = std::weak_ptr<WaitingReads*>(self_)] {

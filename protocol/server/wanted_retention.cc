@@ -11,13 +11,13 @@ namespace {
 
 using Purpose = RetentionRequest::Purpose;
 
-// With lower limits, a log would lose entries and their keys before a client could repeat an
-// append.
+// These are the lowest retention limits.  With lower ones, a log would lose entries and their
+// idempotency keys before a client could repeat an append.
 constexpr std::uint64_t kAgeMinMs = 1000;
 constexpr std::uint64_t kBytesMin = 1 << 20;
 
-// The name of a hold has few allowed characters, because it appears in messages, log lines and
-// labels of metrics.
+// The name of a hold (a reader's claim against truncation) has few allowed characters, because it
+// appears in messages, log lines and labels of metrics.
 bool is_name(const std::string& name) {
   return !name.empty() && name.size() <= Retention::kNameBytesMax &&
          std::ranges::all_of(name, [](char c) {
@@ -39,7 +39,8 @@ std::string apply_limits(const RetentionRequest& request, Retention& retention) 
   return "";
 }
 
-// This name is recorded as the author and owner for a request with a member's certificate.
+// This name is recorded as the author of a change of settings, or as the owner of a claim against
+// truncation (a hold), if the request came with a member's TLS certificate.
 constexpr const char* kByMember = "(a member)";
 
 std::string apply_roles(const RoleTable& wanted, MemberList& list) {

@@ -6,7 +6,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// No valid UTF-8 text begins with these bytes, so a plain text entry is never taken for a record.
+// The log entries that a replicated service writes begin with these bytes.  No valid UTF-8 text
+// does, so a client's text entry is never taken for one of them.
 constexpr std::string_view kServiceMagic = "\x89hfs";
 
 }  // namespace

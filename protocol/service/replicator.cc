@@ -79,8 +79,8 @@ void Replicator::run() {
       applying_since_.reset();
     }
     advanced_.notify_all();
-    // The outgoing spool is freed here, because the fiber that appended its pieces cannot wait for
-    // a job after it was cancelled.
+    // The temporary copy of the snapshot that was being appended (`outgoing`) is freed here,
+    // because the fiber that appended it cannot wait for the worker after it was cancelled.
     if (is_writing_snapshot_ || !std::exchange(has_spooled_, false)) continue;
     work(ServiceCall::kSpool, [](ServiceWorkspace& workspace) {
       workspace.outgoing = Spool();
@@ -114,15 +114,16 @@ void Replicator::note_plain_entry(Position position) {
   plain_ = Interval{std::min(known.first, position), std::max(known.last, position)};
 }
 
-// Returns the part of the log that may have plain entries.
+// Returns the part of the log that may have plain entries, which clients appended directly and not
+// as commands of the service.
 std::optional<Interval> Replicator::plain_entries() const {
   const Position begin = host_.log().reader().beginning();
   if (!plain_ || plain_->last < begin) return std::nullopt;
   return Interval{std::max(plain_->first, begin), plain_->last};
 }
 
-// Adds a record to `unfinished_`.  Returns true if the record ends a snapshot that has all its
-// pieces.
+// A snapshot is stored in the log as a mark, pieces and an end record.  This adds `record` to the
+// snapshot being read (`unfinished_`), and returns true if that snapshot is now complete.
 bool Replicator::completes_snapshot(const ServiceRecord& record, Position position) {
   if (record.kind == RecordKind::kMark) unfinished_ = {position, {}, history_, command_bytes_};
   if (!unfinished_) return false;
@@ -143,8 +144,9 @@ void Replicator::follow(Follower::Batch batch) {
       command_bytes_ += entry.bytes->size() + kStoredOverheadBytes;
       commands.push_back(std::move(entry));
     } else if (completes_snapshot(record, entry.position)) {
-      // The histories differ if a rescue has dropped a command that the snapshot includes.  The
-      // state is then restored from that snapshot.
+      // `history` is a digest of the positions of all commands.  It differs if a rescue (the
+      // rebuilding of a cluster that lost its majority) has dropped a command that the snapshot
+      // includes.  The state is then restored from that snapshot.
       if (record.history != unfinished_->history) return begin_search(record.mark);
       adopt_snapshot();
     } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
@@ -282,15 +284,17 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
   if (!submitted.written.ok()) return submitted;
   const Position position = submitted.written.position;
   if (!await_applied(position, deadline)) {
-    // A command with an invalid `after` is not remembered, because a repeat may correct `after`,
-    // and then needs an entry of its own.
+    // A command that is not applied in time is remembered, so that a retry waits for the same
+    // entry.  That is skipped if `after`, which must precede the entry, is invalid: a retry may
+    // correct `after`, and then needs an entry of its own.
     if (command.key != IdempotencyKey{} && command.after.value_or(Position{}) < position)
       late_[{command.key.client, command.key.sequence}] = {position, hash_bytes(command.bytes)};
     return submitted;
   }
   if (const auto result = results_.find(position); result != results_.end()) {
     submitted.result = result->second;
-    // The result of a late copy is kept, because several repeats of the command may wait for it.
+    // `copy` is set if this call retries a command that timed out earlier.  Its result is then
+    // kept, because several retries may wait for it.
     if (!copy) results_.erase(result);
   }
   host_.moment("before_answer");
@@ -334,8 +338,8 @@ Replicator::QueryResult Replicator::ask_by(Instant deadline, const std::string& 
     return query_failure(ErrorKind::kNotReady,
                          "the service on this machine is busy with earlier calls; retry");
   };
-  // No job is queued behind a slow call.  Withdrawn jobs stay in the queue, and would pile up if
-  // that call never ends.
+  // No query is queued while a call into the service is slow.  Queries that time out stay in the
+  // worker's queue, and would pile up if that call never ends.
   while (has_slow_call()) {
     if (scheduler.now() >= deadline) return busy();
     scheduler.sleep_until(std::min(deadline, scheduler.now() + settings_.check_interval));

@@ -1,4 +1,5 @@
-// The part of Replicator that runs only at the coordinator: ticks, snapshots and truncation.
+// The part of Replicator that runs only at the coordinator: periodic calls of the service's tick(),
+// snapshots and truncation.
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +9,8 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// The longest pause between two snapshots that do not fit, in retry intervals.
+// The longest pause between two attempts at a snapshot that does not fit on the disk, in multiples
+// of `retry_interval`.
 constexpr std::int64_t kPauseIntervalsMax = 60;
 
 // Runs a function at the end of a scope, also when a cancelled fiber unwinds through it.
@@ -31,7 +33,8 @@ void Replicator::lead() {
   take_over();
   if (!settings_.is_automatic) return;
   Scheduler& scheduler = host_.scheduler();
-  // Ticks have their own fiber, so that they go on while a large snapshot is appended.
+  // The periodic calls of the service's tick() have their own fiber, so that they go on while a
+  // large snapshot is appended.
   Fiber ticking = scheduler.spawn([this] {
     while (has_tick_) {
       host_.scheduler().sleep_for(
@@ -41,8 +44,8 @@ void Replicator::lead() {
   });
   const AtScopeEnd stop_ticking([&] { ticking.cancel(); });
   for (;; scheduler.sleep_for(settings_.check_interval)) {
-    // A coordinator without the service may have truncated the snapshot.  Then the state exists
-    // only in memory.
+    // An earlier coordinator that does not run the replicated service may have truncated the log
+    // past the start of the latest snapshot.  Then the service's state exists only in memory.
     const bool is_lost = host_.log().reader().beginning() > snapshot_.mark;
     const bool is_due =
         is_lost || command_bytes_ - snapshot_.command_bytes >=
@@ -50,13 +53,14 @@ void Replicator::lead() {
     if (is_due && !is_pausing() && surroundings_.time() && !write_snapshot())
       attempted_at_ = scheduler.now();
     // The log is truncated even without a new snapshot, because an earlier coordinator may not have
-    // done so, or a hold may have moved.
+    // done so, or a reader may have released positions that it kept from being truncated.
     truncate();
   }
 }
 
-// Commands wait for each save(), so the pause doubles while the last snapshot would still not fit.
-// Attempts never stop, because the state may have shrunk.
+// Returns true during the pause after a failed snapshot.  Commands wait while the state is saved,
+// so the pause doubles as long as the last snapshot would still not fit on the disk.  Attempts
+// never stop, because the state may have shrunk.
 bool Replicator::is_pausing() const {
   if (!attempted_at_) return false;
   const bool lacks_room = missing_for(failed_.needed_bytes) > 0;
@@ -71,14 +75,15 @@ std::uint64_t Replicator::missing_for(std::uint64_t bytes) const {
   return bytes > 0 && wanted > room ? static_cast<std::uint64_t>(wanted - room) : 0;
 }
 
-// Waits until all entries of earlier coordinators are applied, so that the next mark in the log is
-// this member's own.
+// Waits until all entries of earlier coordinators are applied, so that the next entry that begins a
+// snapshot (a mark) is this member's own.
 void Replicator::take_over() {
   has_taken_over_ = false;
   const LogImage& image = host_.node().image();
   const Position begin = image.begin().position;
   const Position end = image.first_missing(Position{});
-  // A coordinator has the whole log.  So if the search has read all of it, the log has no snapshot.
+  // A coordinator has the whole log.  So if the search for a snapshot has read all of it, the log
+  // has none.
   const auto lacks_snapshot = [&] {
     return is_searching_ && searched_ >= end && image.begin().position == begin;
   };
@@ -178,12 +183,14 @@ std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRec
 }
 
 bool Replicator::truncate() {
-  // The fiber must not wait between reading the holds and the write, or it could miss a new hold.
+  // The fiber must not wait between reading the holds (readers' claims against truncation) and the
+  // write, or it could miss a new hold.
   Position to = std::min(snapshot_.mark, surroundings_.pinned().value_or(Position::max()));
   const MemberListPtr& list = host_.node().members().list();
   if (const Retention::Hold* const hold = list ? list->retention.lowest_hold() : nullptr)
     to = std::min(to, hold->from);
-  // No snapshot contains the plain entries, so only an operator or a limit may delete them.
+  // No snapshot contains the plain entries, which clients appended directly and not as commands.
+  // So only an operator or a retention limit may delete them.
   if (const auto plain = plain_entries()) to = std::min(to, plain->first);
   if (to <= host_.log().reader().beginning()) return true;
   host_.moment("before_truncation");
@@ -206,7 +213,8 @@ bool Replicator::tick() {
          "submit smaller commands, or raise entry_bytes_max on all machines");
   }
   if (entries.empty()) return true;
-  // The role and the time are read again, because the service's tick() may have taken long.
+  // Whether this member still coordinates, and the time, are checked again, because the service's
+  // tick() may have taken long.
   const std::optional<EntryTime> now = may_lead() ? surroundings_.time() : std::nullopt;
   if (!now) return false;
   const WriteResult last =

@@ -62,7 +62,7 @@ TEST(Ballots, EveryAttemptTakesAFreshBallot) {
   const auto ballots = elections(cluster, 1);
   for (std::size_t i = 1; i < ballots.size(); ++i)
     EXPECT_GT(ballots[i].round(), ballots[i - 1].round());
-  // Rounds are reserved in blocks, not one by one.
+  // The round numbers of ballots are reserved on disk in blocks, so few batches are written.
   EXPECT_LT(cluster.member(1).image.batches.size(), 5u * 4u);
 }
 

@@ -111,8 +111,8 @@ TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   agree(cluster);
 }
 
-// An entry that arrives unasked is not staged apart, because no further one may ever come to fill
-// that buffer.
+// Fetched entries wait in a separate buffer until that is full.  An entry that arrives unasked
+// bypasses the buffer, because no further one may ever come to fill it.
 TEST_F(CatchUpTest, WhatAVotingMemberIsToldWithoutAskingGoesWithItsNextVote) {
   Cluster cluster({.change = [](NodeOptions& options) { options.fetched_apart_bytes = 1 << 20; }});
   // The election decides position 0, and member 3 hears only the Learned message for it.
@@ -244,7 +244,7 @@ TEST_F(CatchUpTest, BeginMayBeOnePastTheEnd) {
   write_without_three(cluster, 3);
   ASSERT_EQ(cluster.truncate(1, Position{4}).position, Position{4});
   idle(cluster);
-  // Member 3 hears of the new `begin`, but of no position above it.
+  // Member 3 hears that the log was truncated, but gets none of the positions that remain.
   cluster.rule = [](const SentMessage& m) {
     const auto* reply = m.as<FetchReply>();
     return reply && reply->from >= Position{4} ? Fate::kDrop : Fate::kDeliver;
@@ -295,9 +295,9 @@ TEST_F(CatchUpTest, AFillIsToldTheOutcomeByOneMember) {
   agree(cluster);
 }
 
-// The limits apply to all gaps of a round together.  Otherwise a member that misses tens of
-// thousands of positions behind a small gap would spawn a fiber for each, and stop when the kernel
-// refuses another stack.
+// The limits on concurrent fetches and ballots apply to all gaps in a member's log together.
+// Otherwise a member that misses tens of thousands of positions behind a small gap would spawn a
+// fiber for each, and stop when the kernel refuses another stack.
 TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   Cluster cluster({.window = 64, .change = [](NodeOptions& o) { o.fetch_positions_max = 1; }});
   write_without_three(cluster, 100);
@@ -313,7 +313,8 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   };
   cluster.boot(3);
   cluster.run_for(Duration::milliseconds(20));
-  // After each unanswered fetch only one fill runs, so the election misses its deadline.
+  // After each unanswered fetch, member 3 runs Paxos for only one missing position, so the election
+  // misses its deadline.
   EXPECT_FALSE(cluster.elect(3).ok());
   EXPECT_GT(most, 5u);
   EXPECT_LT(most, 30u);

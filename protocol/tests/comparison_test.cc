@@ -15,8 +15,8 @@ test::ClusterOptions comparing() {
   return {.empty = {}, .change = [](NodeOptions& o) { o.comparisons = Comparisons::kOn; }};
 }
 
-// Members 1 and 2 choose three entries, which member 2 then loses to an older copy.  While member 1
-// is down, members 2 and 3 choose other entries at the same positions.
+// Members 1 and 2 choose three entries, which member 2 loses when its disk is replaced by an older
+// copy.  While member 1 is down, members 2 and 3 choose other entries at the same positions.
 class OldCopy : public testing::Test {
  protected:
   void SetUp() override {

@@ -138,7 +138,7 @@ TEST_F(CoordinatorTest, DoubledMessagesAreCountedOnce) {
   agree(cluster);
 }
 
-// --- the window
+// --- several appends in flight (the window)
 
 TEST_F(CoordinatorTest, WritesAreChosenOutOfOrderButAcknowledgedInOrder) {
   Cluster cluster;
@@ -250,7 +250,7 @@ TEST_F(CoordinatorTest, AnEntryOverTheLimitIsRefusedAndTheTermGoesOn) {
   EXPECT_EQ(cluster.append(1, "abc").outcome, Outcome::kOk);
 }
 
-// --- stepping down (D3)
+// --- stepping down (docs/internals/origins.md, D3)
 
 TEST_F(CoordinatorTest, ADeposedCoordinatorStepsDownAndTheNextAppendFailsCleanly) {
   Cluster cluster;
@@ -401,7 +401,8 @@ TEST_F(CoordinatorTest, TheNoticeThatAPositionIsChosenMayOvertakeItsWrite) {
   cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     if (writes(m, 1)) return Fate::kHold;
-    // Member 3 must learn from the chosen pair alone, because the test ends before it would fetch.
+    // Member 3 must learn that position 1 is chosen from the header of the coordinator's other
+    // messages alone, because the test ends before it would fetch the entry.
     return Fate::kDeliver;
   };
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);

@@ -82,7 +82,8 @@ TEST(Elector, OneMemberIsElectedWithinTwoTimeoutsAndStays) {
   }
 }
 
-// The silence begins at the boot, and only heartbeat intervals that have fully passed count.
+// A member measures the time without a coordinator from its own start, and counts only heartbeat
+// intervals that have fully passed.
 TEST(Elector, NobodyRunsBeforeAWholeTimeoutOfSilence) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(automatic(3, {NodeId{1}, NodeId{2}, NodeId{3}}, seed));
@@ -138,8 +139,8 @@ TEST(Elector, AConnectionThatEndedByItselfDeposesNobody) {
   EXPECT_EQ(cluster.node(after(first)).coordinator(), NodeId{first});
 }
 
-// With five members, the refusals of the others decide a canvass at once, so only the pause limits
-// how often the member asks.
+// With five members, the others' refusals end a canvass (a pre-vote before an election) at once, so
+// only the pause between canvasses limits how often the cut-off member asks.
 TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(automatic(5, {}, seed));
@@ -153,7 +154,8 @@ TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
     cluster.run_for(kTimeout * 20);
     const int canvasses = count(cluster, EventKind::kCanvassing) - before;
     EXPECT_GE(canvasses, 20) << seed;
-    // The canvasses are half a timeout apart on average, as after any other silence.
+    // The member's canvasses (pre-votes) are half an election timeout apart on average, as whenever
+    // a member hears no coordinator.
     EXPECT_LE(canvasses, 60) << seed;
     EXPECT_EQ(coordinator_of(cluster, 5), first) << seed;
   }
@@ -178,7 +180,8 @@ TEST(Elector, ASignOfLifeTakesTheHintBack) {
   const std::uint8_t first = settle(cluster);
   cluster.run_for(ms(210));
   const int before = count(cluster, EventKind::kCanvassing);
-  // The coordinator's next write arrives before any member's turn to canvass.
+  // The members are told that their connections to the coordinator broke, but its next write
+  // arrives before any of them asks for support for an election.
   for (std::uint8_t id = 1; id <= 3; ++id)
     cluster.node(id).on_disconnect(NodeId{first});
   EXPECT_EQ(cluster.wait(append_here(cluster, first, "a")).outcome, Outcome::kOk);
@@ -215,7 +218,7 @@ TEST(Elector, AnotherMemberTakesOverFromADeadOne) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 2);
 }
 
-// --- a refused canvass
+// --- a refused canvass (the pre-vote before an election)
 
 TEST(Elector, AMemberCutOffFromTheCoordinatorOnlyIsRefused) {
   Cluster cluster(automatic());
@@ -232,7 +235,7 @@ TEST(Elector, AMemberCutOffFromTheCoordinatorOnlyIsRefused) {
   EXPECT_EQ(coordinator_of(cluster), first);
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
   EXPECT_EQ(count(cluster, EventKind::kElecting), 1);
-  // A canvass changes no promise, neither at the candidate nor at the members that it asks.
+  // A canvass (pre-vote) changes no promise, neither at the candidate nor at the members it asks.
   for (std::uint8_t id = 1; id <= 3; ++id)
     EXPECT_EQ(cluster.image(id).metadata().promised, promised);
   // The cut-off member learns from the third member where to redirect its clients.
@@ -298,13 +301,13 @@ TEST(Elector, AnIsolatedCoordinatorTellsItsApplicationAndIsNotElectedAgainByItse
 
 // --- split votes
 
-// Two or three candidates may split the support so that none has a quorum.  A later canvass then
-// elects one of them.
+// Two or three candidates may split the support in a canvass (pre-vote), so that none has a quorum.
+// A later canvass then elects one of them.
 TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
   int split = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     Cluster cluster(automatic(5, {}, seed));
-    // Messages are delayed so much that canvasses and elections overlap.
+    // Messages are delayed so much that canvasses (pre-votes) and elections overlap.
     cluster.rule = [&](const SentMessage& m) {
       if (m.as<Heartbeat>()) return Fate::kDeliver;
       cluster.deliver(m.to, m.frame, ms(60));
@@ -314,7 +317,7 @@ TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
     settle(cluster, 5);
     EXPECT_LE(cluster.now() - start, kTimeout * 8) << seed;
     split += count(cluster, EventKind::kCanvassing) > 1;
-    // Only one candidate wins a canvass, because each member supports one candidate at a time.
+    // Only one candidate wins its pre-vote, because each member supports one candidate at a time.
     EXPECT_EQ(count(cluster, EventKind::kElecting), 1) << seed;
     cluster.run_for(Duration::seconds(20));
     EXPECT_EQ(count(cluster, EventKind::kElected), 1) << seed;
@@ -466,7 +469,8 @@ TEST(Elector, AHandOverThatComesTwiceIsObeyedOnce) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 2);
 }
 
-// A heartbeat that was sent before the HandOver, but arrives after it, is not a sign of life.
+// A heartbeat that was sent before the HandOver, but arrives after it, must not make the successor
+// give up its election.
 TEST(Elector, AHandOverThatOvertakesAHeartbeatIsObeyed) {
   Cluster cluster(automatic());
   const std::uint8_t first = settle(cluster);
@@ -475,8 +479,8 @@ TEST(Elector, AHandOverThatOvertakesAHeartbeatIsObeyed) {
     return m.as<Heartbeat>() ? Fate::kHold : Fate::kDeliver;
   };
   cluster.run_for(kInterval);
-  // The stalled disk keeps the successor's election waiting for its ballot, when it could still
-  // give way.
+  // The stalled disk keeps the successor from reserving its ballot.  At that stage a heartbeat of a
+  // coordinator normally makes a candidate give up.
   cluster.hold_disk(next);
   EXPECT_TRUE(cluster.wait(
       cluster.spawn(first, [next](Node& node) { return node.hand_over(NodeId{next}); })));
@@ -539,7 +543,7 @@ TEST(Elector, AStalledDiskOfAFollowerChangesNothing) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
 }
 
-// Member 3 cannot make the round of its ballot durable, and another member is elected meanwhile.
+// Member 3 cannot reserve its ballot number on disk, and another member is elected meanwhile.
 TEST(Elector, ACandidateWhoseDiskStallsGivesWay) {
   Cluster cluster(automatic(3, {NodeId{3}, NodeId{1}, NodeId{2}}));
   cluster.hold_disk(3);
@@ -552,8 +556,8 @@ TEST(Elector, ACandidateWhoseDiskStallsGivesWay) {
   EXPECT_EQ(count(cluster, EventKind::kElected), 1);
 }
 
-// The candidate has a quorum's promises, but cannot make the round for its fill durable
-// (scenarios/regress/13_candidate_whose_disk_stalled.plan).
+// The candidate has a quorum's promises, but cannot reserve on disk the ballot that it needs to
+// decide an open position (scenarios/regress/13_candidate_whose_disk_stalled.plan).
 TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   ClusterOptions options = automatic(5);
   options.change = [base = options.change](NodeOptions& o) {
@@ -563,7 +567,7 @@ TEST(Elector, ACandidateWhoseDiskStallsWhileItFillsGivesWay) {
   };
   Cluster cluster(options);
   const std::uint8_t first = settle(cluster, 5);
-  // This leaves a vote that no member has learned, so the next election has to fill.
+  // This leaves a vote that no member has learned, so the next election has to decide its position.
   cluster.rule = [=](const SentMessage& m) {
     return m.to.value == first && m.as<WriteReply>() ? Fate::kDrop : Fate::kDeliver;
   };

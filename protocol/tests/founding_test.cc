@@ -1,5 +1,5 @@
-// A log of format 3 is founded again with the same configuration, and a machine keeps its old
-// directory.
+// Tests a cluster (in format 3) that is initialised anew with the same configuration, while some
+// machines keep their data directories from the old log.
 
 #include <string>
 #include <vector>
@@ -137,7 +137,8 @@ TEST_P(FoundedAgain, a_minority_of_the_earlier_log_stops_no_machine_of_the_new_o
   cluster_.member(kListener).image = ToyImage();
   cluster_.boot(kListener);
   cluster_.run_for(Duration::seconds(2));
-  // With member 3 down, the forgotten members never hear a quorum of the new log, so they stay up.
+  // Members 4 and 5 still have the old log.  With member 3 down, they never hear a quorum of the
+  // new log, so they stay up.
   cluster_.crash(3);
   for (const std::uint8_t id : {4, 5})
     cluster_.boot(id);

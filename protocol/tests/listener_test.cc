@@ -58,7 +58,8 @@ TEST(Listener, keeps_up_with_the_log_without_a_vote) {
   })) << "a truncated prefix is skipped";
 }
 
-// The members have founded their log again under the same id.  The listener still has the old one.
+// The members have initialised a new log under the same cluster id.  The listener, a machine that
+// copies the log without voting, still has the old log.
 class LeftoverListener : public ::testing::TestWithParam<int> {
  protected:
   static ClusterOptions options() {
@@ -164,7 +165,8 @@ TEST(Listener, finds_another_upstream_when_its_own_dies) {
   ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
 }
 
-// The cluster has five members and sixty listeners, and each machine feeds at most three listeners.
+// The cluster has five members and sixty listeners, which copy the log without voting.  Each
+// machine passes the log on to at most three listeners, so they form a tree.
 class Tree : public ::testing::Test {
  protected:
   static constexpr std::uint8_t kMembers = 5;
@@ -197,8 +199,8 @@ TEST_F(Tree, fills_from_the_top) {
     EXPECT_LE(cluster_.node(id).listeners(), 3u);
     deepest = std::max(deepest, cluster_.node(id).listener().path().size());
   }
-  // The first three levels have 12, 36 and 108 places.  All listeners start at once, so some find a
-  // deeper place first.
+  // The first three levels of the tree of listeners have room for 12, 36 and 108 of them.  All
+  // start at once, so some attach at a deeper level first.
   EXPECT_LE(deepest, 4u);
 }
 
@@ -280,7 +282,8 @@ TEST(Listener, leaves_a_member_that_hears_of_entries_and_does_not_get_them) {
     return m.to.value == upstream && has_entries ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.append(1, "b").ok());
-  // The limit is 10 holds, because after 15 the member itself would send the listener away.
+  // The listener must leave by itself within 10 periods of feed_hold(), because after 15 the
+  // lagging member would send it away.
   EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; },
                                 feed_hold(cluster.member(upstream).options) * 10));
   EXPECT_THAT(learned_by(cluster, upstream), ElementsAre("a"));
@@ -392,7 +395,8 @@ TEST(Listener, asks_its_contacts_when_the_members_of_its_list_are_gone) {
   options.newcomers = 3;
   Cluster cluster(options);
   ASSERT_TRUE(cluster.elect(1).ok());
-  // The listener's list must have the address of every member, or it would use its contacts anyway.
+  // The listener's member list must have the address of every member.  Otherwise the listener would
+  // use the addresses in its configuration (its contacts) anyway.
   const auto first_list = cluster.spawn(1, [](Node& node) {
     std::vector<ListedMember> goal = node.members().describe().members;
     goal.front().address = "1";

@@ -197,7 +197,7 @@ TEST_F(LogTest, ACancelledStartIsNotStarted) {
   EXPECT_TRUE(cluster.elect(1).ok());
 }
 
-// --- keys
+// --- idempotency keys
 
 TEST_F(LogTest, AppendingAKeyAgainIsToldWhereItIs) {
   Cluster cluster;
@@ -295,7 +295,8 @@ TEST_F(LogTest, AnElectionOvertakenBeforeItSettlesIsLost) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(3).ok());
   idle(cluster);
-  // Member 1 has a quorum's promises, but member 2 is elected before member 1 settles.
+  // Member 1 has a quorum's promises, but member 2 is elected before the last phase of member 1's
+  // election (the request with `settles`) reaches the others.
   cluster.rule = [](const SentMessage& m) {
     const auto* promise = m.as<PromiseRequest>();
     return m.from.value == 1 && promise && promise->settles ? Fate::kHold : Fate::kDeliver;
@@ -487,7 +488,7 @@ TEST(LogText, EveryErrorHasItsOwn) {
   EXPECT_EQ((WriteResult{.outcome = Outcome::kOk, .position = {7}}).text(), "ok at position 7");
 }
 
-// --- the order of one writer's appends (D5)
+// --- the order of one writer's appends (docs/internals/origins.md, D5)
 
 struct Order {
   std::size_t window = 1;

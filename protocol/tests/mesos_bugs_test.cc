@@ -1,6 +1,7 @@
-// Bugs of the Mesos log that no other test covers.  Fixed in Mesos: B1 (f1f565c7f), B5 (3e3318892),
-// B6 (MESOS-736), B7 (ba1d67c7f), B8 (MESOS-984), B13 (MESOS-1231), B17 (MESOS-3280), B21
-// (MESOS-5626), B36 (f556a55f0).  Still in Mesos: H5, H12.
+// Bugs of the Mesos log that no other test covers, by the labels that begin the tests' names.
+// Fixed in Mesos, with commit or issue: B1 (f1f565c7f), B5 (3e3318892), B6 (MESOS-736), B7
+// (ba1d67c7f), B8 (MESOS-984), B13 (MESOS-1231), B17 (MESOS-3280), B21 (MESOS-5626), B36
+// (f556a55f0).  Still in Mesos: H5, H12.
 
 #include <string>
 
@@ -41,7 +42,7 @@ ClusterOptions blank(std::uint8_t members = 3) {
   return options;
 }
 
-// In Mesos a TRUNCATE left the holes below it on the list of what is missing.
+// In Mesos, unwritten positions still counted as missing after a TRUNCATE had removed them.
 TEST(MesosBugs, B1NothingBelowALearnedTruncateIsMissing) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
@@ -259,7 +260,8 @@ TEST(MesosBugs, B21ARecoveryEndsWithItsMemberAtEveryStep) {
   }
 }
 
-// In Mesos, 2q - 1 blank members began a new log, although a member with the old log was only down.
+// In Mesos, 2q - 1 members with empty disks (q is the quorum size) began a new log, although a
+// member with the old log was only down.
 TEST(MesosBugs, H12BlankMembersDoNotBeginALogWhileAnotherIsDown) {
   ClusterOptions options = blank();
   options.empty = {};

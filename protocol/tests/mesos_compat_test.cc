@@ -32,9 +32,10 @@ TEST(MesosCompat, NothingIsSwitchedBackByDefault) {
                MesosCompat{}.d14);
 }
 
-// --- D1
+// --- D1: in Mesos, a vote does not raise the promise of its position
 
-// Plays gap G1, in which an acknowledged entry is replaced and readers learn the other value.
+// Reproduces a safety gap of Mesos (docs/internals/origins.md, G1): a delayed write replaces an
+// acknowledged entry, and readers learn the other value.
 Position lose_an_acknowledged_entry(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
   idle(cluster);
@@ -84,14 +85,14 @@ TEST(MesosCompat, WithTheRepairOfD1ItStays) {
   EXPECT_THAT(cluster.trace.disagreements, IsEmpty());
 }
 
-// --- D2
+// --- D2: in Mesos, a member that lost its disk forgets its promises
 
-// Plays a short form of gap G2(a): member 3 promises the ballot of member 2, whose election never
-// ends, and then loses its disk.
+// Reproduces a safety gap of Mesos in short (docs/internals/origins.md, G2(a)): member 3 promises
+// the ballot of member 2, whose election never ends, and then loses its disk.
 Ballot promise_and_forget(Cluster& cluster) {
   EXPECT_TRUE(cluster.elect(1).ok());
-  // The election must start between two notices of member 1, because a notice would make member 2
-  // give way.
+  // Member 2's election must start between two periodic messages of the coordinator, member 1,
+  // because such a message would make member 2 give up.
   cluster.run_for(Duration::milliseconds(250));
   cluster.rule = [](const SentMessage& m) {
     const bool told = m.from.value == 2 && m.to.value == 3 && m.as<PromiseRequest>();
@@ -128,7 +129,7 @@ TEST(MesosCompat, WithTheRepairOfD2ItIsRegisteredAndKeepsWhatItsQuorumPromised) 
     EXPECT_EQ(cluster.image(id).metadata().known.of(NodeId{3}), Incarnation{1}) << +id;
 }
 
-// --- D3
+// --- D3: in Mesos, a deposed coordinator continues under the winner's ballot
 
 // Member 2 deposes member 1.  The client of member 1 then truncates, is refused, and carries on.
 void go_on_after_a_refusal(Cluster& cluster) {
@@ -161,7 +162,7 @@ TEST(MesosCompat, WithTheRepairOfD3TheNextAppendFailsCleanly) {
   EXPECT_THAT(cluster.trace.disagreements, IsEmpty());
 }
 
-// --- D8
+// --- D8: in Mesos, a member catches up by running Paxos for one position at a time
 
 // Member 3 is down while member 1 writes `n` entries at the positions 1 to n.  Member 3 has not yet
 // stored that position 0 is learned.

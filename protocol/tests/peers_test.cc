@@ -182,8 +182,8 @@ TEST(Peers, AnswersEchoTheBootThatAsked) {
   EXPECT_TRUE(next_life.reached(Point::kStaleAnswer));
 }
 
-// Member 1 votes as incarnation 1.  Member 2 has heard second-hand of its incarnation 2, which no
-// frame to member 1 carries.
+// Member 1 votes as incarnation (disk generation) 1.  Member 2 has heard from member 3 that member
+// 1 has an incarnation 2, but its ordinary messages do not pass on such second-hand knowledge.
 TEST(Peers, AMemberWhoseVoteIsNotCountedIsToldWhy) {
   Member one(1);
   Member two(2);

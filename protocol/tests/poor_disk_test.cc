@@ -180,7 +180,7 @@ TEST(PoorDisk, ACoordinatorTakesNoMoreThanItCanKeep) {
   const auto change = options.change;
   options.change = [change](NodeOptions& node) {
     change(node);
-    // Without the elector, the coordinator never hands over.
+    // Without automatic elections, the coordinator never hands its role to another member.
     node.elections = Elections::kByApplication;
   };
   Cluster cluster(std::move(options));

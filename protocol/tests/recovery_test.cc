@@ -1,6 +1,6 @@
-// Tests each step by which a member that lost its disk comes to vote again, and how a voter tells a
-// lost incarnation of its own from a later one (docs/internals/protocol.md, 9).  Whole recoveries
-// are tested in scenarios/.
+// Tests each step by which a member that lost its disk comes to vote again.  Also tests how a voter
+// that hears of a higher incarnation (disk generation) of itself finds out whether that one has
+// voted (docs/internals/protocol.md, 9).  Whole recoveries are tested in scenarios/.
 
 #include "protocol/recovery/recovery.h"
 
@@ -189,8 +189,9 @@ TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
   EXPECT_EQ(noted, 1u);
 }
 
-// Such a confirmation was given to a boot that may have learned less than the present boot must
-// learn.
+// A recovering member votes only after the others have confirmed that it is about to.  A
+// confirmation from before its restart does not count, because the member may then have learned
+// less than it must learn now.
 TEST(Recovery, AConfirmationOfAnEarlierBootIsNotCounted) {
   Cluster cluster;
   cluster.rule = [](const SentMessage& m) {
@@ -293,7 +294,7 @@ TEST(Recovery, AMemberThatIsOutnumberedBeforeItIsConfirmedTakesAnotherNumber) {
   ASSERT_TRUE(cluster.run_until([&] { return stored(cluster, 5, 3) == numbers(3, 8, 8); }));
 }
 
-// A second directory of the member has recovered and voted while this one was running.
+// While member 3 is running, a second data directory with the same member id recovers and votes.
 TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
   Cluster cluster;
   cluster.wipe(3);
@@ -311,17 +312,18 @@ TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
 
 // --- a voter for which some members know a higher incarnation that was lost
 
-// In a cluster of five, incarnations 1 and 2 of `victim` register only at member 5, and are lost.
-// The victim's next directory hears nothing from member 5, takes incarnation 1, and votes.
+// In a cluster of five, `victim` loses its disk twice while recovering, when only member 5 knows
+// its new incarnations (disk generations) 1 and 2.  Its next disk hears nothing from member 5,
+// takes incarnation 1 again, and votes.
 class Outnumbered : public testing::Test {
  protected:
   static constexpr std::uint8_t kVictim = 4;
   static constexpr std::uint8_t kFew = 5;
 
   void lose_two_lives_and_vote(std::uint8_t victim) {
-    // One member is cut off from the victim, so that the victim needs the reply of member 5.  An
-    // earlier victim is chosen if there is one, so that it hears nothing of its own lost
-    // incarnations.
+    // One member is cut off from the victim (the member that loses its disk), so that the victim
+    // needs the reply of member 5.  The victim of an earlier call is chosen if there is one, so
+    // that it hears nothing of its own lost disks.
     const std::uint8_t silent = apart_.empty() ? 1 : *apart_.begin();
     for (const std::uint16_t life : {1, 2}) {
       cluster_.rule = [this, victim, silent](const SentMessage& m) {
@@ -384,8 +386,8 @@ class Outnumbered : public testing::Test {
   std::set<std::uint8_t> apart_;
 };
 
-// Members 1, 4 and 5 are left.  Member 1 knows the present incarnation of member 4, and member 5
-// knows only the lost ones.
+// Only members 1, 4 and 5 stay up.  Member 1 knows the incarnation (disk generation) under which
+// member 4 votes, and member 5 knows only those of member 4's lost disks.
 TEST_F(Outnumbered, AVoterThatWasStartedAnewIsVouchedForByThoseThatKnowOfLostLives) {
   lose_two_lives_and_vote(kVictim);
   cluster_.crash(kVictim);
@@ -403,8 +405,8 @@ TEST_F(Outnumbered, AVoterThatWentOnRunningIsVouchedFor) {
   expect_all_to_vote();
 }
 
-// Members 3, 4 and 5 are left.  Members 3 and 4 discard each other's votes until one of them has
-// been renumbered.
+// Only members 3, 4 and 5 stay up.  Members 3 and 4 discard each other's votes as outdated, until
+// one of them has taken an incarnation number above those of its lost disks.
 TEST_F(Outnumbered, TwoOfThemVouchForEachOther) {
   for (const std::uint8_t victim : {3, 4})
     lose_two_lives_and_vote(victim);
@@ -425,8 +427,8 @@ TEST_F(Outnumbered, TwoOfThemThatWentOnRunningRegisterWithEachOther) {
   expect_all_to_vote();
 }
 
-// At the restart, the other members have registered the new incarnation, but the victim has not
-// stored it yet.
+// The victim restarts while it takes a higher incarnation (disk generation): the other members have
+// stored the new number, but the victim has not.
 TEST_F(Outnumbered, ARestartInTheMiddleOfRenumberingIsVouchedForAgain) {
   lose_two_lives_and_vote(kVictim);
   cluster_.rule = [&](const SentMessage& m) {
@@ -449,8 +451,8 @@ TEST_F(Outnumbered, ARestartInTheMiddleOfRenumberingIsVouchedForAgain) {
   EXPECT_EQ(metadata(cluster_, kVictim).incarnation, Incarnation{4});
 }
 
-// Member 1 restarts between the two rounds, so its two replies may have come from different
-// directories.
+// A voter that takes a higher incarnation (disk generation) asks the others in two rounds.  Member
+// 1 restarts between the rounds, so its two replies may have come from different data directories.
 TEST_F(Outnumbered, BothRoundsOfItsRegistrationTakeTheSameBoots) {
   lose_two_lives_and_vote(kVictim);
   cluster_.crash(2);
@@ -567,8 +569,9 @@ TEST(Recovery, AnOldCopyOfADirectoryStartsOver) {
   expect_to_work(cluster, {1, 2, 3});
 }
 
-// Member 5 was down when members 3 and 4 lost their disks.  If one old copy could vouch for the
-// other, it would be enough together with member 5.
+// Members 3 and 4 lose their disks while member 5 is down, recover, and then restart from old
+// copies.  Each needs two members to confirm that it is current.  Member 5 would, so the other old
+// copy must not count.
 TEST(Recovery, AnOldCopyDoesNotVouchForAnother) {
   Cluster cluster({.members = 5});
   const ToyImage three = cluster.member(3).image;
@@ -592,12 +595,13 @@ TEST(Recovery, AnOldCopyDoesNotVouchForAnother) {
   for (const std::uint8_t id : {3, 4})
     EXPECT_EQ(metadata(cluster, id).incarnation, Incarnation{}) << "n" << +id;
   EXPECT_FALSE(cluster.reached(Point::kRenumberedVoting));
-  // The copies start over only if three other members doubt them, and member 5 knows of no later
-  // incarnation.
+  // The old copies recover as if their disks were lost only if three other members know a later
+  // incarnation (disk generation) that voted, and member 5 knows of none.
   EXPECT_FALSE(cluster.reached(Point::kStaleDirectory));
 }
 
-// The copy is still the last directory that voted, so it lacks no promise.
+// Member 3's disk is lost, and an earlier copy of it is put back before the replacement has voted.
+// So the copy lacks no promise, and may keep voting.
 TEST(Recovery, ACopyOfADirectoryThatWasNeverReplacedByAVoterGoesOn) {
   Cluster cluster;
   cluster.crash(3);
@@ -638,8 +642,9 @@ TEST_F(Outnumbered, ACopyFromBeforeItWasRenumberedStartsOver) {
   expect_to_work(cluster_, {1, 2, 3, 4, 5});
 }
 
-// Older releases did not store whether an incarnation has voted, so each one may have.  Three other
-// members know incarnation 1 of member 4 in this way, although it was lost.
+// Older releases did not store whether an incarnation (disk generation) has voted, so each one
+// counts as having voted.  Three members have such a record of incarnation 1 of member 4, although
+// that disk was lost.
 TEST(Recovery, NumbersThatMayHaveVotedAreTakenForVoters) {
   Cluster cluster({.members = 5});
   for (const std::uint8_t id : {1, 2, 3, 5}) {

@@ -30,8 +30,8 @@ class History {
     cluster_.rule = [this](const SentMessage& mail) { return fate(mail); };
   }
 
-  // Performs one decision.  Its low bits select the action, and the other bits a member and an
-  // amount.
+  // Performs the action that the random number `decision` encodes.  Its low bits select the action,
+  // and the other bits a member and an amount.
   void act(std::uint32_t decision) {
     const auto id = static_cast<std::uint8_t>(1 + decision / 16 % members_);
     const std::uint64_t amount = decision / 256 % 64;

@@ -20,12 +20,13 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 1\n";
-// A backup with runs or roles has this magic, so that an older release refuses the file instead of
-// silently skipping them.
+// A backup with runs (consecutive entries packed into one record) or clients' roles has this magic,
+// so that an older release refuses the file instead of silently skipping them.
 constexpr std::string_view kMagic2 = "holdfast backup 2\n";
 constexpr std::size_t kRunBytes = 128 << 10;
 
-// The first entry of a log decides whether the log is a service's.
+// Returns true if a replicated service wrote the entry `bytes`.  A log whose first entry is of that
+// kind counts as the log of a service.
 bool is_service_entry(const std::string& bytes) {
   using Kind = protocol_service::ServiceRecord::Kind;
   return protocol_service::decode_service_record(bytes).kind < Kind::kForeign;
@@ -227,7 +228,8 @@ BackupResult<BackupSurvey> survey_backup(
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
     if (!entry) return tl::unexpected(entry.error());
-    // The id must be valid in a configuration, which allows 1 to 2^63 - 1.
+    // The checksum of the entries is used as a cluster id, so it is brought into the range that a
+    // configuration allows, 1 to 2^63 - 1.
     if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1, is_of_service};
     const auto& [position, bytes, key] = **entry;
     for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})

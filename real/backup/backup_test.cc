@@ -198,7 +198,8 @@ TEST(RestoredRetention, AnAgeLimitNeverEmptiesTheLogAtOnce) {
   const Retention guarded{.age_ms = 1000, .holds = {{"restored", {0}}, {"z", {5}}}};
   EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"z", {5}}}})), guarded);
   EXPECT_EQ(restored_retention(head_with(guarded)), guarded);
-  // If a reader already has the hold "restored", or no more holds fit, the age limit is dropped.
+  // A restore adds the hold "restored", which keeps the age limit from truncating the log.  If a
+  // reader already uses that name, or no more holds fit, the age limit is dropped instead.
   EXPECT_EQ(restored_retention(head_with({.age_ms = 1000, .holds = {{"restored", {5}}}})),
             (Retention{.holds = {{"restored", {5}}}}));
   Retention full;

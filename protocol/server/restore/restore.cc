@@ -13,22 +13,23 @@ constexpr Ballot kRestoredBallot{1};
 constexpr std::size_t kRestoredBatchBytes = 1 << 20;
 constexpr std::size_t kRestoredBatchRecords = 4096;
 
-// A backup with roles or authors needs format 3 even if it names an older one, because the upgrade
-// may have been finished while the backup read the settings.
+// A backup with access data (clients' roles, or who changed a setting) needs format 3 even if it
+// names an older one, because the upgrade may have been finished while the backup read the
+// settings.
 std::uint32_t format_of(const BackupRange& backup) {
   return backup.access == Access() ? backup.format : std::max(backup.format, kFormat3);
 }
 
-// Returns the member list that carries the limits and holds.  It has no addresses, so that all
-// members compute the same list whatever their configurations say.  Its version is that of a log
-// whose upgrade was finished and whose retention was set once.
+// Returns the restored log's first member list, which also stores the retention settings.  It has
+// no addresses, so that all members compute the same list whatever their configurations say.  Its
+// version is that of a log whose upgrade was finished and whose retention was set once.
 MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
   MemberList list = Members(member.membership).describe();
   list.retention = retention_after_restore(backup);
   list.format = format_of(backup);
   list.access = backup.access;
-  // The restore's hold gets an owner, so that no reader can release it and let the age limit empty
-  // the log.
+  // A restore adds a hold, a claim that prevents truncation.  That hold gets an owner, so that no
+  // reader can release it and let the age limit empty the log.
   if (!list.access.roles.empty() && std::ranges::count(list.retention.holds, restored_hold()) != 0)
     list.access.owners.try_emplace(restored_hold().name, "(the restore)");
   if (list.retention == Retention() && list.format == kFormat2) return {};
@@ -41,8 +42,8 @@ MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
 
 Retention retention_after_restore(const BackupRange& backup) {
   Retention retention = backup.retention.value_or(Retention());
-  // No hold may lie beyond the backup's end, because the new cluster gives those positions to other
-  // entries.
+  // No hold (a reader's claim against truncation) may start beyond the backup's end, because the
+  // new cluster gives those positions to other entries.
   for (Retention::Hold& hold : retention.holds)
     hold.from = std::min(hold.from, backup.end.next());
   const Retention::Hold guard = restored_hold();
@@ -96,8 +97,8 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
 StoreResult<void> BackupRestorer::flush() {
   if (batch_.empty()) return {};
   bytes_ = 0;
-  // The first batch confirms format 3, so that the store packs the entries into runs.  The
-  // directory still does not vote until finish().
+  // The first batch sets format 3, so that the store packs consecutive entries into one record.
+  // The member still does not vote until finish().
   if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
     batch_.metadata.emplace().confirmed_format = kFormat3;
   return store_.write(std::exchange(batch_, {}));

@@ -56,8 +56,8 @@ void RpcAppendStreamCall::answered(Batch& batch,
     batch.results[index++] = {position, failed ? last_failed_ : nullptr};
   }
   unanswered_ -= outcomes.size();
-  // The remaining entries are passed on in a later task, because this may run inside a step of the
-  // node.
+  // The remaining entries are passed on in a later task, because this may be called from inside an
+  // event handler of the node.
   if (has_more() && !std::exchange(will_hand_on_, true)) {
     post([this] {
       will_hand_on_ = false;

@@ -46,8 +46,8 @@ void RpcCall::fail(const Failed& failed) {
     const auto* const status = std::get_if<MemberStatus>(&response.body);
     if (status == nullptr) return end({std::get<Failed>(response.body)});
     if (failed.position < status->begin) return end({failed, status->begin});
-    // The coordinator has refused a hold for a truncation that this member has not learned yet, so
-    // the member catches up first.
+    // The coordinator has refused to protect a position from truncation (a hold), because it is
+    // already truncated.  This member has not learned that truncation yet, so it catches up first.
     ask(CatchupRequest{}, [this, failed](const Response& caught_up) {
       const auto* const other = std::get_if<Failed>(&caught_up.body);
       other == nullptr ? fail(failed) : end({*other});

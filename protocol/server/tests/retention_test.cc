@@ -45,8 +45,8 @@ std::uint64_t up_to(std::uint64_t most) {
   return *rc::gen::resize(100, rc::gen::inRange<std::uint64_t>(0, most + 1));
 }
 
-// Draws a log that has entries without stamps, followed by entries with stamps.  Positions without
-// entries can be anywhere.
+// Draws a random log that has entries without timestamps, followed by entries with timestamps.
+// Positions without entries can be anywhere.
 ToyLog pick_log() {
   ToyLog log;
   log.begin = log.end = Position{up_to(3)};
