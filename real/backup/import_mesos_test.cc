@@ -39,7 +39,8 @@ class ImportMesosTest : public ::testing::Test {
     return store;
   }
 
-  // Without holdfast's own fields, a record is the same as one that Mesos writes.
+  // Writes the log that the test imports.  The entry gets no checksum, because a record without the
+  // fields that holdfast adds is the same as one that Mesos writes.
   void make_source(std::uint64_t cluster = 0) const {
     Value value = Value::append(std::make_shared<const std::string>("of Mesos"), {});
     value.checksum.reset();

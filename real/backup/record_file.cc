@@ -154,7 +154,8 @@ tl::unexpected<std::string> RecordFileReader::damaged(const std::string& what) c
   return tl::unexpected(file_ + ": at byte " + std::to_string(at_) + ": " + what);
 }
 
-// The tail's checksum covers every byte before the tail, so the tail itself is not added to `sum_`.
+// Reads one record, and adds its bytes to the checksum `sum_`.  The file's last record, the tail,
+// is not added, because it holds the checksum of the bytes before it.
 BackupResult<void> RecordFileReader::take(backup::Record& record) {
   std::string size_bytes;
   std::uint64_t size = 0;

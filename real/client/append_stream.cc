@@ -13,7 +13,8 @@
 namespace holdfast::real {
 namespace {
 
-// The stream encodes about this many bytes ahead, which is enough to keep a connection busy.
+// The stream encodes about this many bytes of requests before it sends them, which is enough to
+// keep a connection busy.
 constexpr std::size_t kOutBytes = 1 << 20;
 
 }  // namespace
@@ -76,7 +77,8 @@ void AppendStream::progress() {
 
 void AppendStream::connect() {
   const ClientOptions& options = queue_.route().options();
-  // After a search, connecting is left to the next call, so that no call blocks for two deadlines.
+  // search_if_due() may block while it asks the configured seed addresses for the members.  If it
+  // has asked, connecting is left to the next call, so that no call blocks twice.
   if (queue_.search_if_due(Client(options).dialer())) return;
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,

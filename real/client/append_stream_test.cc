@@ -145,7 +145,8 @@ TEST_F(AppendStreamTest, PausesForAnOverloadedMemberGrow) {
     EXPECT_EQ(result.error().kind, ErrorKind::kOverloaded) << "nothing was written";
     EXPECT_EQ(result.error().text, "as told");
   }
-  // The pauses double (up to 5, 10, 20, ... ms), so the stream does not ask every 5 ms.
+  // Only member 1 was asked.  The limit on the pause between attempts doubles (5, 10, 20, ... ms),
+  // so the stream asks less often than every 5 ms.
   EXPECT_THAT(asked(), ::testing::Each(1));
   EXPECT_GE(asked().size(), 6u);
   EXPECT_LE(asked().size(), 3u * 10);
@@ -194,7 +195,8 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOver) {
   EXPECT_THAT(asked(), ElementsAre(1, 1, 1, 2, 2, 2));
 }
 
-// The member's unanswered requests have expired, but they still count towards its silence.
+// Each append times out (40 ms) before the limit on a member's silence (60 ms) is reached.  The
+// silence is still added up across the appends, so the stream turns to another member.
 TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
   answer(1, is_silent());
   options_.silence = Duration::milliseconds(60);
@@ -207,7 +209,8 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
   EXPECT_TRUE(results_.back().has_value());
 }
 
-// The stream reads the answers that have arrived before it checks for silence.
+// The stream reads the answers that have arrived before it decides that its member is not
+// answering.
 TEST_F(AppendStreamTest, AProgramThatWasBusyDoesNotTakeItsMemberForSilent) {
   options_.silence = kSilence;
   AppendStream stream(options_, kPatience);

@@ -131,7 +131,8 @@ ClientSocket::Error ClientSocket::connect(const Address& to, Instant deadline) {
   Error last = found.error;
   auto left = static_cast<std::int64_t>(found.all.size());
   for (const SocketAddress& address : found.all) {
-    // An address that does not respond must leave time for the others.
+    // Each remaining address gets an equal share of the remaining time, so that one that does not
+    // respond leaves time for the others.
     const Instant now = monotonic_now();
     last = connect(address, now + (deadline - now) / left--);
     if (last.empty()) break;
@@ -242,8 +243,8 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
                                                                        Instant deadline,
                                                                        const TlsPtr& tls) {
   const auto fail = [&to](ErrorKind kind, const std::string& why) {
-    // The port for members rejects a client's certificate before it can answer "wrong port", so the
-    // error suggests that cause.
+    // A client that calls the port for members by mistake has its certificate rejected before the
+    // member can answer "wrong port", so the error suggests that cause.
     const char* const advice = why.find("unknown ca") != std::string::npos
                                    ? "; check that this is a client_address, and that "
                                      "tls.client_authority there signed this certificate"

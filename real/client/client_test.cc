@@ -310,7 +310,8 @@ TEST_F(ClientTest, the_list_of_members_is_that_of_the_coordinator) {
     return list ? list->version : 0;
   };
   EXPECT_EQ(version(), 5u);
-  // The coordinator may know an older list than the member that names it.  The newer list wins.
+  // Member 1 has version 4 of the member list, and reports that the coordinator is member
+  // 2, which now has only version 3.  The client returns the newer list.
   answer(2, knows(3));
   EXPECT_EQ(version(), 4u);
   answer(2, is_silent());

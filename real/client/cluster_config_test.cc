@@ -95,7 +95,8 @@ TEST_F(ClientConfig, FilesHaveLimits) {
   std::string key = "a";
   for (int i = 0; i < 300'000; ++i)
     key += ".a";
-  // No form of quoting in the first line may hide the long key from the check.
+  // The parser rejects `key` for its many dots, but skips dots in strings and comments.  No form of
+  // quoting in the first line may make it skip the key in the second line.
   for (const char* first :
        {"", "# \"", R"(x = "\"")", R"(x = '\')", R"(x = """a"""")", "x = '''\"''''", "x = \"\""}) {
     for (const std::string& second : {key + " = 1", "[" + key + "]", "y = {" + key + " = 1}"}) {

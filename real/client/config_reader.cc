@@ -176,7 +176,8 @@ void ConfigReader::read_seeds(const toml::table& cluster) {
     const auto client_address = read_address(*seed, "client_address", Need::kRequired);
     if (address && client_address) cluster_.seeds.push_back({*address, *client_address});
   }
-  // A seed may have the address of a member, so seeds do not count in the check for duplicates.
+  // A seed (an address at which the members can be found) may equal a member's address, so seeds
+  // are removed from the addresses that are checked for duplicates.
   addresses_.clear();
   enter("cluster");
 }

@@ -223,8 +223,8 @@ class Loader : public ConfigReader {
     if (!id) return;
     const NodeId self{static_cast<std::uint8_t>(*id)};
     const auto& members = cluster().members;
-    // `members` lacks any [[members]] table that has a mistake.  That mistake is reported instead
-    // of a missing id.
+    // `members` lacks any [[members]] table that has a mistake.  In that case only the mistake is
+    // reported, and not also that no table has this member's id.
     const auto* const tables = root().get_as<toml::array>("members");
     const bool all_are_read = tables != nullptr && tables->size() == members.size();
     if (all_are_read && std::none_of(members.begin(), members.end(), [self](const auto& other) {
@@ -253,7 +253,8 @@ class Loader : public ConfigReader {
     // [[members]] may spell the machine's address differently, so its client_address is tried too.
     if (!is_listed)
       own = std::ranges::find(members, written("client_address"), &Config::Member::client_address);
-    // A member that moves may keep its HTTP or gRPC address, which then identifies its table.
+    // A member whose other addresses have changed may have kept its HTTP or gRPC address, which
+    // then identifies its [[members]] table.
     for (const auto& [key, field] : {std::pair("http_address", &Config::Member::http_address),
                                      std::pair("grpc_address", &Config::Member::grpc_address)})
       if (own == members.end() && written(key))
@@ -375,8 +376,9 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
-    // A file that tunes the fetch settings but not `catch_up_bytes` may be older than that key, and
-    // must keep the pace of catch-up that it has set.
+    // A file that changes these fetch settings but does not set `catch_up_bytes` may be older than
+    // that key.  The key is then set to 0, so that the fetch settings still decide how fast a
+    // member catches up.
     const auto pace = [](const NodeOptions& o) {
       return std::tuple(
           o.fetch_pause, o.fetch_positions_max, o.fetch_bytes_max, o.fetches_in_flight);
@@ -449,12 +451,14 @@ class Loader : public ConfigReader {
       node.http_address = text_of(config_.self->reached.http_address);
       node.grpc_address = text_of(config_.self->reached.grpc_address);
       config_.give_id(config_.self->id);
-      // A machine that is not a founder is a newcomer.  It stays one even if it is later given the
-      // id of a founder that has left.
+      // A machine that is not a founder (one of the log's initial members) is a newcomer, which
+      // must join.  It stays a newcomer even if it is later given the id of a founder that has
+      // left.
       node.newcomer = !node.membership.founders().contains(config_.self->id);
     }
-    // A seed with this machine's address is left out, because a machine that finds itself among its
-    // contacts takes its id from the file.
+    // The contacts are the addresses at which this machine looks for the members.  Its own address
+    // is left out, because a machine that is among its contacts assumes that the configuration
+    // fixes its id, and never asks for another.
     for (const ClusterConfig::Seed& seed : config_.seeds)
       if (seed.address.text() != node.address) node.contacts.push_back(seed.address.text());
     for (const NodeId id : node.preference) {
@@ -560,8 +564,9 @@ tl::expected<ClientOptions, std::string> Config::client_options() const {
   if (!options || !self || self->reached.client_address.port == 0) return options;
   const Address& own = self->reached.client_address;
   if (std::ranges::count(members, own, &Member::client_address) != 0) return options;
-  // A machine that has joined knows a newer member list than its file, so clients ask it first.  A
-  // listener may be behind, so they ask it last.
+  // This machine is not in [[members]].  If it has joined under a new id, it knows a newer member
+  // list than the file, so clients ask it first.  Otherwise it may be a non-voting copy that lags
+  // behind, so they ask it last.
   const NodeId id = std::ranges::count(members, self->id, &Member::id) == 0 ? self->id : NodeId{};
   auto& known = options->members;
   known.insert(id == NodeId{} ? known.end() : known.begin(), {id, own});

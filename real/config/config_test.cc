@@ -78,7 +78,8 @@ reserve = "3MiB"
   EXPECT_EQ(config->node.membership.digest(), Membership({NodeId{1}, NodeId{2}}).digest());
   EXPECT_EQ(config->node.elections, Elections::kByElector);
   EXPECT_EQ(config->node.window, 8u);
-  // Every member uses the maximum, so that none remembers keys for fewer positions than another.
+  // Every member remembers the idempotency keys of appends for the maximum number of positions, so
+  // that none forgets a key sooner than another.
   EXPECT_EQ(config->member_options().key_positions, 65'536u);
   EXPECT_EQ(config->node.entry_bytes_max, 64u << 10);
   EXPECT_EQ(config->node.resend_min, Duration::milliseconds(20));
@@ -295,7 +296,8 @@ TEST(Config, a_machine_that_may_join_has_addresses_and_no_id) {
   EXPECT_EQ(config->self->reached.client_address.text(), "127.0.0.1:7109");
   EXPECT_TRUE(config->node.newcomer);
   EXPECT_THAT(config->node.contacts, ::testing::ElementsAre("127.0.0.1:7001", "127.0.0.1:7002"));
-  // The machine stays a newcomer even if it gets the id of a founder that has left.
+  // A machine that joined later (a newcomer) does not count as an initial member, even if it gets
+  // the id of one that has left.
   config->give_id({2});
   EXPECT_TRUE(config->node.newcomer);
   EXPECT_EQ(config->node.self, NodeId{2});

@@ -31,8 +31,9 @@ void raise_descriptor_limit() {
   maybe(::setrlimit(RLIMIT_NOFILE, &limit) == 0);
 }
 
-// The shares leave room for LevelDB, which keeps at most a fifth of the descriptors for tables and
-// about ten for other files, and for the few connections to each other member.
+// Divides the process's file descriptors among the ports.  The limits leave room for LevelDB, which
+// keeps at most a fifth of the descriptors for tables and about ten for other files, and for the
+// few connections to each other member.
 ConnectionLimits connection_limits_for(std::uint64_t descriptors) {
   const auto share = [descriptors](std::uint64_t part, std::uint64_t most) {
     return static_cast<std::size_t>(std::clamp(descriptors / part, kMin, most));

@@ -14,7 +14,8 @@ tl::expected<std::string, std::string> member_configuration_at(const std::string
   std::error_code ignored;
   if (!fs::is_directory(place, ignored)) return place;
   std::vector<std::string> files = configurations_in(place);
-  // An unreadable file stays a candidate, because it may be the one that the operator meant.
+  // Files that are only for clients are dropped.  A file that cannot be loaded is kept, because it
+  // may be the member's file that the operator meant.
   std::erase_if(files, [](const std::string& file) {
     const auto config = load_config(file);
     return config && !config->self;

@@ -12,8 +12,9 @@ namespace holdfast::real {
 namespace {
 
 constexpr Duration kLookPeriod = Duration::seconds(1);
-// Enough for a hand-over, and for clients whose clocks are ahead.  A longer time would keep the
-// coordinator from handing over to a member whose certificate lasts only a little longer.
+// A member avoids being the coordinator from this long before its certificate expires.  That is
+// enough to hand the role over, and allows for clients whose clocks are ahead.  A longer time would
+// also rule out successors whose certificates last only a little longer.
 constexpr std::int64_t kEndingSeconds = 60;
 
 }  // namespace
@@ -104,8 +105,8 @@ void CertificateKeeper::look_at_end() {
 }
 
 void CertificateKeeper::look_at_files() {
-  // The files must be unchanged for one period, because a renewal may have written only some of
-  // them.
+  // The certificate files are read only if they are unchanged since the previous poll, because a
+  // renewal in progress may have written only some of them.
   const Stamp now = stamp();
   if (std::exchange(seen_, now) != now || now == supplied_) return;
   const CertificatesPtr in_use = security_.clients->certificates();
@@ -130,7 +131,7 @@ CertificateKeeper::Stamp CertificateKeeper::stamp() const {
                                   source.client_authority}) {
     struct stat found {};
 
-    // A missing file leaves `found` zeroed, which is a valid stamp too.
+    // A missing file leaves `found` zeroed, so its removal or return counts as a change too.
     ::stat(file.c_str(), &found);
     all.insert(all.end(),
                {static_cast<std::int64_t>(found.st_ino),

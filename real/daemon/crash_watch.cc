@@ -15,10 +15,12 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::array kFatalSignals{SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
-// The loop polls, because the crash may have happened inside malloc, which a post would call.
+// The event loop polls at this interval for a crash of the watched thread.  The signal handler
+// cannot post to the loop, because that calls malloc, inside which the crash may have happened.
 constexpr Duration kCrashPoll = Duration::milliseconds(100);
 constexpr Duration kTimeForReplies = Duration::milliseconds(300);
-// The crashed thread waits no longer than this, because the loop may need a lock that it holds.
+// The crashed thread waits in its signal handler while the event loop sends its last replies.  The
+// wait is limited, because the loop may need a lock that the crashed thread holds.
 constexpr int kCrashWaitMaxMs = 5000;
 
 // A signal handler can reach only statics.

@@ -141,7 +141,8 @@ class Daemon final : public MemberPorts {
       journal_.say(Level::kError, "cannot_listen", {{"why", opened.error()}});
       return tl::unexpected(ExitCode::kAddress);
     }
-    // The disk is checked before the store opens, which may need the space that the ballast takes.
+    // If the disk is nearly full, this call deletes the ballast, a file that reserves space.  It
+    // comes before the store opens, because opening may need that space.
     server_.watch_disk();
     return {};
   }
@@ -358,8 +359,8 @@ class Daemon final : public MemberPorts {
     return client_port_.waiting() + (endpoint_ == nullptr ? 0 : endpoint_->waiting());
   }
 
-  // Returns true if certificates can identify clients, which the roles in the log need.
-  // Certificates that were refused are tried again at SIGHUP.
+  // Returns true if certificates can identify clients, which is needed to enforce the access roles
+  // that are stored in the log.  Certificates that were refused are tried again at SIGHUP.
   bool identifies_clients() {
     if (!config_.tls || config_.tls->mode != TlsMode::kRequire) return false;
     return certificates_.turn_roles_on();
@@ -373,8 +374,9 @@ class Daemon final : public MemberPorts {
     certificates_.keep("the configuration was refused");
   }
 
-  // Roles are safe only with certificates that were checked for them, so both change or neither
-  // does.  New roles also apply to open connections.  The [tls] table stays as it was at the start.
+  // Reads the configuration again.  The clients' access roles are safe only with certificates that
+  // were checked to tell clients from members, so both change or neither does.  New roles also
+  // apply to open connections.  The [tls] table stays as it was at the start.
   void reload() {
     const auto config = load_config(config_.file);
     if (!config) {

@@ -19,12 +19,15 @@ using nlohmann::ordered_json;
 
 constexpr std::string_view kPaths = "/, /metrics, /healthz, /readyz, /status.json, /cluster.json";
 
-// A page waits for a new survey if the last one is older than this.
+// A survey is one round of asking all members for their status.  A page waits for a new survey if
+// the last one is older than this.
 constexpr Duration kFresh = Duration::seconds(2);
-// Pages wait this long for a survey.  Programs poll /status.json, and expect a quick answer.
+// Pages wait this long for the other members to report their status.  The time for /status.json is
+// short, because programs poll it, and expect a quick answer.
 constexpr Duration kStatusPatience = Duration::milliseconds(250);
 constexpr Duration kClusterPatience = Duration::seconds(4);
-// A survey older than this is ignored, because the member's own status is then more accurate.
+// The other members' status reports are ignored once they are older than this, because this
+// member's own status is then more accurate.
 constexpr Duration kStale = Duration::seconds(5);
 
 std::int64_t ms_of(Duration time) {
@@ -53,7 +56,8 @@ ordered_json change_json(const ListOfMembers& list) {
   return {{"goal", std::move(goal)}, {"waits_for", list.waits_for}};
 }
 
-// Returns null if this machine votes, or is recovering its vote.
+// Describes the machine from which this non-voting machine copies the log.  Returns null if this
+// machine votes, or is a member that is recovering in order to vote again.
 ordered_json learns_json(const Branch& branch) {
   if (branch.votes || (!branch.upstream && branch.waits_for.empty())) return nullptr;
   return {{"upstream", branch.upstream ? ordered_json(*branch.upstream) : ordered_json(nullptr)},
@@ -124,7 +128,7 @@ HttpAnswer HttpPages::answer(std::string_view path) const {
   if (path == "/healthz") return {.body = "ok\n"};
   if (path == "/readyz") {
     HttpAnswer plain = ready();
-    // A plain probe does not make this member ask the others.  Only ?verbose does.
+    // Only /readyz?verbose makes this member ask the other members for their status.
     plain.instead = [this](std::string_view query, Duration waited) -> std::optional<HttpAnswer> {
       if (!is_verbose(query)) return ready();
       return when_asked(&HttpPages::ready_in_words, kClusterPatience, waited);
@@ -146,7 +150,8 @@ HttpPages::Asked HttpPages::ask_others() const {
   return asked;
 }
 
-// Returns nullopt while it is worth waiting for a newer survey.
+// Renders `page` with the status that the other members have reported.  Returns nullopt if there is
+// no recent report yet, and the request has waited less than `patience`.
 std::optional<HttpAnswer> HttpPages::when_asked(Page page,
                                                 Duration patience,
                                                 Duration waited) const {

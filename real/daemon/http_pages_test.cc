@@ -103,7 +103,7 @@ TEST_F(HttpPagesTest, those_that_learn_from_it_are_listed) {
   EXPECT_TRUE(json["listeners"][1]["http_address"].is_null());
 }
 
-// These tests use the same member, but with pages that can ask the other members.
+// This fixture adds HTTP pages that also show the other members' status, which each test supplies.
 class AskingPagesTest : public HttpPagesTest {
  protected:
   // Asks for a page as HttpPort does.  Returns nullopt if the port would keep waiting.

@@ -354,8 +354,8 @@ struct Metrics::Impl {
 
   void count_events(const std::vector<std::uint64_t>& left_out) {
     for (std::size_t kind = 0; kind < event_counts.size(); ++kind) {
-      // The series of logged events exist from the start.  The others appear with their first
-      // event.
+      // The kinds of events that are logged for operators have a Prometheus series from the start.
+      // Any other kind gets its series when it first occurs.
       if (event_counts[kind] == 0 && !is_for_operators(static_cast<EventKind>(kind))) continue;
       const std::string name(event_name(static_cast<EventKind>(kind)));
       Counter& counter = events.Add({{"event", name}});

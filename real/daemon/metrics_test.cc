@@ -103,7 +103,8 @@ TEST(Metrics, TheLagIsWhatIsHeardOfAndNotLearned) {
   EXPECT_EQ(lag(now), 3);
   now.status.learned = Position{20};
   EXPECT_EQ(lag(now), 0);
-  // A truncation has moved the begin past the member's last position.
+  // A truncation has removed every position that this member had learned, and the log now begins
+  // after them.
   now.status.learned.reset();
   now.status.begin = Position{21};
   EXPECT_EQ(lag(now), 0);

@@ -119,7 +119,8 @@ std::string why_cannot_listen(const Config::Member& running, const Config::Membe
   return "";
 }
 
-// A check by another user would create a lock file that the member's user cannot open.
+// Returns true if `path` belongs to another user than this process's.  Checking such a data
+// directory would create a lock file that the member's user cannot open.
 bool is_of_another_user(const std::string& path) {
   struct stat found {};
 
@@ -139,7 +140,8 @@ Said look_at_directory(const Config& config) {
   }
   if (auto closed = look_at_store(path + "/log")) return tl::unexpected(std::move(*closed));
   const auto taken = DataDirectory::take(config);
-  // Noted damage is only a warning, because the check at the member's start may pass.
+  // Damage that an earlier run recorded in the directory is only a warning here, because the member
+  // checks its store again when it starts, and that check may pass.
   if (const auto noted = taken ? damage_noted_in(path) : std::nullopt) {
     return path + " belongs to this member; warning: the member has found damage, and starts " +
            "only if `holdfast check` passes: " + *noted;

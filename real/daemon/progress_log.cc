@@ -7,9 +7,10 @@ namespace {
 
 constexpr Duration kFirstLine = Duration::seconds(2);
 constexpr Duration kNextLine = Duration::seconds(5);
-// While there is no progress, the line is repeated only at this interval.
+// While a catch-up makes no progress, its log line is repeated only at this interval.
 constexpr Duration kSameLine = Duration::seconds(60);
-// After this time without a fetch, the next fetch counts as a new catch-up.
+// After this time without fetching entries from other members, the next fetch counts as the start
+// of a new catch-up.
 constexpr Duration kLull = Duration::seconds(3);
 constexpr Duration kAskAgain = Duration::seconds(60);
 
@@ -51,8 +52,8 @@ void ProgressLog::end(const Moment& moment) {
   }
   said_.reset();
   since_.reset();
-  // A listener does not ask again, because under load it never stops fetching, and there may be
-  // hundreds of listeners.
+  // Once it has caught up, a listener (a non-voting machine) never again asks the members where the
+  // log ends, because under load it never stops fetching, and there may be hundreds of listeners.
   asks_again_ = moment.listens ? Instant::never() : moment.now + kAskAgain;
 }
 

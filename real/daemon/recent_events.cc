@@ -25,8 +25,8 @@ void RecentEvents::note(Moment now) {
   const MemberStatus& status = now_->status;
   if (!before) {
     add(member_name(status.member) + " started, with version " + status.version);
-    // The first snapshot is compared with a default status, so that it reports only the coordinator
-    // and any problems.
+    // There is no earlier status to compare with, so a default one is used.  The first events then
+    // report only the coordinator and any problems.
     before = now_;
     before->status = {.status = status.status};
   }

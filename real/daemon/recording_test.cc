@@ -32,7 +32,8 @@ using ::testing::HasSubstr;
 // A change to a recording, and the text with which the replay must report it.
 struct Tampering {
   const char* name;
-  // The function returns false if it does not apply to this step.
+  // This function alters the recorded input or output of one step of the member.  It returns false
+  // if the change does not apply to that step.
   std::function<bool(recording::Given&, recording::Came&)> change;
   const char* said;
 };
@@ -153,7 +154,8 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
       member.loop().defer([&] { over = true; });
       member.run_until([&] { return over; });
     };
-    // The attempt is repeated if another process delays it so much that the batch's wait runs out.
+    // The three small appends must arrive before the member stops waiting for more appends to
+    // batch.  The attempt is repeated if the machine is too busy for that.
     for (bool in_time = false; !in_time;) {
       // Large appends stay in flight for more than a few turns of the loop.
       append_in_one_turn(32, 1 << 18);

@@ -110,7 +110,8 @@ void ServiceRunner::run_jobs() {
   }
 }
 
-// All finished jobs share one step, because each step wakes every fiber that waits for a job.
+// Runs the callbacks of all finished jobs in one step (event handler) of the member, because each
+// step wakes every fiber that waits for a job.
 void ServiceRunner::complete() {
   std::size_t count = 0;
   {

@@ -13,11 +13,12 @@ namespace {
 constexpr Duration kPatience = Duration::seconds(1);
 // The other members are asked at most once in this time, however many pages are requested.
 constexpr std::chrono::milliseconds kPause(500);
-// The pause between surveys grows by this much for each listener.
+// The pause between two rounds of status requests grows by this much for each listener (a machine
+// that copies the log but does not vote).
 constexpr std::chrono::milliseconds kPausePerListener(10);
-// The connections are closed after this time without a call of look().
+// The connections to the other members are closed after this time without a call of look().
 constexpr std::chrono::seconds kIdle(10);
-// An older survey is discarded, because it says nothing about the present.
+// Status reports of the members that are older than this are discarded as out of date.
 constexpr Duration kAgeMax = Duration::seconds(15);
 
 // The client gives up on a silent member after half of kPatience, which leaves time to ask another

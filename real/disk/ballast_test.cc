@@ -40,7 +40,8 @@ TEST_F(BallastTest, IsThereWhileThereIsSpaceAndGivesItBackWhenThereIsNone) {
   ballast.balance(Ballast::kRemovedBelow - 1);
   EXPECT_EQ(taken(), -1);
   EXPECT_EQ(journal_.count("ballast_removed"), 1u);
-  // The space that the ballast has freed is not a reason to create it again.
+  // Deleting the ballast file has freed kBytes.  That space alone must not cause the file to be
+  // created again.
   EXPECT_EQ(ballast.balance(Ballast::kRemovedBelow + Ballast::kBytes), Ballast::kRemovedBelow)
       << "nor is it for appends";
   EXPECT_EQ(taken(), -1);

@@ -46,8 +46,8 @@ class MachineFile : public OpenFile {
   MachineFile& operator=(const MachineFile&) = delete;
 
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const final {
-    // The whole table is dropped, because the kernel keeps cached pages that a range covers only in
-    // part.
+    // To bypass the page cache, the whole file is evicted from it, and not only the range to read,
+    // because the kernel keeps cached pages that a range covers only in part.
     if (bypasses_cache && std::exchange(dropped_file, this) != this)
       (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
     *got = 0;
@@ -106,8 +106,8 @@ class MachineFile : public OpenFile {
   std::uint64_t written_ = 0;
 };
 
-// A file that is written to the disk in the gaps between the syncs of other files, if there are
-// gaps.
+// A LevelDB table file that is written to the disk in the pauses between syncs of the write-ahead
+// log, if there are such pauses.
 class PatientFile final : public MachineFile {
  public:
   PatientFile(const std::string& path, int descriptor, SyncGaps& gaps)
@@ -123,8 +123,9 @@ class PatientFile final : public MachineFile {
   PatientFile& operator=(const PatientFile&) = delete;
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
-    // At this pace the table is complete when the write-ahead log holds half of the next table's
-    // data.
+    // Before it writes up to offset `to`, this table file waits until the write-ahead log has
+    // synced half as many new bytes.  So the table is complete when that log holds half of the data
+    // for the next table.
     const bool gap = how == WriteBack::kBegin && gaps_.wait(synced_before_ + to / 2);
     const int error = MachineFile::write_back(from, to, gap ? WriteBack::kFinish : how);
     return error == 0 && gap ? flush_disk_cache() : error;
@@ -147,8 +148,8 @@ class PatientFile final : public MachineFile {
   const int unchanged_;
 };
 
-// This is LevelDB's own lock, so it also excludes databases that this process opened without the
-// Files port.
+// A lock on a database directory.  It uses LevelDB's own locking, so it also excludes databases
+// that this process opened through LevelDB directly, and not through the Files interface.
 class Lock final : public HeldLock {
  public:
   explicit Lock(leveldb::FileLock* lock) : lock_(lock) {}

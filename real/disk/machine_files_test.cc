@@ -111,7 +111,8 @@ void write_until_full(const std::string& log) {
   constexpr rlim_t kLimit = 400 << 10;
   const rlimit limit{.rlim_cur = kLimit, .rlim_max = kLimit};
   if (::setrlimit(RLIMIT_FSIZE, &limit) != 0) std::exit(3);
-  // The limit has room for the zeros that the store preallocates first, but not for the next ones.
+  // The store extends its write-ahead log with zeros in advance.  The first extension fits within
+  // the file size limit, and the second does not, but entries must still fill the remaining room.
   std::uint64_t next = 0;
   while (store->write(entries(next, 1, 4000)))
     ++next;

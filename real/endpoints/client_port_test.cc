@@ -208,7 +208,8 @@ TEST_F(ClientPortTest, SilentStrangersGiveWayToClients) {
         silent.begin(), silent.end(), [](const auto& caller) { return !caller->ended.empty(); });
   };
   ASSERT_TRUE(run([&] { return ended() == 7; }));
-  // Each client sends its hello, which frees its place for the next one.  Admitted clients stay.
+  // Only three connections may be waiting to send their first message, the hello.  A client that
+  // has sent it no longer counts against that limit, so all four clients get in and stay.
   std::vector<std::unique_ptr<Caller>> clients;
   for (std::uint64_t i = 1; i <= 4; ++i) {
     clients.push_back(call({encode(hello()), status_request(i)}));

@@ -57,8 +57,8 @@ tl::unexpected<StoreError> fail(int code, const std::string& what, const char* n
 
 // This file exists while a restore or an import fills the directory.
 constexpr const char* kFilling = "filling";
-// This file exists once the log stores its members.  It cannot be a line of `identity`, because
-// release 0.2.0 compares that whole file, whereas it ignores this one.
+// This file exists once the log contains a member list.  That fact cannot be a line of the file
+// `identity`, because release 0.2.0 compares that whole file, whereas it ignores this one.
 constexpr const char* kListed = "listed";
 
 // Returns true for the names that a data directory may contain: a member's own files, the file
@@ -125,7 +125,8 @@ std::string founders_line(const Membership& founders) {
   return text.append("\n");
 }
 
-// Returns the founders in `identity`, or nullopt if their line is missing or damaged.
+// Returns the founders (the log's initial members) that the text of the file `identity` lists, or
+// nullopt if their line is missing or damaged.
 std::optional<Membership> founders_of(const std::string& identity) {
   const std::string key = "\nmembers ";
   const std::size_t at = identity.find(key);
@@ -139,7 +140,7 @@ std::optional<Membership> founders_of(const std::string& identity) {
   return ids.empty() ? std::nullopt : std::optional(Membership(std::move(ids)));
 }
 
-// Returns the lines of `identity` between the version and the founders.
+// Returns the lines of the file `identity` that say which cluster, log and member own a directory.
 std::string owner_lines(std::uint64_t cluster, std::uint64_t log, NodeId member) {
   return "cluster " + std::to_string(cluster) + "\nlog " + std::to_string(log) + "\nmember " +
          std::to_string(int{member.value});
@@ -150,7 +151,8 @@ std::string identity_of(const Config& config) {
          founders_line(config.node.membership);
 }
 
-// Cuts off the line with the founders, because a machine that joins may not know them.
+// Cuts off the line that lists the log's initial members, because a machine that joins later may
+// not know them.
 std::string without_founders(const std::string& identity) {
   return identity.substr(0, identity.find("\nmembers"));
 }
@@ -180,7 +182,7 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::nullopt;
   if (fd < 0) return failed(errno);
-  // The cached pages are dropped, because a scrub must read from the device.
+  // The cached pages are dropped, because the background check for damage must read the device.
   (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   auto content = read_to_end(fd, kIdentityBytesMax);
   ::close(fd);
@@ -244,7 +246,8 @@ KnownIdentities& known_identities() {
   return *known;
 }
 
-// `identity` has no checksum, so the note of the damage records the correct lines.
+// The file `identity` has no checksum, so the stored report of its damage quotes the correct lines
+// after this text.  A later start can then tell whether the file was repaired.
 constexpr std::string_view kIdentityChanged = "/identity: has changed; its lines were ";
 
 std::string quoted_lines(std::string lines) {
@@ -252,7 +255,8 @@ std::string quoted_lines(std::string lines) {
   return '"' + lines + '"';
 }
 
-// Fails if a scrub has found `identity` changed, and the file has not been repaired since.
+// Fails if the background check for damage has found the file `identity` changed, and the file has
+// not been repaired since.
 StoreResult<void> check_noted_identity(const std::string& path, const std::string& found) {
   const std::string noted = damage_noted_in(path).value_or("");
   if (noted.find(kIdentityChanged) == std::string::npos ||
@@ -262,7 +266,8 @@ StoreResult<void> check_noted_identity(const std::string& path, const std::strin
   return fail(StoreError::Kind::kCorrupt, "the member has found damage earlier: " + noted);
 }
 
-// Remembers the contents of `identity` for later scrubs.  Requires: the directory is locked.
+// Remembers the contents of the file `identity`, with which the background check for damage later
+// compares it.  Requires: the directory is locked.
 StoreResult<void> learn_identity(const std::string& path) {
   KnownIdentities& known = known_identities();
   const std::lock_guard lock(known.mutex);
@@ -318,8 +323,9 @@ bool has_format_3(const WriteBatch& batch) {
          });
 }
 
-// The store of a data directory.  It raises the version in `identity` before the first batch of
-// format 3, adds that file to each round of the scrub, and syncs `log/SYNCED` once a second.
+// The store of a data directory.  It raises the version in the file `identity` before the first
+// write in storage format 3, includes that file in the background check for damage (the scrub), and
+// syncs `log/SYNCED` once a second.
 class DirectoryStore final : public ReplicaStore {
  public:
   DirectoryStore(std::shared_ptr<ReplicaStore> store, std::string path, std::string identity)
@@ -444,7 +450,8 @@ StoreResult<void> verify_identity(const std::string& path,
   if (version == 0 || !founders || found != first_line + owner + founders_line(*founders))
     return damaged("is damaged");
   if (!metadata || metadata->cluster == 0) return {};
-  // A machine that is about to join writes its id into `identity` first.
+  // A machine that is about to join writes its id into the file `identity` before its store has
+  // that id, so the id of an empty store is not compared.
   const NodeId stored = metadata->status == Status::kEmpty ? member : metadata->member;
   if (owner == owner_lines(metadata->cluster, metadata->log, stored)) return {};
   return damaged("does not name the owner of the log, member " + std::to_string(int{stored.value}) +
@@ -464,8 +471,8 @@ StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
   return write_identity();
 }
 
-// The file is not synced, because this function runs on the event loop, and every start calls it
-// again.
+// Creates the marker file which says that the log contains a member list.  The file is not synced,
+// because this function runs on the event loop, and every start calls it again.
 void DataDirectory::note_list() const {
   const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
   if (fd >= 0) ::close(fd);
@@ -520,12 +527,13 @@ std::optional<NodeId> given_id(const Config& config) {
   return id == NodeId{} ? std::nullopt : std::optional(id);
 }
 
-// No edit of the configuration can change a quorum.  A member counts votes by the list in its log
-// if there is one, and otherwise by `node.membership`.  For a founder, that always equals the
+// Takes the member's id and the founders (the log's initial members) from the file `identity`.  No
+// edit of the configuration can change a quorum.  A member counts votes by the member list in its
+// log if there is one, and otherwise by `node.membership`.  For a founder, that always equals the
 // founders in `identity`: either it is taken from there, or take() refuses the difference.  The
-// store also compares its own digest.  Any other machine is a newcomer, which has no vote until the
-// log gives it a list.  So the file `listed` decides only whether a difference is reported, and it
-// may be written early, late or never.
+// store also compares its own digest of the founders.  Any other machine has no vote until the log
+// gives it a list.  So the marker file `listed`, which says that the log has a list, decides only
+// whether a difference is reported, and it may be written early, late or never.
 Config with_given_id(Config config) {
   if (!config.self) return config;
   const std::string path = config.self->data_directory;
@@ -550,8 +558,9 @@ Config with_given_id(Config config) {
 }
 
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
-  // The fractional parts of multiples of the golden ratio (40503/65536) are evenly spread for any
-  // number of members.
+  // Each member gets a different size, up to 50 % above `write_buffer_bytes`, so that the members
+  // do not all flush their memtables at once.  The fractional parts of multiples of the golden
+  // ratio (40503/65536) are evenly spread for any number of members.
   const std::uint64_t fraction = member.value * 40503u % 65536;
   return write_buffer_bytes + write_buffer_bytes * fraction / (2 * 65536);
 }

@@ -176,7 +176,8 @@ TEST(MemtableBytes, KeepApartInClustersOfAnySize) {
     EXPECT_GE(*sizes.begin(), kBytes);
     EXPECT_LE(*sizes.rbegin(), kBytes * 3 / 2);
     ASSERT_EQ(sizes.size(), static_cast<std::size_t>(members)) << "two have the same";
-    // The sizes are at least a third as far apart as an even spread would put them.
+    // Evenly spread memtable sizes would be kBytes / 2 / members apart.  Neighbouring sizes must be
+    // at least a third of that apart.
     for (auto size = sizes.begin(); std::next(size) != sizes.end(); ++size)
       EXPECT_GE(*std::next(size) - *size, kBytes / 6 / members) << members << " members";
   }

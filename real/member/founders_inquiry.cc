@@ -46,18 +46,21 @@ void FoundersInquiry::ask() {
     const bool is_seed = i >= config.members.size();
     const Address& address =
         is_seed ? config.seeds[i - config.members.size()].address : config.members[i].address;
-    // A member that accepts our connection has the same founders, so it need not be asked.
+    // A member accepts our connection only if it agrees with us on the founders (the log's initial
+    // members), so a connected member need not be asked for them.
     const auto link = is_seed ? links.end() : links.find(config.members[i].id);
     const bool is_up = link != links.end() && link->second.up;
     is_answered_ |= is_up;
     if (is_up || address == config.self->reached.address) continue;
-    // A seed is called again regularly, because another machine behind its name may know more.
+    // The connection to a seed (a DNS name for the members) is reopened regularly, because the name
+    // may then lead to another machine, which may know the log's initial members.
     if (is_seed && rounds_ % kRoundsPerSeedCall == 0) port_.hang_up(std::exchange(lines_[i], {}));
     if (lines_[i] == ConnectionId{}) {
       lines_[i] = ConnectionId{2 * calls_++ + 1};
       port_.call(lines_[i], address.text());
     }
-    // The question names no founders, so that any machine accepts it and none adopts our guess.
+    // The request leaves out this machine's guess of the log's initial members, so that any machine
+    // accepts the request, and none adopts the guess.
     const LineMessage question{
         .cluster = config.cluster, .log = config.log, .chosen = {}, .body = StandingRequest{}};
     port_.send(lines_[i], codec_.encode(question));
@@ -76,11 +79,13 @@ void FoundersInquiry::on_answer(const Frame& frame) {
   const auto answer = codec_.decode_line(*frame);
   const auto* const standing = answer ? std::get_if<StandingReply>(&answer->body) : nullptr;
   if (standing == nullptr || is_settled_) return;
-  // A seed may lead to this machine itself, so with seeds an empty machine's answer does not count.
+  // A seed (a DNS name for the members) may resolve to this machine itself.  So if there are seeds,
+  // an answer from a machine without data does not show that another machine was reached.
   is_answered_ |=
       host_.config.seeds.empty() || standing->status != Status::kEmpty || answer->version > 0;
   const Membership listed = host_.config.listed_ids();
-  // A machine with an empty directory only guesses the founders, so only a voter can confirm them.
+  // A machine with an empty directory only guesses the log's initial members (the founders), so
+  // only a voting member can confirm that the configuration file lists them.
   const bool confirms_file =
       standing->status == Status::kVoting && answer->founders == listed.digest();
   const std::uint64_t own = host_.node.members().founders();

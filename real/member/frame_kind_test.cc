@@ -15,7 +15,8 @@ namespace {
 template <std::size_t index>
 Message message() {
   std::variant_alternative_t<index, Message> made{};
-  // A message that carries an action must carry a learned one.
+  // An `action` field holds the record of one log position.  To be valid in these messages, the
+  // record must be marked as learned (known to be chosen).
   if constexpr (requires { made.action; }) {
     made.action = {.learned = true, .value = Value::nop()};
   }

@@ -90,8 +90,8 @@ void HostedMemberBase::post(Body body) {
   const std::lock_guard lock(mutex_);
   if (has_ended_) return;
   posted_.push_back(std::move(body));
-  // Bodies that are posted before the loop runs the first one start in the same step, and so share
-  // a commit.
+  // Only the first function in the queue wakes the event loop.  All functions that are queued by
+  // then start together, so their writes share one commit to the disk.
   if (posted_.size() > 1 || member_ == nullptr) return;
   member_->loop().post([this] { member_->act([this] { spawn_posted(); }); });
 }

@@ -91,7 +91,7 @@ TEST_F(HostedMemberTest, AnAppendGetsTheTimeOfTheMachine) {
   const auto time_ms = live_for([this](Scribe& s) {
     Log::Writer writer = s.host.log().writer();
     EXPECT_TRUE(writer.start().ok());
-    // Entries have times once the log has a list of members.
+    // Entries get timestamps only once the log contains a member list, so the test writes one.
     const ListedMember self{.id = NodeId{1}, .client_address = "127.0.0.1:1"};
     EXPECT_TRUE(node_->change_members({self}, std::nullopt, Duration::seconds(30)).ok());
     writer = s.host.log().current_writer();

@@ -26,8 +26,9 @@ namespace {
 // The member logs this many recent events when its storage fails.  The flight record has more.
 constexpr std::size_t kLastEvents = 20;
 
-// A large snapshot fills the cache of entries, and the queues for a slow disk or member.  A write
-// needs several times the memory of its entries.  These limits keep the sum below 300 MB.
+// These limits apply to a member that runs a replicated service.  A large snapshot of the service
+// fills the cache of entries, and the queues for a slow disk or member.  A write needs several
+// times the memory of its entries.  The limits keep the total memory below 300 MB.
 constexpr std::size_t kServiceUnwrittenBytes = 16 << 20;
 constexpr std::size_t kServiceQueueBytes = 64 << 20;
 
@@ -214,7 +215,8 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
 void Member::on_event(const TracedEvent& event) {
   flight_.record(event);
   if (trace_ != nullptr && !trace_->record(event)) {
-    // Tracing ends for good, because the judges would misjudge a trace with a gap.
+    // Tracing ends for good, because the invariant checks that read the trace would draw wrong
+    // conclusions if events were missing in the middle.
     trace_ = nullptr;
     journal_.say(
         Level::kError, "trace_ended", {{"why", "no space left on the disk for more events"}});
@@ -266,8 +268,8 @@ ExitCode Member::end() {
     machine_.halt();
     node_.scheduler().shut_down();
     if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
-    // The damage is noted here because the store does not see all of it: only the Replica notices
-    // that an entry which a summary names is missing.
+    // The damage is recorded in the directory here because the store does not see all damage: only
+    // the Replica notices that an entry is missing which the store reported as present.
     if (outcome() == ExitCode::kDamaged) note_damage_in(directory_.path(), failure_->text);
     if (failure_ && outcome() != ExitCode::kService) say_failure();
     flight_.end(static_cast<int>(outcome()));
@@ -354,7 +356,8 @@ std::vector<MemberAddress> Member::listed() const {
 void Member::on_members() {
   const Members& members = node_.members();
   follow_members();
-  // A list that changes only settings is neither logged nor reported.
+  // The member list also carries settings.  A new list with the same members is neither logged nor
+  // passed to the callback.
   if (std::exchange(members_version_, members.list()->members_version()) ==
       members.list()->members_version())
     return;
@@ -370,7 +373,8 @@ void Member::on_members() {
   if (callbacks_.members) callbacks_.members();
 }
 
-// Until the invitation, this machine has no id, or an id that now belongs to another member.
+// Called when the cluster invites this machine to join as member `id`.  Until then, the machine has
+// no id, or an id that now belongs to another member.
 void Member::on_invited(NodeId id) {
   journal_.say(Level::kInfo, "joining", {{"member", std::to_string(int{id.value})}});
   if (const auto given = directory_.give_id(id); !given) failure_ = given.error();
@@ -383,8 +387,9 @@ void Member::on_other_founders(const Membership& founders) {
   on_invited(config_.self->id);
 }
 
-// The store forgets the founders before `identity` gets the new ones, so that after a crash in
-// between the member asks again.
+// Replaces this machine's wrong guess of the founders (the log's initial members).  The store's
+// metadata is cleared before the file `identity` gets the new founders, so that after a crash in
+// between the machine asks the other members for them again.
 StoreResult<void> Member::take_other_founders() {
   if (!other_founders_ || failure_ || !has_empty_directory(node_)) return {};
   if (auto forgotten = store_->write({.metadata = Metadata(), .actions = {}}); !forgotten)

@@ -28,8 +28,8 @@ struct EventLoop::Impl {
   asio::signal_set signals{context};
   std::function<void(int)> on_signal;
   std::deque<std::function<void()>> deferred;
-  // `calls` counts this turn's callbacks since a task was deferred.  `ending` is set once the turn
-  // runs only deferred tasks.
+  // Deferred tasks run once no callback is ready, or after kTurnCalls callbacks.  `calls` counts
+  // the callbacks that ran while a task waited.  `ending` is set while only deferred tasks run.
   int calls = 0;
   bool ending = false;
   std::array<char, kReadBytes> read_buffer;

@@ -36,8 +36,8 @@ tl::expected<void, std::string> Machine::boot(Process& process) {
   auto opened = network_.open();
   if (!opened) return opened;
   process_ = &process;
-  // The first step runs before any connection is established, because each connection takes a turn
-  // of the loop.
+  // This timer starts the process.  It fires before any connection is established, because a
+  // connection takes at least one round of the event loop.
   first_step_.set(loop_.now());
   return {};
 }

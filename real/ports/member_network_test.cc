@@ -409,7 +409,8 @@ TEST_F(MemberNetworkTest, ANameThatStandsForLoopbackIsWarnedOf) {
   EXPECT_EQ(journal_.count("listens_on_loopback"), 0u) << "the others are on loopback as well";
   members_[1].address.host = "192.0.2.1";
   NetworkOptions options = network_options(NodeId{1}, members_);
-  // A newcomer calls no other member, so the test sends nothing to 192.0.2.1.
+  // A newcomer (a machine that has yet to join) calls no member, so the test sends nothing to
+  // 192.0.2.1.
   options.is_newcomer = true;
   open(std::move(options));
   EXPECT_EQ(journal_.count("listens_on_loopback address=2130706433:"), 1u);

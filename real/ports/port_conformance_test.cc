@@ -45,7 +45,8 @@ class LoopbackHarness final : public PortsHarness {
   }
 
   void settle() override {
-    // The machines' first steps must run before quiet() is checked.
+    // Each machine starts its process from a timer.  Those timers must fire before quiet() is asked
+    // whether all machines are idle.
     bool begun = false;
     loop_.post([&] { begun = true; });
     real::Timer turn(loop_, [&] { begun = true; });

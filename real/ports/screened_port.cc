@@ -23,8 +23,8 @@ using boost::system::error_code;
 
 class AsioScreenedPort;
 
-// A socket that the library now owns and will close.  Its inode identifies it, because the kernel
-// reuses descriptors at once, but not inodes.
+// A socket that was handed to the library behind this port, such as gRPC, which will close it.  Its
+// inode identifies it, because the kernel reuses descriptors at once, but not inodes.
 struct HandedOver {
   int descriptor;
   ino_t inode;
@@ -38,7 +38,8 @@ struct HandedOver {
   bool is_closed() const { return inode_of(descriptor) != inode; }
 };
 
-// A connection that has not sent the greeting yet.  Its pending operations keep it alive.
+// A connection that has not yet sent the greeting, the fixed first bytes of the port's protocol.
+// Its pending operations keep it alive.
 class Caller : public std::enable_shared_from_this<Caller> {
  public:
   Caller(tcp::socket socket, Address from, AsioScreenedPort& port)
@@ -66,7 +67,8 @@ class Caller : public std::enable_shared_from_this<Caller> {
   asio::steady_timer late_;
   const Address from_;
   AsioScreenedPort* port_;
-  // The buffer has the size of the longer greeting.  Its first `read_` bytes have arrived.
+  // This buffer receives the peer's first bytes, and is as long as the longer of the two byte
+  // sequences that the port accepts.  Its first `read_` bytes have arrived.
   std::string text_;
   std::size_t read_ = 0;
 };
@@ -147,7 +149,8 @@ class AsioScreenedPort final : public ScreenedPort {
   const Events events_;
   // The callers are ordered by age, the oldest first.
   std::list<std::shared_ptr<Caller>> callers_;
-  // The library may already have closed some of these sockets.
+  // These sockets were handed to the library behind this port, such as gRPC, which may already have
+  // closed some of them.
   std::vector<HandedOver> handed_over_;
   std::unique_ptr<TcpAcceptor> acceptor_;
 };

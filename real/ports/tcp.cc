@@ -40,8 +40,8 @@ constexpr std::size_t kGatherBytes = 256 << 10;
 constexpr std::size_t kSmallBytes = 4 << 10;
 // A queued frame takes at least this much memory in addition to its bytes.
 constexpr std::size_t kFrameOverhead = 64;
-// A TLS connection begins with this byte.  A plain connection begins with the length of its hello,
-// and no hello is that short.
+// A TLS connection begins with this byte.  A plain connection begins with the length of its first
+// message, the hello, and no hello is as short as 22 bytes.
 constexpr char kTlsHandshake = 22;
 constexpr std::chrono::seconds kLinger(1);
 // If a name has several addresses, the next one is tried after this time without an answer.
@@ -92,7 +92,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
     tune(socket_);
   }
 
-  // `turn` selects the address behind the name that is tried first.
+  // If the host name resolves to several addresses, `turn` selects the one that is tried first.
   void dial(const Address& to, Events events, std::uint64_t turn = 0) {
     events_ = std::make_shared<Events>(std::move(events));
     const std::weak_ptr<TcpConnection> weak = weak_from_this();
@@ -273,7 +273,7 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   }
 
   // Decides between TLS and plain text by the peer's first byte, which in plain text is the length
-  // of a hello.
+  // of the first message.
   void choose_kind() {
     char first = 0;
     error_code error;
@@ -454,7 +454,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::unique_ptr<NameLookup> lookup_;
   tcp::socket socket_;
   TlsPtr tls_;
-  // This is Tls::changes() at or before the time when the peer was last classified.
+  // Tls::changes() counts the changes of certificates.  This is its value at or before the time
+  // when the peer's certificate was last classified as a member's or a client's.
   std::uint64_t tls_changes_ = tls_ == nullptr ? 0 : tls_->changes();
   // The session exists once the TLS handshake has begun.
   std::optional<TlsSession> secured_;

@@ -39,8 +39,8 @@ class TlsTest : public ::testing::Test {
   std::string call(const TlsPtr& called, const TlsPtr& caller, const std::string& text = "hello") {
     std::string heard;
     ConnectionPtr theirs;
-    // In plain text the limit is that of a hello, so that a TLS handshake is not mistaken for a
-    // frame.
+    // Without TLS the server accepts only frames as small as a connection's first message, so that
+    // a TLS handshake is not mistaken for a frame.
     const Connection::Limits limits{.frame_bytes_max = called ? std::size_t{10} << 20 : 64,
                                     .queue_bytes_max = 20 << 20};
     auto listener = TcpListener::open(

@@ -37,12 +37,13 @@ constexpr int kExitBySignal = 128;
 TraceFile* crashing = nullptr;
 std::array<struct sigaction, kCrashes.size()> handlers_before{};
 
-// Savers stop after a crash, because an older copy that is written after the handler's would erase
-// the mark of the crash.
+// The threads that save the record to its file (Savers) stop after a crash, because an older copy
+// would overwrite the one in which the signal handler has noted the crash.
 std::atomic<bool> has_crashed{false};
 std::atomic<int> saves_under_way{0};
 
-// The wait is bounded, because the thread that has crashed may be a Saver's.
+// Stops the threads that save the record, and waits for any save in progress.  The wait is bounded,
+// because the thread that has crashed may be one of them.
 void stop_savers() {
   has_crashed = true;
   const timespec millisecond{.tv_nsec = 1'000'000};
@@ -232,7 +233,8 @@ void FlightRecord::catch_crashes() {
     struct sigaction before {};
 
     HOLDFAST_CHECK(::sigaction(kCrashes[i], &action, &before) == 0);
-    // A machine that has joined calls this function again, and on_crash() must not chain to itself.
+    // A machine that joins a cluster restarts within its process, and installs the handler again.
+    // on_crash() must not then be saved as the previous handler, or it would call itself.
     if (before.sa_sigaction != on_crash) handlers_before[i] = before;
   }
 }

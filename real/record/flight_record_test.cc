@@ -80,7 +80,8 @@ TEST_F(FlightRecordTest, ACrashIsToldOfAndItsEventsKept) {
   EXPECT_EQ(event_in("flight"), "none");
 }
 
-// catch_crashes() is called twice when a machine has joined, and restarts within the same process.
+// catch_crashes() is called twice when a machine joins a cluster, because its member then restarts
+// within the same process.
 TEST_F(FlightRecordTest, ACrashEndsAProcessThatCaughtCrashesTwice) {
   EXPECT_EQ(live_and([](FlightRecord& record) {
               record.catch_crashes();

@@ -104,8 +104,9 @@ class RecordedStore final : public ReplicaStore {
 
 }  // namespace
 
-// Sits between the process and the machine: the process uses it as its ports, and the machine calls
-// it as its process.
+// Records what passes between the protocol code (Process) and the Machine that runs it.  The
+// protocol code uses this object as its clock, network and disk, and the Machine calls it in place
+// of that code.
 struct Recording::Impl final : public Clock,
                                public NonVoterNetwork,
                                public Network,

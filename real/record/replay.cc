@@ -197,8 +197,8 @@ class RecordedWorld final : public Clock,
 
   Ports all() { return {*this, *this, *this, *this, *this, this}; }
 
-  // Sets the recorded random numbers of the next step.  Those of the first step include the node's
-  // construction.
+  // Sets the recorded random numbers that the next replayed step will draw.  The first step's
+  // numbers include the ones drawn while the node was constructed.
   void expect(const recording::Came& came) {
     draws_ = &came.draws();
     drawn_ = 0;
@@ -496,7 +496,7 @@ bool take_identity(const recording::Head& head, Config& config) {
     if (id > 255 || id <= (founders.empty() ? 0u : founders.back().value)) return false;
     founders.push_back(NodeId{static_cast<std::uint8_t>(id)});
   }
-  // Releases up to 0.2.0 do not record the founders.
+  // Recordings of releases up to 0.2.0 do not list the founders (the log's initial members).
   if (founders.empty()) return true;
   config.node.membership = Membership(std::move(founders));
   config.node.newcomer = head.has_member();

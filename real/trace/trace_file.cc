@@ -20,7 +20,8 @@ namespace {
 
 constexpr char kMagic[] = "holdfast trace 1\n";
 constexpr std::size_t kHeadBytes = 4096;
-// A window begins with its sequence number.
+// A trace file is divided into blocks of equal size, called windows.  Each begins with its sequence
+// number, which has this size.
 constexpr std::size_t kWindowHeadBytes = 8;
 constexpr std::size_t kWindowBytesMax = std::size_t{1} << 30;
 
@@ -75,7 +76,8 @@ TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& he
                           (errno == EEXIST ? "; name a file that does not exist yet" : ""));
   }
   std::unique_ptr<TraceFile> made(new TraceFile(path, file, size));
-  // For a ring this allocates the whole file, so a ring never runs out of space later.
+  // A ring is a trace file of fixed size that overwrites its oldest events.  It is allocated whole
+  // here, so that it never runs out of space later.
   const std::size_t bytes = made->first_bytes();
   const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
   if (error == 0) made->head_ = reinterpret_cast<Head*>(made->map(0, bytes));
@@ -140,8 +142,8 @@ void TraceFile::save(std::string_view ring) const {
   }
 }
 
-// Writing to a mapped page of a file can block until the disk responds, so a ring is not mapped to
-// its file.
+// Writing to a mapped page of a file can block until the disk responds, so a ring (a trace of fixed
+// size that keeps the latest events) is kept in anonymous memory instead.
 char* TraceFile::map(std::size_t offset, std::size_t bytes) const {
   const int flags = is_ring() ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED;
   void* at = ::mmap(nullptr,
@@ -175,7 +177,8 @@ bool TraceFile::open_window() {
     if (window_ != nullptr) ::munmap(window_, size_.window_bytes);
     window_ = window;
   }
-  // The window is emptied before it gets the newest number, so that its old records never look new.
+  // This window (block of the file) may be reused.  It is emptied before it gets the newest
+  // sequence number, so that its old records never look new.
   std::memset(window_ + kWindowHeadBytes, 0, sizeof(RecordHead));
   std::atomic_signal_fence(std::memory_order_seq_cst);
   const std::uint64_t shown = number + 1;
@@ -190,7 +193,8 @@ bool TraceFile::record(const TracedEvent& event) {
   const std::size_t words = event.words.size() * sizeof(std::uint64_t);
   const std::size_t size = sizeof(RecordHead) + words + event.bytes.size();
   HOLDFAST_REQUIRE(kWindowHeadBytes + aligned(size) + sizeof(std::uint32_t) <= size_.window_bytes);
-  // The window must also have room for the zero size that ends it.
+  // The current window (block of the file) must have room for the record, and for the size field of
+  // 0 that marks the end of its records.
   if (!full_ && at_ + aligned(size) + sizeof(std::uint32_t) > size_.window_bytes) {
     full_ = !open_window();
   }
@@ -283,7 +287,7 @@ std::string TraceReader::take_head() {
   for (std::size_t at = kHeadBytes; at + kWindowHeadBytes <= size_; at += window_bytes_) {
     std::uint64_t number = 0;
     std::memcpy(&number, bytes_ + at, sizeof(number));
-    // A window with the number 0 was never opened.
+    // A window (block of the file) whose sequence number is 0 has never been written.
     if (number != 0) numbered.emplace_back(number, at);
   }
   std::sort(numbered.rbegin(), numbered.rend());

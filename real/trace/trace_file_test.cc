@@ -78,8 +78,8 @@ TEST_F(TraceFileTest, KeepsEveryEventOverManyWindows) {
 
 TEST_F(TraceFileTest, AFullWindowEndsWithItsSize) {
   const auto file = TraceFile::create(path_, kHead, {.window_bytes = 4096, .windows = 0});
-  // Each record has 32 bytes, so the last one that fits into a window would leave no room for the
-  // size that ends the window.
+  // Each record has 32 bytes, so the last one that fits into a window (block of the file) would
+  // leave no room for the size field of 0 that marks the end of the window's records.
   for (std::uint64_t i = 0; i < 300; ++i)
     EXPECT_TRUE((*file)->record(event(i * 30)));
   const auto reader = TraceReader::open(path_);

@@ -215,8 +215,9 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
                           " did not sign this certificate for a member (" + why +
                           "), so others would refuse this member");
   }
-  // If an authority is in both files, a new certificate signed by it would turn it from the
-  // clients' authority into the members'.
+  // A certificate authority may be listed both for members and for clients.  If one that has so far
+  // stood for clients signed this member's new certificate, it would become the members' authority,
+  // and its clients would count as members.
   const std::vector<X509*> own = pointers_to((*made)->own_);
   if (!(*made)->overlap().empty() && !members_vouch_for_clients() &&
       bearer_of(own, own) == Bearer::kClient) {

@@ -197,8 +197,9 @@ Peer Tls::peer_of(ssl_st* session) {
   return {.name = common_name_of(certificate), .is_member = bearer == Bearer::kMember};
 }
 
-// A connection stays open if its authority was removed, so that authorities can be replaced in
-// steps.
+// Returns true if the current certificates turn the session's peer from a member into a client, or
+// the reverse.  A peer whose certificate authority was removed stays connected, so that authorities
+// can be replaced in steps.
 bool Tls::is_outdated(ssl_st* session) const {
   const CertificatesPtr now = certificates();
   if (!has_roles(*now)) return false;
@@ -243,7 +244,8 @@ std::string why_members_refuse(const Tls& tls) {
 }
 
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {
-  // The session's app_data pointer holds the count of records itself.
+  // The number of TLS records under the current key is stored as the value of the session's
+  // app_data pointer.
   auto records = reinterpret_cast<std::uintptr_t>(SSL_get_app_data(session));
   if (records >= records_per_key) {
     // OpenSSL refuses the update while an earlier write is unfinished.  The next call then retries.

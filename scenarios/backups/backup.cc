@@ -14,7 +14,7 @@ namespace {
 
 using protocol_client::ReadEntry;
 
-// The client number in the keys of restored entries.  No machine of a run uses this number.
+// Each restored entry's idempotency key has this client number, which no simulated machine uses.
 constexpr std::uint64_t kFormerClient = 1000;
 
 Retention draw_retention(const sim::KeyedRandom& key, const protocol_client::BackupRange& range) {
@@ -22,7 +22,8 @@ Retention draw_retention(const sim::KeyedRandom& key, const protocol_client::Bac
                       .bytes = sim::chance(key.draw(1), 300'000) ? 64u << 20 : 0u};
   const std::uint64_t positions = range.end.value - range.begin.value + 1;
   for (const char* const name : {"billing", "search"}) {
-    // A reader may hold a position past the end.
+    // A hold keeps the log from being truncated past a reader's position.  That position may lie
+    // beyond the end of the log.
     if (sim::chance(key.at(name).draw(0), 500'000))
       retention.holds.push_back(
           {name, range.begin + sim::below(key.at(name).draw(1), positions + 4)});
@@ -107,7 +108,8 @@ std::string check_restore(const Backup& backup, const NodeOptions& member) {
   if ((list ? list->retention : Retention()) != promised_retention(backup.range))
     return wrong("its limits and holds are not those of the backup");
   Access access = list ? list->access : Access();
-  // A restore may add the hold "restored" with an owner, which the backup does not have.
+  // A restore may add a hold (a claim that prevents truncation) named "restored".  The backup has
+  // no owner for that hold, so its owner is left out of the comparison.
   if (!backup.range.access.owners.contains("restored")) access.owners.erase("restored");
   if (access != backup.range.access)
     return wrong("its roles, owners and authors are not those of the backup");
@@ -125,8 +127,8 @@ std::string difference_from(const Backup& backup, const ReadEntry& entry) {
     return name + " has an entry, but the backup has none there";
   if (*kept->bytes != *entry.bytes || kept->key != entry.key)
     return name + " has other bytes or another key than in the backup";
-  // A restore raises a time that is below an earlier entry's time.  Such times can occur among the
-  // votes that a rescue collects.
+  // A restore raises an entry's timestamp if it is below an earlier entry's.  Such timestamps can
+  // occur in a backup that was merged from the votes on surviving disks.
   const auto has_this_time = [&](const ReadEntry& each) { return each.time_ms == entry.time_ms; };
   const bool is_raised =
       entry.time_ms > kept->time_ms && std::any_of(backup.entries.begin(), kept, has_this_time);

@@ -87,8 +87,8 @@ AuditFinding against_stored(std::string text) {
   return {&properties::kStored, std::move(text)};
 }
 
-// Flips a bit that a checksum or the store's memory covers.  Returns the damaged file, or nullopt
-// if there is no file of the chosen kind.
+// Flips a bit whose change the store can detect, by a checksum or by comparison with what it holds
+// in memory.  Returns the damaged file, or nullopt if there is no file of the chosen kind.
 std::optional<std::string> flip_used_bit(AuditedCopy& copy, std::uint64_t key) {
   constexpr std::array<std::string_view, 6> kKinds = {
       ".ldb", ".ldb", ".ldb", ".log", "MANIFEST", "CURRENT"};
@@ -104,7 +104,8 @@ std::optional<std::string> flip_used_bit(AuditedCopy& copy, std::uint64_t key) {
   return path;
 }
 
-// Runs one whole round of the scrub.  Returns false if the scrub finds damage.
+// Runs the store's check for damage (the scrub) once over the whole log.  Returns false if it finds
+// damage.
 bool scrub_all(ReplicaStore& store, Position end) {
   while (true) {
     const auto scrubbed = store.scrub(end, kScrubBytes);
@@ -175,7 +176,8 @@ std::optional<AuditFinding> audit_last_write(const sim::FileSystemImage& files,
   // The file is cut, or its end is overwritten with zeros or with other bytes.
   bytes.resize(last - last % storage::kLogPageBytes);
   if (key % 3 != 0) bytes.resize(size, key % 3 == 1 ? '\0' : 'x');
-  // If the page held only zeros of a batch, no data is lost and there is nothing to detect.
+  // If the destroyed page held only zero bytes of the last write, and now reads as zeros, no data
+  // is lost and there is nothing to detect.
   if (copy.intact_bytes(log) == written) return std::nullopt;
   const bool checks = mix(key, 1) % 4 == 0;
   if (checks ? !copy.passes_check() : !copy.open()) return std::nullopt;

@@ -56,8 +56,9 @@ std::string compare(const storage::Inspection& seen,
   return agrees ? "" : "`holdfast check` and `holdfast rescue read` find different contents";
 }
 
-// The rescue must keep the limits and holds of the newest adopted list.  If a disk has a record of
-// a later list, the rescue may keep more, and nothing is checked.
+// A rescue merges the surviving disks into one log.  It must keep the retention settings of the
+// newest member list in any disk's metadata.  If a disk's log has a record of a still newer list,
+// the rescue may retain more, and nothing is checked.
 std::string check_retention(const std::vector<storage::Survivor>& survivors,
                             const Retention& kept) {
   MemberList newest;
@@ -119,7 +120,8 @@ void Rescuer::add(NodeId machine, const sim::FileSystemImage& files, const std::
 
 void Rescuer::add(NodeId machine, Disk disk) {
   disk.survivor.name = "node " + std::to_string(int{machine.value});
-  // In production the founders' ids are in a file beside the log, and only founders have that file.
+  // In production the ids of the log's initial members (the founders) are in a file beside the log,
+  // and only those members have that file.
   if (founder_.membership.founders().contains(machine))
     disk.survivor.founders = founder_.membership.founders().members;
   disks_.push_back(std::move(disk));
@@ -167,7 +169,8 @@ RescueCheck Rescuer::merge() const {
   return check;
 }
 
-// Checks that the rescue keeps every value that any disk has learned, and calls it certain.
+// Checks that the log merged from the surviving disks has every value that any disk has learned,
+// and that the merge reports those values as certainly chosen.
 std::string Rescuer::check_learned(const Rescue& rescue, const Merged& merged) const {
   for (const Disk& disk : disks_) {
     for (const Action& record : disk.records) {
@@ -183,8 +186,8 @@ std::string Rescuer::check_learned(const Rescue& rescue, const Merged& merged) c
   return "";
 }
 
-// Checks that each value that the rescue calls certain was chosen, and that its report lists all
-// other positions as uncertain.
+// Checks that each value that the merge of the surviving disks reports as certainly chosen was
+// indeed chosen, and that the report lists all other positions as uncertain.
 std::string Rescuer::check_certain(const Rescue& rescue, const Merged& merged) const {
   if (rescue.begin() > std::max(chosen_.truncated(), first_))
     return "it begins at " + position_text(rescue.begin()) + ", which no truncation has reached";

@@ -29,7 +29,7 @@ std::string calibration_name(const testing::TestParamInfo<Calibration>& info) {
   return name;
 }
 
-// The slowest calibration is left to the test calibrate_figures.
+// Returns all reference models except the slowest, which the test calibrate_figures checks.
 std::vector<Calibration> quick_ones() {
   std::vector<Calibration> quick;
   for (const Calibration& calibration : calibrations())
@@ -47,7 +47,8 @@ TEST(Orders, AgreeOnAllStates) {
   EXPECT_EQ(breadth.states_sum, depth.states_sum);
   EXPECT_EQ(breadth.terminals_sum, depth.terminals_sum);
   EXPECT_EQ(breadth.progress.transitions, depth.progress.transitions);
-  // The code ran once for each local state and message, not once for each transition.
+  // The model checker ran the servers' and clients' code once for each combination of a node's
+  // state and a message, and not once for each transition of the whole system.
   EXPECT_EQ(automata.executions(), 916u);
 }
 
@@ -62,7 +63,8 @@ TEST(Judges, FindThatTwoCopiesAreNoRegister) {
   EXPECT_EQ(result.violation.events.size(), 4u);
 }
 
-// The symmetry merges the 599 states into 77 orbits.
+// States that differ only in the names of acceptors and values form one orbit.  The model's 599
+// states fall into 77 orbits.
 TEST(Symmetry, OrbitsCoverAllStates) {
   ConsensusModel model{.acceptors = 3, .values = 2, .ballots = 2, .symmetric = true};
   const std::vector<Renaming> renamings = renamings_of(model);

@@ -54,7 +54,8 @@ Operation operation(std::int64_t at_ms, int node, OperationKind kind, std::uint3
       .at = ms(at_ms), .node = NodeId{static_cast<std::uint8_t>(node)}, .kind = kind, .arg = arg};
 }
 
-// Makes `node` append `count` entries every `every_ms`, until the end of the first phase.
+// Makes `node` append `count` entries every `every_ms`, throughout the period in which faults can
+// begin (`plan.world.length`).
 void append_steadily(RunPlan& plan, int node, std::int64_t every_ms, std::uint32_t count) {
   for (std::int64_t at = every_ms; at < plan.world.length.ns() / 1'000'000; at += every_ms) {
     plan.operations.push_back(operation(at, node, OperationKind::kAppend, count));
@@ -184,7 +185,8 @@ RunPlan draw_standby(std::uint64_t seed, sim::Profile profile) {
          .at = ms(sim::uniform(one.draw(1), 100, 900)),
          .duration = ms(sim::uniform(one.draw(2), 10, 400)),
          .target = NodeId{3},
-         // `arg` is the direction of a freeze, or the step in which the member crashes.
+         // For kFreeze, `arg` is the direction in which frames are held back.  For kCrashLost, it
+         // selects the step in which the member crashes.
          .arg = kind == FaultKind::kIsolate ? 0 : sim::uniform(one.draw(3), 0, 2)});
   }
   return plan;
@@ -218,8 +220,9 @@ RunPlan draw_slow_disk(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// A fill must not decide anything while a majority is away, and must finish once the majority is
-// back.  Mesos has only an empty test for this case.
+// A fill runs Paxos rounds to decide a position that a member has not learned.  It must not decide
+// anything while a majority is down, and must finish once the majority is back.  Mesos has only an
+// empty test for this case.
 RunPlan draw_fill_no_quorum(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("fill_no_quorum", seed, profile, 3);
   append_steadily(plan, 1, 50, 2);
@@ -335,7 +338,7 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// --- The swarm.
+// --- The swarm: runs that each have a random subset of the features and faults.
 
 RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
   RunPlan plan;
@@ -355,8 +358,8 @@ RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides&
     const sim::NetworkOptions& network = plan.world.network;
     const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
     plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
-    // Other seeds cover needless elections.  With an elector, only an operator starts one, and
-    // rarely.
+    // Other seeds cover needless elections.  Here the members elect a coordinator automatically, so
+    // the workload forces an election rarely or never, as an operator would.
     const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
     workload.elections_every = never ? Duration() : plan.world.length;
   }
@@ -386,9 +389,9 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
-  // A machine that catches up gets one answer per round trip, which includes a read and a write of
-  // a disk.  The window has to find a size that carries the load, except for a listener before
-  // format 3, which cannot ask for a larger answer.
+  // A machine that catches up gets one batch of entries per round trip, which includes a read and a
+  // write of a disk.  It must itself raise the batch size until it keeps up with the load.  A
+  // non-voting machine cannot ask for larger batches before format 3, so they are enlarged here.
   ClusterOptions& cluster = plan.cluster;
   const sim::NetworkOptions& network = plan.world.network;
   const auto& disk = plan.world.disk;
@@ -442,8 +445,8 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
   const auto key = key_of(seed, "load");
   if (loses_disks || !sim::chance(key.draw(0), 80'000)) return plan;
-  // The load needs the sizes of answers that it has chosen, so it is left out if the user's
-  // settings change them.
+  // add_steady_load() sets how many entries a machine may fetch at once, and relies on those
+  // limits.  The load is therefore left out if the user's overrides change what it has set.
   RunPlan loaded = plan;
   overrides.apply(loaded);
   add_steady_load(loaded, key);
@@ -452,8 +455,9 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   return overridden == loaded ? loaded : plan;
 }
 
-// Each array lists the coverage points that one scenario must reach.  The first needs incarnations
-// that were lost before they voted, which takes many lost disks.
+// Each array lists the coverage points (marked rare code paths) that one scenario must reach.  The
+// first array needs a member to lose a replacement disk before it has voted with that disk, which
+// takes many lost disks.
 constexpr std::array kOfLostDisks{
     Point::kRecoveryRenumbered, Point::kRenumberedVoting, Point::kOutnumbered};
 constexpr std::array kOfChanges{Point::kListLearned,

@@ -16,7 +16,8 @@ namespace {
 
 using sim::KeyedRandom;
 
-// In half of the runs there are listeners, which the operator may turn into members.
+// In half of the runs there are one or two non-voting machines, which the operator may turn into
+// members.
 std::int64_t draw_newcomers(const KeyedRandom& key) {
   const KeyedRandom one = key.at("newcomers");
   return sim::chance(one.draw(0), 500'000) ? sim::uniform(one.draw(1), 1, 2) : 0;
@@ -68,8 +69,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.store = sim::chance(key.at("store").draw(), 600'000) ? StoreKind::kMemory : StoreKind::kLevelDb;
   o.elections = Elections::kByElector;
   o.comparisons = Comparisons::kOn;
-  // These timeouts are short compared with ClientSettings::bound, as the default timeouts are
-  // compared with a client's deadline.
+  // These timeouts are short compared with the time that the simulated cluster gets to recover from
+  // a fault (ClientSettings::bound), as the default timeouts are compared with a client's deadline.
   o.election_timeout = o.witness_deadline = o.resend_max = ms(200);
   o.heartbeat_interval = o.resend_min = ms(40);
   o.election_deadline = o.write_deadline = o.recovery_deadline = ms(500);
@@ -181,8 +182,9 @@ void add_minority(std::vector<sim::Fault>& faults, const RunPlan& plan, const Ke
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// A majority loses power in turn, and copies of these members start soon afterwards.  A copy then
-// calls just after its original has replaced a connection, which makes the two compete for it.
+// A majority of the members lose power in turn, and second processes start soon afterwards from
+// copies of their disks.  A copy then connects just after its original has reconnected, so the two
+// compete for the one connection that each peer keeps for their id.
 void add_rival_copies(std::vector<sim::Fault>& faults, const RunPlan& plan) {
   const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
   for (std::int64_t i = 0; i <= founders / 2; ++i) {
@@ -199,8 +201,8 @@ void add_rival_copies(std::vector<sim::Fault>& faults, const RunPlan& plan) {
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// The operator changes a setting at the paused coordinator's successor, and changes it back around
-// the end of the pause.
+// While the deposed coordinator is paused, the operator changes a setting or the members through
+// the new coordinator, and changes that back around the end of the pause.
 void add_reversal(std::vector<Operation>& operations,
                   const RunPlan& plan,
                   Duration at,
@@ -211,7 +213,8 @@ void add_reversal(std::vector<Operation>& operations,
   const NodeId node = sim::node_at(adds ? static_cast<unsigned>(sim::below(key.draw(3), last)) : 0);
   operations.push_back({.at = at / 2, .node = node, .kind = kRelease});
   operations.push_back({.at = at + ms(400), .node = node, .kind = adds ? kMemberRemove : kHold});
-  // These truncations are in progress when the cut begins, so their outcome stays unknown.
+  // These truncations are in progress when the coordinator is cut off from the other members at
+  // `at`, so their outcome stays unknown.
   for (std::uint32_t i = 0; i < 3; ++i) {
     const Duration lead = sim::log_uniform(key.draw(5 + i), ms(1), ms(16));
     operations.push_back({.at = at - lead, .node = node, .kind = kCallTruncate, .arg = 3 - i});
@@ -340,7 +343,8 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
   add_shares(operations, kShares, plan, key);
-  // Some truncations race with a hold on the positions that they remove.
+  // Some truncations race with a request for a hold, a reader's claim that would keep the same
+  // positions from being truncated.
   for (const Operation& truncation : std::vector(operations)) {
     const KeyedRandom one = key.at("race").at(static_cast<std::uint64_t>(truncation.at.ns()));
     if (truncation.kind != OperationKind::kCallTruncate || !sim::chance(one.draw(0), 300'000))
@@ -353,7 +357,8 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
                           .arg = truncation.arg + 2});
   }
   // More readers arrive than a member has connections for.  They come early enough that they could
-  // keep the writers out for a whole ClientSettings::bound.
+  // keep the writers out for the whole time within which appends must succeed
+  // (ClientSettings::bound).
   if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
     operations.push_back(
         {.at = sim::uniform(rush.draw(1), ms(1), std::max(ms(1), plan.world.length / 8)),

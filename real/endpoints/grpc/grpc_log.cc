@@ -20,7 +20,8 @@ namespace {
 
 // A connection that was handed to gRPC longer ago than this can no longer fail its handshake.
 constexpr Duration kLately = GrpcLog::kHandshakeMax + Duration::seconds(5);
-// A log line names the recent callers only if there are at most this many.
+// The log line about a failed handshake lists the addresses that connected recently, but only if
+// there are at most this many.
 constexpr std::size_t kCallersNamed = 4;
 constexpr std::size_t kCallersKept = 1024;
 

@@ -24,7 +24,8 @@ namespace {
 
 // A request may have this size, or more if the configuration allows a larger entry.
 constexpr std::size_t kRequestBytes = 4 << 20;
-// Members remember this many keys, so a client can safely repeat a whole request.
+// Members remember the idempotency keys of this many entries, so a client can repeat a whole
+// request without appending any entry twice.
 constexpr std::size_t kRequestEntriesMax = 65'536;
 // An oversized request up to this size is refused with a Failure.  gRPC itself refuses larger ones.
 constexpr std::size_t kReceivedBytes = 64 << 20;
