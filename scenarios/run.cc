@@ -31,17 +31,17 @@ constexpr std::int64_t kNodesAtOnce = 8;
 constexpr std::uint64_t kEventsPerRound = 64;
 // An idle cluster is watched for this number of periods of its most frequent timer.
 constexpr std::int64_t kIdlePeriods = 8;
-// An idle cluster may send this number of frames per machine and period: a question and an answer
-// each for heartbeats, for notices, for a listener's request, and for a change of members that has
-// to wait.
+// An idle cluster may send this number of frames per machine and period of its fastest timer: a
+// request and a reply each for heartbeats, for announcements of chosen positions, for a listener's
+// request for entries, and for a change of members that has to wait.
 constexpr std::uint64_t kIdleFrames = 8;
 // The steady load skips an append while the application has this number of fibers running.
 constexpr std::size_t kLoadInFlight = 8;
 // Truncated entries must leave the disks within this number of events.
 constexpr std::uint64_t kRoomEvents = 50'000;
 
-// Members notice a conflict only if they compare their logs, and if all faults end early enough to
-// leave them time for the comparison.
+// Returns true if members must notice that they have learned different values for a position.  They
+// can only if they compare their logs, and if all faults end early enough for that.
 bool can_notice_conflicts(const RunPlan& plan) {
   const Duration calm_from = plan.world.length - plan.cluster.resend_max * 3;
   return plan.cluster.comparisons == Comparisons::kOn &&
@@ -112,7 +112,8 @@ class Run {
       std::optional<NodeId> writer;
       for_each_node(cluster_.lists_in_use().front().members & cluster_.voting(), [&](NodeId id) {
         if (!is_ready(id) || is_earlier(id)) return;
-        // An append may start an election, which must not compete with the election of phase 2.
+        // Only a coordinator appends until the first append after the faults has succeeded.  An
+        // append on another member may start an election, which would compete with that append's.
         if ((!writer && appended_) || cluster_.node(id)->coordinating()) writer = id;
       });
       if (!writer) return;
@@ -122,9 +123,10 @@ class Run {
     });
   }
 
-  // Checks that the members remember each other's watermarks.  The simulator puts back an older
-  // copy of a disk only if another member remembers more, so members that remember nothing would be
-  // spared that fault.  The check appends, because a lost notice is repeated only after a new vote.
+  // Checks that each member remembers how far the others' logs reach, by which it detects an older
+  // copy of their disks.  The simulator injects such a copy only if it can be detected, so members
+  // that remember nothing would escape that fault.  The check appends, because a member repeats a
+  // lost report of its log's end only after a new vote.
   void check_witnesses() {
     if (plan_.cluster.witness_deadline == Duration() || rollout_ || is_cut_short()) return;
     const Position end = cluster_.judge_set().whole_log()->end();
@@ -151,7 +153,8 @@ class Run {
             " has position " + std::to_string(end.value) + " on its disk");
   }
 
-  // After another machine has stood in for member 1, the original's votes must count again.
+  // A second machine has recovered under member 1's id and was switched off, while member 1 kept
+  // running.  Checks that the other members count member 1's votes again.
   void check_original() {
     if (plan_.cluster.stand_in_at == Duration() || rollout_) return;
     const NodeId id{1};
@@ -265,7 +268,8 @@ class Run {
     return false;
   }
 
-  // Returns true if a wait may have ended before its events ran out.  Such a wait proves nothing.
+  // Returns true if the run is ending early, without a verdict or at a violation.  A wait that has
+  // failed in such a run proves nothing.
   bool is_cut_short() { return undecided_ || (objected() && hooks_.until_violation); }
 
   // Call this only after the run has missed a goal.  Lost disks are the only excuse for a miss.
@@ -368,8 +372,8 @@ class Run {
         sim::below(KeyedRandom(plan_.world.seed).at("leader").draw(), ids.size());
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
     properties::Progress& progress = *cluster_.judge_set().progress();
-    // The run must not add its own entry to the log of a user's state machine.  The state machine's
-    // last calls append instead.
+    // If the run tests a user's state machine, it must not add an entry of its own to the log.  The
+    // calls that the state machine's clients make after the faults append instead.
     appended_ = state_machines_ != nullptr;
     if (!appended_)
       progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});
@@ -502,7 +506,7 @@ class Run {
     heal(all_members());
     properties::WholeLog& judge = *cluster_.judge_set().whole_log();
     const std::vector<NodeId> ids = member_ids();
-    // The application of an earlier release only catches up, so the judge requires no read of it.
+    // A member of an earlier release is only asked to catch up, and need not read the log.
     for (const NodeId id : ids) {
       if (!is_earlier(id)) judge.require_read(id);
       with_earlier(id, [&](EarlierMember& member) {
@@ -537,7 +541,8 @@ class Run {
 
   Application::ReadLevel read_level(NodeId id) const {
     using Level = Application::ReadLevel;
-    // With this rule of Mesos, a member fetches nothing unless it is asked to catch up.
+    // Under Mesos' rule for catching up (`d8`), a member fetches nothing unless a reader asks it
+    // to.
     if (plan_.cluster.mesos_compat.d8) return Level::kCatchUp;
     constexpr std::array kLevels{Level::kLocal, Level::kAwait, Level::kCatchUp, Level::kBarrier};
     const std::uint64_t draw = KeyedRandom(plan_.world.seed).at("read level").draw(id.value);
@@ -567,8 +572,8 @@ class Run {
     });
   }
 
-  // When all work is done, only timers cause frames.  Work that is left over may take any number of
-  // frames, so the cluster fails only if it does not come to rest.
+  // Checks that an idle cluster sends only the frames that its timers explain.  Unfinished work may
+  // send more for a while, so the check passes as soon as one interval stays within that number.
   void check_idle_frames() {
     const ClusterOptions& options = plan_.cluster;
     // The check is skipped beside an earlier release, which never finishes a comparison of entries
@@ -741,7 +746,8 @@ class Run {
   NodeSet must_vote_;
   // The members of an earlier release that are catching up in phase 3.
   NodeSet catching_up_;
-  // The result of the latest attempt at the operator's last commands, once it has ended.
+  // The result of the latest attempt at the commands that must work after all faults have ended
+  // (cluster/last_commands.h).  It is empty until that attempt has ended.
   std::optional<LastFailure> last_commands_;
   bool appended_ = false;
   bool is_load_over_ = false;

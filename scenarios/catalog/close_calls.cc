@@ -51,7 +51,8 @@ class PlanBuilder {
     cluster.recovery_deadline = hops(number("recovery_deadline", 4, 8));
     cluster.recovery_pause = hop_;
     cluster.close_deadline = hops(number("close_deadline", 2, 8));
-    // In most runs members catch up too late for that to hide a mistake.
+    // In most runs a member waits very long before it fetches missing entries, so that an early
+    // catch-up cannot hide a bug.
     cluster.fetch_delay = hops(sometimes("eager", 20) ? 2 : 200);
     for (int i = 0; i < world.nodes; ++i)
       free_ = free_ | NodeSet::of(sim::node_at(static_cast<unsigned>(i)));
@@ -63,7 +64,8 @@ class PlanBuilder {
 
   Duration hops(std::int64_t count) const { return hop_ * count; }
 
-  // The same `what` always gives the same draw.  The argument `of` gives each member its own draw.
+  // Draws a number for the name `what`; the same name always gives the same number.  In the two
+  // functions below, the argument `of` gives each member its own draw.
   std::int64_t number(std::string_view what, std::int64_t from, std::int64_t to) const {
     return sim::uniform(key_.at(what).draw(), from, to);
   }
@@ -211,7 +213,8 @@ RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   const Duration comes = wiped + s.hops(2);
   const Duration end = comes + s.hops(110);
   for_each_node(late, [&](NodeId id) {
-    // The late member crashes before it has opened its directory.
+    // This crash, 1 us into the run, keeps a member of `late` down until `comes` or a little later.
+    // The member has not even opened its directory by then.
     s.suffer(FaultKind::kCrashLost, {us(1), comes + s.some_hops("comes", 10, id)}, id);
   });
   for_each_node(early, [&](NodeId id) {
@@ -225,11 +228,11 @@ RunPlan draw_first_start_lost_disk(std::uint64_t seed, sim::Profile profile) {
   return s.end(end);
 }
 
-// The first coordinator dies with open positions.  The member `filler` decides them, but its
-// messages to `victim` are held back.  The first coordinator returns, appends, and truncates the
-// log near these positions.  The victim learns where the log now begins, and is cut off while it
-// catches up towards the TRUNCATE.  It then gets the filler's messages, writes to its disk, and
-// crashes.
+// The first coordinator dies and leaves undecided positions.  The member `filler` decides them, but
+// its messages to `victim` are held back.  The first coordinator returns, appends, and truncates
+// the log near these positions.  The victim learns where the log now begins, and is cut off while
+// it fetches the entries up to the TRUNCATE entry.  It then gets the filler's messages, writes to
+// its disk, and crashes.
 RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   PlanBuilder s("late_fill", seed, profile);
   ClusterOptions& cluster = s.plan().cluster;

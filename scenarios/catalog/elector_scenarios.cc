@@ -98,8 +98,9 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
 }  // namespace
 
 Duration leaderless_bound(const ClusterOptions& options) {
-  // The bound covers the timeout and the wait for a member's turn, on a clock that is slow by a
-  // fifth.  It also covers two split canvasses, and the election itself.
+  // This longest time without a coordinator covers the election timeout and a member's random wait
+  // after it, on a clock that is slow by a fifth.  It also covers two rounds of pre-votes in which
+  // no candidate gets a quorum, and the election itself.
   return options.election_timeout * 5 + ms(500);
 }
 
@@ -174,8 +175,8 @@ RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile) {
   const NodeId preferred{static_cast<std::uint8_t>(plan.cluster.preferred)};
   constexpr std::int64_t kFailures = 3;
   plan.world.length = s(15 * (kFailures + 1));
-  // Each failure may cause three elections, because the winner may hand over to the second member
-  // in the order of preference before the preferred one is healthy again.
+  // Each crash of the preferred member may cause three elections: of any successor, of the second
+  // member in the order of preference, and of the preferred member once it is healthy again.
   plan.cluster.elections_max = 1 + 3 * kFailures;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   append_anywhere(plan, ms(50));

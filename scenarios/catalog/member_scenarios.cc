@@ -15,7 +15,8 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
   plan.cluster.newcomers = sim::uniform(key.at("newcomers").draw(), 1, nodes - 1);
   plan.cluster.auto_initialise = AutoInitialise::kOff;
   plan.cluster.preferred = 0;
-  // If each machine fed only one listener, eight machines could form a chain that is too deep.
+  // Each machine may pass the log on to at least two listeners (replicas without a vote).  With
+  // only one, eight machines could form a chain that is longer than Listener::kDepthMax.
   plan.cluster.feeds_max = static_cast<std::size_t>(sim::uniform(key.at("feeds").draw(), 2, 4));
   const auto any_of = [&](std::uint64_t draw) {
     return sim::NodeSet{

@@ -37,8 +37,8 @@ RunPlan mesos_plan(std::string_view name, std::uint64_t seed, sim::Profile profi
   plan.cluster.first_position = drawn.first_position;
   // Mesos writes one position at a time.
   plan.cluster.window = 1;
-  // In Mesos an election also leaves nothing behind that would inform a member that has forgotten
-  // it.
+  // As in Mesos, an election omits its last phase, in which a quorum stores the result.  That
+  // record would tell a member that has lost its disk about the election that it has forgotten.
   plan.cluster.mesos_compat.d14 = true;
   // Members announce chosen positions only together with other messages.
   plan.cluster.chosen_interval = Duration::seconds(10);

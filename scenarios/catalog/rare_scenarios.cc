@@ -105,7 +105,8 @@ RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile) {
 
   add_rare_operation(plan, ms(300), 1, OperationKind::kAppend, few(0));
   suffer(plan, ms(800) + later(1), ms(2100) + later(2), FaultKind::kStaleCopy, 2);
-  // n3 returns only after the copy is put back.  Otherwise n2 would tell n3 how far it had come.
+  // n3 stays down until n2's disk has been replaced by its older copy.  Otherwise n3 would hear how
+  // far n2's log had grown, and could detect the copy.
   suffer(plan, ms(950), ms(2200) + later(3), FaultKind::kCrashLost, 3);
   // The second append makes the members store what they have learned about the first.
   add_rare_operation(plan, ms(1000), 1, OperationKind::kAppend, few(4));
@@ -128,14 +129,16 @@ RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile) {
       add_rare_operation(plan, ms(at), 1, OperationKind::kAppend);
   };
   if (sim::chance(key.draw(0), 400'000)) {
-    // The copy of n2 lacks a vote below the end of its log, which n2 casts for a resent write.
+    // n2 misses one write, and votes for it only when it is resent.  So the older copy of n2's disk
+    // lacks a vote in the middle of its log.
     append({300, 1010, 1100});
     suffer(plan, ms(900), ms(3900), FaultKind::kIsolate, 3);
     suffer(plan, ms(1000), ms(1050), FaultKind::kIsolate, 2);
     suffer(plan, ms(1300), ms(2300), FaultKind::kStaleCopy, 2);
     suffer(plan, ms(3000), ms(5500), FaultKind::kIsolate, 1);
   } else {
-    // The coordinator's copy reaches the members that could detect it only long after its start.
+    // The coordinator n1 restarts from an older copy of its disk.  It is then isolated for a long
+    // time from the members that could detect the copy.
     append({300, 1400, 1600, 1800});
     suffer(plan, ms(1300), ms(2000), FaultKind::kStaleCopy, 1);
     suffer(plan, ms(2000) + Duration::nanoseconds(1), ms(3900), FaultKind::kIsolate, 1);
@@ -153,15 +156,17 @@ RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile) {
   plan.world.length = Duration::seconds(9);
   plan.cluster.stand_in_at = ms(3000);
   if (sim::chance(key.draw(0), 300'000)) plan.cluster.first_format = kFormat3;
-  // In most runs the original member has itself recovered from a lost disk, in the same boot.
+  // A second machine will replace n1 for a while, although n1 keeps running.  In most runs n1 has
+  // lost its disk and recovered before that, and has not restarted since.
   if (sim::chance(key.draw(1), 700'000)) suffer(plan, ms(600), ms(700), FaultKind::kWipe, 1);
   for (const int at : {300, 2000, 5000, 6000})
     add_rare_operation(plan, ms(at), 2, OperationKind::kAppend, 3);
   return plan;
 }
 
-// n1's run of entries is held on its way to n5, and reaches no other member. n5 misses the election
-// of n2 and n2's first entries, so it has no promise or record that forbids the start of n1's run.
+// n1 sends a batch of entries, which is delayed on its way to n5 and reaches no other member.  n5
+// misses the election of n2 and n2's first entries.  So when the old batch arrives, n5 has no
+// promise or record that makes it refuse the batch's first entries.
 RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = rare_plan("late_run", seed, profile, 5);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);

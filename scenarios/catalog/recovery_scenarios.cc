@@ -57,8 +57,8 @@ class RecoveryPlanBuilder {
     return sim::uniform(key_.at(what).draw(), from, to);
   }
 
-  // Returns the member that plays `part`, from 1 to members().  The assignment of parts depends on
-  // the seed.
+  // Scenarios refer to members by role numbers ("parts") from 1 to members().  Returns the member
+  // that has the number `part`; the assignment depends on the seed.
   NodeId who(int part) const {
     return NodeId{static_cast<std::uint8_t>(1 + (part - 1 + turn_) % members())};
   }
@@ -199,9 +199,10 @@ void tell_truncation(RecoveryPlanBuilder& t) {
   t.ends(2500);
 }
 
-// Two incarnations of the victim in turn register only at n1 and are lost; the second has heard of
-// the first from n1.  The third cannot reach n1, takes a lower number, and votes.  Then it meets
-// n1.
+// The victim loses its disk three times, and each recovery picks an incarnation number for the new
+// disk.  The first two numbers are registered only at n1, and the second is above the first.  The
+// third recovery cannot reach n1 and picks a number below the second.  The victim votes, and then
+// hears from n1 again.
 void tell_outnumbered(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   const NodeSet others = t.parts(2, victim - 1);
@@ -209,7 +210,8 @@ void tell_outnumbered(RecoveryPlanBuilder& t) {
   t.appends(20, 380, 1, 20);
   for (const std::int64_t at : {400, 850}) {
     t.wipe(at, at + 60, victim);
-    // The victim gets the others' answers about its number only when it can no longer send to them.
+    // The recovering victim asks `others` for its earlier incarnation numbers.  Their answers are
+    // held until it can no longer send to them, so it cannot register its new number there.
     t.links(at, at + 300, FaultKind::kFreeze, victim, {others, Direction::kIn});
     t.links(at + 250, at + 500, FaultKind::kCut, victim, {others, Direction::kOut});
   }

@@ -203,7 +203,8 @@ void Wipes::draw_turn(std::uint64_t number) {
 void Wipes::draw_stories() {
   Duration at = turn_;
   const auto stories = static_cast<std::uint64_t>(number("stories", 1, 4));
-  // With three members, a recovery asks all other members, so no incarnation can be forgotten.
+  // In the sequence `forgotten`, a recovering member cannot reach the members that know its earlier
+  // incarnation.  That needs five members: with three, a recovery asks all the others.
   const bool forgotten = members() >= 5 && sometimes("forgotten", 15);
   for (std::uint64_t story = 0; story < stories; ++story) {
     const KeyedRandom key = key_.at("story").at(story);
@@ -255,7 +256,8 @@ void Wipes::draw_links(KeyedRandom key, Duration at) {
       fault.group.nodes = side(key.at(3));
       break;
     case 3:
-      // A phase also makes a client perform the operation that `arg` selects.
+      // A fault of the kind kPhase freezes some links, and also makes a client perform the
+      // operation that `arg` selects.
       fault.kind = FaultKind::kPhase;
       fault.group.links = some_links(key.at(3));
       fault.arg = sim::uniform(key.draw(4), 0, sim::kWhole);
@@ -361,10 +363,11 @@ Duration Wipes::draw_bridged(KeyedRandom key, Duration at) {
   return end;
 }
 
-// Incarnations of one or two victims register with only a few members, and are lost.  A victim's
-// next incarnation cannot reach these few, takes the same number or a lower one, and votes.  It may
-// restart before it meets the few.  At that moment, as many other members as the budget allows may
-// lose their disks, so that the victim can ask hardly any member but the few and the other victim.
+// One or two victims lose their disks repeatedly, and register their new incarnation numbers with
+// only a few members.  A victim's next recovery cannot reach these few, picks the same number or a
+// lower one, and the victim votes.  It may restart before it hears from the few.  At that moment,
+// as many other members as the limit on faults allows may lose their disks, so that the victim can
+// ask hardly any member but the few and the other victim.
 Duration Wipes::draw_forgotten(KeyedRandom key, Duration at) {
   NodeSet victims = NodeSet::of(bystander(key.at(0)));
   if (sim::chance(key.draw(1), 400'000)) victims = victims | NodeSet::of(bystander(key.at(1)));
@@ -401,8 +404,8 @@ Duration Wipes::draw_forgotten(KeyedRandom key, Duration at) {
   return met + turn_ * 4;
 }
 
-// The victim loses one or two incarnations of which `rest` never hears.  Returns the time at which
-// the last of them is to be lost.
+// The victim loses its disk once or twice, and each time recovers under an incarnation number of
+// which `rest` never hears.  Returns the time at which the caller is to wipe the disk once more.
 Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, NodeSet rest) {
   const std::int64_t lives = sim::uniform(key.draw(0), 1, 2);
   for (std::int64_t life = 0; life < lives; ++life) {
@@ -410,8 +413,8 @@ Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, Nod
     const Duration heard = at + turn_ * 2 + moment(one, 1) * 2;
     const Duration end = heard + turn_ * 2 + moment(one, 2) * 2;
     add(FaultKind::kWipe, at, moment(one, 3) / 2, {.target = victim});
-    // The victim gets the answers of `rest` about its number only when it can no longer send to
-    // them.
+    // The recovering victim asks `rest` for its earlier incarnation numbers.  The answers are held
+    // until it can no longer send to `rest`, so it cannot register its new number there.
     add(FaultKind::kFreeze,
         at,
         heard - at,
@@ -442,7 +445,8 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
   act_of(writer, at, OperationKind::kElect, 1);
   const Duration written = at + turn_ + moment(key, 3);
   const Duration wiped = written + turn_ / 4 + moment(key, 4);
-  // The victim needs the late members for its recovery.  Afterwards they are on the writer's side.
+  // The member that loses its disk recovers with the help of the members in `late`, until the time
+  // `split`.  These members get the coordinator's delayed write only after that.
   const Duration split = wiped + turn_ * sim::uniform(key.draw(5), 2, 8);
   const Duration released = split + moment(key, 6);
   const Duration end = released + turn_ * sim::uniform(key.draw(7), 2, 12);
@@ -459,8 +463,8 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
       {.target = node_of(writer), .group = {.nodes = never}, .arg = kBoth});
   act_of(writer, written + turn_ / 16, OperationKind::kAppend, 1);
   add(FaultKind::kWipe, wiped, moment(key, 9), {.target = victim});
-  // Either the writer already has the victim's vote and must discard it, or the vote arrives when
-  // the victim's new incarnation is already known.
+  // The victim has voted and then lost its disk.  If `counted`, the coordinator already has that
+  // vote and must discard it.  Otherwise the vote is delayed while the victim recovers.
   const bool counted = sim::chance(key.draw(12), 500'000);
   add(FaultKind::kCut,
       wiped,

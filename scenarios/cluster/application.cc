@@ -230,8 +230,8 @@ void Application::truncate(std::uint32_t keep) {
 void Application::read_last(std::uint32_t count) {
   const auto end = reader_.ending();
   if (!end) return;
-  // A count of 0 reads the whole log.  Any other range may begin in the truncated part, and the log
-  // must then refuse the read.
+  // Reads the last `count` positions, or the whole log if `count` is 0.  The range may begin among
+  // the truncated positions, and the log must then refuse the read.
   const std::uint64_t length = count == 0 ? ~std::uint64_t{0} : count;
   const Position from =
       length <= end->value ? Position{end->value + 1 - length} : reader_.beginning();
@@ -354,8 +354,8 @@ void Application::append_oversize(std::uint32_t excess) {
   HOLDFAST_CHECK(!result.ok(), std::to_string(bytes) + " bytes were accepted");
 }
 
-// The network does not say who sent a frame, so the receiver must judge by the frame's own
-// envelope.
+// Sends each other founding member a forged frame that it must ignore.  The network does not say
+// who sent a frame, so the receiver can rely only on the frame's own header fields.
 void Application::deliver_foreign_frame(std::uint32_t draw) {
   const NodeOptions& options = node_.options();
   const Position near = reader_.ending().value_or(Position{});

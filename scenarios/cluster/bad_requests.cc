@@ -105,9 +105,11 @@ bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
   const bool is_lost = kind == ErrorKind::kUnknown || kind == ErrorKind::kBroken ||
                        kind == ErrorKind::kUnreachable || kind == ErrorKind::kRefused ||
                        kind == ErrorKind::kStopping || kind == ErrorKind::kOverloaded;
-  // A member checks the role first, so no other error may hide a missing role.
+  // A member checks the client's permissions first.  So if the request must fail with kNotAllowed,
+  // only an error in `is_lost` may come instead.
   if (is_lost || bad.error == ErrorKind::kNotAllowed) return is_lost;
-  // A member refuses all requests about retention until the upgrade is finished.
+  // A member refuses all requests about retention until the operator has finished the upgrade of
+  // the log's format.
   const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);
   return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||
          kind == ErrorKind::kNotCaughtUp || (is_retention && kind == ErrorKind::kChangeRefused);

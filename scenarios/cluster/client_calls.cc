@@ -67,8 +67,9 @@ ClientCalls::Append ClientCalls::called(const Notebook::Attempt& entry) {
   return append;
 }
 
-// `afters_` lacks the key while its first call is in progress, because that call may still take a
-// newer `after`.
+// Notes that the append with `key` is sent again, and usually returns its `after`: a position that
+// was chosen before the first attempt, which lets members detect a late duplicate.  `afters_` lacks
+// the key while the first call is in progress, because that call may still pick a newer position.
 std::optional<Position> ClientCalls::repeat(const IdempotencyKey& key) {
   repeated_.insert(key);
   if (afters_.contains(key) && below(4) != 0) return afters_.at(key);
@@ -94,7 +95,7 @@ void ClientCalls::returned(const Append& append,
 }
 
 void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) {
-  // The order of the keys is the order of the calls.
+  // Idempotency keys rise with each append, so the map lists the appends in the order of the calls.
   std::vector<Position> in_order;
   for (const auto& [key, position] : positions)
     if (!repeated_.contains(key)) in_order.push_back(position);
@@ -117,8 +118,9 @@ void ClientCalls::truncate(
                  {op, word(outcome_of(result)), result ? result->value : 0});
 }
 
-// The judges see each allowed truncation as a call that never returns, so they object to a
-// truncation that goes further.
+// Tells the judges (the invariant checkers) that retention may truncate the log up to `to`.  Each
+// position is recorded as a truncate call that never returns, so any further truncation is an
+// error.
 void ClientCalls::allow_retention(Position to) {
   while (released_ < to) {
     released_ = released_.next();
@@ -144,7 +146,8 @@ void ClientCalls::record_page(std::optional<Position>& from, const protocol_clie
   const Position first = from ? *from : page.entries.front().position;
   const Position last = page.next ? page.next->previous() : page.entries.back().position;
   from = last.next();
-  // The judges cannot check positions that they have already forgotten.
+  // The judges (the invariant checkers) keep no record of the positions below forgotten(), so they
+  // cannot check a read that starts there.
   if (first < host_.judges.facts().chosen().forgotten()) return;
   const std::uint64_t op = host_.notebook.ids().next();
   tracer_.record(EventKind::kReadCalled, {op, first.value, last.value});

@@ -167,7 +167,8 @@ void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
   if (calls_.below(3) == 0 || !operator_.revoke_in_log()) host_.revoke();
-  // Every machine is tried, because some machines may still have an old list that grants the role.
+  // The client's permission to append is now revoked.  It tries every machine, because some may
+  // still have an old member list that grants the permission.
   for (int i = 0; i < calls_.host().machines; ++i) {
     spawn(1, [this, i] {
       SimClient other = calls_.connect(sim::node_at(i), Certificate::kContractor, true);
@@ -190,8 +191,8 @@ void ClientPool::append_without_role(SimClient& client) {
 }
 
 void ClientPool::probe() {
-  // The probe either always or never asks for forwarding, so that one path cannot hide that the
-  // other is blocked.
+  // This client appends in a loop to test availability.  It either always or never asks members to
+  // forward its appends to the coordinator, so that one path cannot hide that the other is blocked.
   const bool forward = forwards();
   while (!is_closed_) {
     const NodeId first = calls_.any_machine();
@@ -221,7 +222,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
   protocol_client::AppendQueue queue(options, calls_.timeout(), ports_.random);
-  // The order of the keys is the order of the calls.
+  // Idempotency keys rise with each append, so these maps are in the order of the calls.
   std::map<IdempotencyKey, int> times_sent;
   std::map<IdempotencyKey, Position> sent_once;
   for (std::uint32_t i = 0; i < count; ++i) {
@@ -280,7 +281,8 @@ void ClientPool::retain(std::uint32_t keep) {
 
 // --- Readers.
 
-// Readers poll as `holdfast tail` does, or wait at their source as programs do.
+// Runs a reader that follows the log's end.  It either polls, as `holdfast tail` does, or sends
+// reads that wait at the server for new entries, as applications do.
 void ClientPool::tail(std::optional<NodeId> at) {
   const std::uint64_t number = readers_++;
   const Duration bound = options_.clients.bound;
@@ -302,7 +304,8 @@ void ClientPool::tail(std::optional<NodeId> at) {
     } else if (!at && number % 2 == 1) {
       follow(client, source, from);
     } else if (poll(source, from) && !at) {
-      // A crowd of readers may use up the connections of the machines that are in touch.
+      // A reader must leave a stale machine for an up-to-date one within `bound`.  That is not
+      // required if there are enough readers to use up the up-to-date machines' connections.
       const bool has_room = std::cmp_less(2 * readers_, options_.clients.connections_max);
       if (has_room && std::min(loop_.now() - served_at, host_.reachable_for()) > bound)
         calls_.object(properties::kFresh, "a reader stays although " + source.warning());
@@ -343,7 +346,8 @@ bool ClientPool::poll(protocol_client::TailSource& source, std::optional<Positio
   return !source.warning().empty();
 }
 
-// The judge `times` sees the entries and the result of the search as the member sends them.
+// Searches the log for the time of a recent entry.  The result is ignored here, because the judge
+// (invariant checker) `times` checks the responses as the member sends them.
 void ClientPool::find(NodeId at, std::uint32_t back) {
   const Duration timeout = calls_.timeout();
   SimClient client = calls_.connect(at, Certificate::kReader);

@@ -56,8 +56,8 @@ bool may_be_damaged(const sim::DiskFaultCounts& faults) {
   return std::ranges::any_of(kDamaging, [&](F fault) { return faults.of(fault) != 0; });
 }
 
-// Disk errors and a full disk excuse a stop, but they do not excuse corrupt files that the member
-// can never open again.
+// Returns true if a member has stopped on corrupt files although no injected fault can have damaged
+// them.  I/O errors and a full disk may stop a member, but must not corrupt its files.
 bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
   return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
          !may_be_damaged(faults);
@@ -166,8 +166,8 @@ class Cluster::Member final : public Process {
     end_step();
   }
 
-  // Advances the process that stands in for this member.  Returns false once that process has
-  // ended.
+  // Advances a second process that starts with an empty disk and recovers under this member's id.
+  // Returns false once that process has become a voter and has been ended.
   bool step_stand_in(bool begins) {
     if (begins) {
       stand_in_ = std::make_unique<SecondProcess>(
@@ -230,10 +230,10 @@ class Cluster::Member final : public Process {
     if (judge != nullptr && !std::exchange(too_much_, true)) judge->object(id_, text);
   }
 
-  // The check allows more than the limit, because a member that is just below the limit still
-  // accepts a whole window, and the answers to its own requests.  A coordinator is not checked
-  // until its disk has caught up: before a hand-over, it writes every entry that its clients wait
-  // for.
+  // Checks that the bytes waiting for the disk stay bounded.  A member just below its limit still
+  // accepts a window of writes and the answers to its own requests, so the check allows more.  A
+  // coordinator writes every entry that its clients wait for before it hands over, so a member that
+  // has coordinated is not checked until its disk has caught up.
   void check_unwritten() {
     if (cluster_.options_.judges_disks == 0) return;
     const std::size_t waiting = node_.unwritten_bytes();
@@ -312,9 +312,9 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                    .leaderless_ns_max = options.leaderless_max.ns()});
   }
   if (auto* feeds = judge_set_.feeds()) {
-    // A listener hears of its upstream's path with the next answer.  So that news takes one request
-    // and one disk write for each machine of a cycle.  The limit is doubled because clocks may be
-    // slow.
+    // Listeners (replicas without a vote) may come to fetch the log from each other in a cycle.
+    // They notice it from the chain of sources that each answer names, which takes one request and
+    // one disk write per machine.  The time allowed is doubled because clocks may be slow.
     const Duration travel = world_options.network.delay_base + world_options.network.delay_spread;
     const sim::LaneLatency& disk = world_options.disk.commit;
     const Duration turn = feed_hold(options) + travel * 4 + (disk.base + disk.spread) * 4;
@@ -378,8 +378,8 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
        .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
        .run_bytes = static_cast<std::size_t>(options_.run_bytes),
        .summary_bytes = static_cast<std::uint64_t>(options_.summary_bytes),
-       // In the profile that flips bits, a start does not verify the records, so that it can miss
-       // the damage.
+       // Only the default fault profile verifies all records at a start.  Runs that flip bits on
+       // the disk skip that, so that a member can start with undetected damage.
        .verifies_at_start = world_->options().profile == sim::Profile::kDefault},
       {.log_zeros = world_->disk(id).log_padding(),
        .syncs_directories = options_.directory_sync != 0});
@@ -480,7 +480,8 @@ std::vector<NodeId> Cluster::with_role(sim::Role role) {
 }
 
 bool Cluster::may_wipe(NodeId id) {
-  // A first start needs every founder, so no disk holds any data until each founder has been up.
+  // A log that initialises itself needs all of its first members for that.  Until each of them has
+  // been up, no disk holds any data, so any disk may be wiped.
   const auto never_up = [&](NodeId each) { return judge_set_.facts().replica(each).restores == 0; };
   const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
   if (from_nothing && std::ranges::any_of(ids_of(membership_.founders()), never_up)) return true;
@@ -492,7 +493,8 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
   if (options_.copies_run == 0) return;
   world_->at(world_->now(), [this, id, copy] {
     if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
-    // Only in format 3 can members tell a voter from its copy by their frames.
+    // The copy of the disk runs as a second process only if it votes and has a count of synced
+    // batches (format 3).  Without that count, members cannot tell it from the original.
     const auto& stored = machine(id).image.metadata();
     const bool sends = stored && stored->status == Status::kVoting && stored->count != 0;
     const SentFrames frames =
@@ -503,7 +505,8 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
   });
 }
 
-// Until the second process has recovered, it gets the frames that are sent to the member.
+// Runs a second process that recovers from an empty disk under the id of the running member `id`.
+// Until it has recovered, that process gets the frames that are sent to the member.
 void Cluster::run_stand_in(NodeId id, bool begins) {
   Member* const member = machine(id).member;
   if (member == nullptr || !world_->up(id) || world_->paused(id)) return;
@@ -565,8 +568,8 @@ void Cluster::perform(const Operation& operation) {
   with_application(id, [&](Application& application) { application.perform(operation); });
   if (operation.kind != OperationKind::kStranger || node(id) == nullptr || world_->paused(id))
     return;
-  // The frame bypasses the network.  If it were delayed, the receiver might lose its disk in the
-  // meantime, and then take over the other log's founding from the frame.
+  // This frame comes from another log with the same id, and bypasses the network.  If it were
+  // delayed, the receiver might lose its disk first, and then adopt the other log's identity.
   if (const Frame frame = frame_of_earlier_log(*node(id), operation.arg))
     world_->step(id, [&] { machine(id).member->node().on_frame(frame); });
 }
@@ -670,7 +673,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
       world_->options().profile == sim::Profile::kDefault) {
     judge_set_.object(properties::kStored, event.node, std::string(event.bytes));
   }
-  // A run with a user's state machines has its own judge of stops.
+  // A run that tests a user's state machines checks the stops of members separately.
   if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
       judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
       is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
@@ -703,7 +706,7 @@ void Cluster::note_disk_faults(NodeId id) {
 void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (point == Point::kWitnessMissing) on_witness_missing(id);
-  // The audit runs now, because the records below the tombstone are deleted a moment later.
+  // The member is about to delete its truncated records, so its stored log is checked now.
   if (point == Point::kTombstoneStored) audit(id);
   if (watcher_ != nullptr) watcher_->on_point(id, point);
 }
@@ -738,7 +741,7 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   faults_.on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
-  // A phase consists of a set of frozen links and one client operation.
+  // A fault of the kind kPhase freezes some links, and also starts one client operation.
   const Operation operation = phase_operation(nodes_, note.fault.arg);
   world_->at(note.at, [this, operation] { perform(operation); });
 }

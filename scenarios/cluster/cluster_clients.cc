@@ -14,7 +14,8 @@
 namespace holdfast::scenarios {
 namespace {
 
-// The conditions are checked at intervals of ClientSettings::bound divided by this number.
+// watch() checks which faults affect members and clients at intervals of ClientSettings::bound (the
+// time that the cluster may take to settle after a fault) divided by this number.
 constexpr std::int64_t kLookParts = 60;
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
@@ -115,8 +116,8 @@ ClusterClients::ClusterClients(Host host)
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
   check_clocks_of(host_.membership.founders());
-  // A jump of a wall clock makes its machine drop all readings of other clocks, so it counts as a
-  // fault.
+  // Members read each other's wall clocks to give entries their times.  A machine whose clock jumps
+  // drops all those readings, so the jump is recorded as a fault.
   const ClientSettings& settings = host_.options.clients;
   for_each_node(sim::NodeSet::first(static_cast<int>(settings.wrong_clocks)), [&](NodeId id) {
     world_.at(Instant() + settings.clocks_wrong_from,
@@ -143,8 +144,8 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   properties::Times* const times = judge_set_.times();
   if (event.kind == EventKind::kProposed && times != nullptr && may_lack_right_clocks(node)) {
     times->allow_doubt(Position{*event.words.begin()});
-    // In format 2 the entry then gets the later of two times, which may come from a clock that is
-    // ahead.
+    // In format 2, an entry that is proposed without a quorum of correct clocks may get its time
+    // from a clock that is ahead.  So the check of times allows for that clock's error.
     const ClientSettings& settings = host_.options.clients;
     if (node.members().format() == kFormat2 && settings.clocks_ahead != 0)
       times->allow_lateness(settings.clock_error.ns());
@@ -245,7 +246,8 @@ void ClusterClients::check_links(const Node& node) {
   }
 }
 
-// Checks the conditions at short intervals, until the faults end.
+// Checks at short intervals which faults affect members and clients, and at which addresses members
+// connect to each other.  Closes the clients when the faults have ended.
 void ClusterClients::watch() {
   if (faults_have_ended()) {
     conditions_.reset();
@@ -381,7 +383,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
       if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
     };
   }
-  // The answers to these requests must say so if the machine is out of touch.
+  // The answers to reads and status requests must say so if the machine's log is stale.
   const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
                      std::holds_alternative<protocol_client::StatusRequest>(request.body);
   return [this, times, &node, tells](const protocol_client::Response& response) {
@@ -393,8 +395,9 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   };
 }
 
-// No original of a moved member runs in the simulation, so this function checks the order of steps
-// that section 13 of docs/internals/proofs.md relies on.
+// Checks the order of steps in `member move`: no member may call the new address before all others
+// have recorded the moved copy, and so refuse the original (docs/internals/proofs.md, 13).  The
+// simulator does not keep the original running, so a wrong order would do no visible harm here.
 void ClusterClients::check_move(const Node& node,
                                 const protocol_client::ChangeMembersRequest& done) {
   using Purpose = protocol_client::ChangeMembersRequest::Purpose;
@@ -436,7 +439,8 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
         "this machine has long lacked the acknowledged position " + std::to_string(overdue->value) +
             (has_waited ? ", but lets a read wait" : ", but says that it is in touch"));
   }
-  // A new term or a new list starts the count of missed heartbeats again.
+  // A coordinator must report the members that are cut off from it.  It gets two election timeouts
+  // for that, counted again from each new ballot or member list.
   const properties::ReplicaView& view = judge_set_.facts().replica(id);
   if (status == nullptr || !view.elected) return;
   const Instant since =
@@ -468,8 +472,8 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   NodeId newcomer;
   for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
                 [&](NodeId id) { newcomer = newcomer == NodeId{} ? id : newcomer; });
-  // `newcomer` is the lowest id that was never used.  Its server hides the id, so that the
-  // coordinator must choose that id by itself.
+  // `newcomer` is the lowest id that was never in the member list.  Its machine answers as if it
+  // had no id configured, so the coordinator must choose that id when it adds the machine.
   if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }

@@ -12,8 +12,8 @@ namespace {
 
 constexpr const char* kUnnoticedCopy =
     "a member restarted from an old disk copy, and no reachable member could detect it";
-// A starting member asks the others, is asked in return, and gets back the votes of its own
-// ballots.  That takes this number of frames in a row.
+// A member that starts checks with the others that its disk is not an older copy: it asks them, is
+// asked in return, and gets back the votes of its own ballots.  That takes six frames in a row.
 constexpr std::int64_t kFramesOfARecall = 6;
 
 }  // namespace
@@ -58,8 +58,8 @@ void Cluster::watch_copies(const sim::TraceEvent& event) {
       static_cast<Status>(*event.words.begin()) != Status::kVoting)
     copies_.clear(event.node);
   for (const NodeId id : copies_.impatient()) {
-    // No other member can stop a copy from starting its own ballots, which the judges count as
-    // votes.
+    // Member `id` runs on an older copy of its disk.  No other member can stop it from starting its
+    // own ballots, which the invariant checks count as votes.
     const bool proposes =
         event.node == id &&
         (event.kind == EventKind::kElecting ||
@@ -85,8 +85,9 @@ std::uint64_t Cluster::frames_harmed() const {
   return network.lost + network.corrupted + network.overflowed + network.tails;
 }
 
-// The member says that it has waited in vain for a witness.  That excuses it only if an injected
-// fault has hidden each witness, or has affected the member itself.
+// A member that started on an older copy of its disk has stopped waiting for a witness: a member
+// that knows of a vote which the copy lacks.  That is allowed only if an injected fault has made
+// each witness unreachable, or has affected the member itself.
 void Cluster::on_witness_missing(NodeId id) {
   if (!copies_.is_suspect(id)) return;
   const Instant now = world_->now();
@@ -108,8 +109,8 @@ void Cluster::on_witness_missing(NodeId id) {
     copies_.gave_up_waiting(id);
 }
 
-// A member may give up its vote only if the member list leaves it out, or if a second directory
-// with its id exists.
+// A member may stop being a voter only if the member list leaves it out, or if a second data
+// directory with its id exists, such as a copy of its disk.
 void Cluster::check_loss_of_vote(const sim::TraceEvent& status) {
   const NodeId id = status.node;
   if (static_cast<Status>(*status.words.begin()) == Status::kVoting || !voting().contains(id) ||

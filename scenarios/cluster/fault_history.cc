@@ -20,7 +20,8 @@ void FaultHistory::on_fault(const sim::FaultNote& note) {
   const bool is_crash = group == kCrashes || group == kWipes || group == kBeyond ||
                         kind == sim::FaultKind::kStaleCopy;
   if (note.moment != sim::FaultMoment::kBegan || is_crash) return;
-  // A bridge cuts the links between the other machines, so it counts as a fault of all machines.
+  // A fault of the kind kBridge splits the other machines into two sides that both reach
+  // `note.node`, but not each other.  So it is recorded for all machines, which the id 0 means.
   add(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, note.at + note.fault.duration);
 }
 
@@ -31,8 +32,9 @@ void FaultHistory::on_life(const sim::LifeNote& note) {
   machines_[sim::index_of(note.node)].down_until = runs ? note.at : Instant::never();
 }
 
-// After only some machines are healed, no fault ends by itself, and the links to the other machines
-// stay cut.
+// World::heal() cancels the planned end of every fault, and repairs only the machines in `healed`
+// and the links between them.  So the current faults end at `at` if all machines are healed, and
+// otherwise count as lasting forever.
 void FaultHistory::on_heal(Instant at, sim::NodeSet healed) {
   const bool are_all_healed = std::cmp_equal(healed.size(), machines_.size());
   for (Machine& machine : machines_)

@@ -12,7 +12,7 @@
 namespace holdfast::scenarios {
 namespace {
 
-// A foreign frame names a position that is less than this far after the log's end.
+// The forged frames of this file name positions that are less than this far after the log's end.
 constexpr std::uint64_t kReach = 8;
 constexpr Ballot kHighest{std::numeric_limits<std::uint64_t>::max() >> 1};
 
@@ -76,8 +76,8 @@ Frame frame_of_earlier_log(const Node& receiver, std::uint64_t draw) {
   numbers.back() ^= 1;
   const NodeId sender{static_cast<std::uint8_t>(options.self == NodeId{1} ? 2 : 1)};
   const Position near = receiver.image().first_missing(Position{});
-  // The envelope has no count of synced batches, because a quorum of another log's voters would
-  // make the receiver stop.
+  // The forged frame leaves out the sender's count of synced batches.  With it the sender would
+  // count as a voter of another log, and a quorum of such voters makes the receiver stop.
   return Codec().encode(Envelope{.cluster = options.cluster,
                                  .log = options.log,
                                  .config = members.founders(),

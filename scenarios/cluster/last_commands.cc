@@ -17,7 +17,8 @@ namespace {
 using protocol_client::Survey;
 
 constexpr std::uint64_t kMebibyte = 1 << 20;
-// With smaller entries, filling the lowest size limit takes too many events.
+// The test of retention by size fills 1 MiB of log.  It is skipped if entries cannot have this
+// size, because it would take too many simulated events.
 constexpr std::size_t kLargeEntryBytes = 700;
 constexpr std::size_t kStreamEntriesMax = 32;
 // `holdfast status` must report a clock that is wrong by at least this much.
@@ -124,7 +125,8 @@ LastFailure LastCommands::write_natively() {
   return {};
 }
 
-// No member in the client's configuration exists any more, so the client must use its `seeds`.
+// The members in the client's configuration do not exist, so the client must find the cluster
+// through `seeds`, its addresses for discovery.
 LastFailure LastCommands::write_by_seed() {
   if (choice_ != 2) return {};
   protocol_client::ClientOptions options = calls_.options_for(any_of(current_machines()));
@@ -137,8 +139,9 @@ LastFailure LastCommands::write_by_seed() {
   return {result ? "" : "an append by a seed fails with " + error_text(result.error())};
 }
 
-// Appends more entries than a member remembers keys for, and then repeats the first append with its
-// `after`.
+// Appends more entries than a member remembers idempotency keys for, and then repeats the first
+// append.  It must not be appended twice, because it names a position from before its first
+// attempt.
 LastFailure LastCommands::repeat_old_append() {
   const ClusterOptions& options = calls_.host().options;
   if (options.clients.forgets_keys == 0 || options.key_positions > kStreamEntriesMax) return {};
@@ -300,7 +303,8 @@ LastFailure LastCommands::compare_retention() {
                       std::to_string(oldest_ms));
 }
 
-// Once the roles are in the log, only a hold's owner and administrators may change the hold.
+// A hold is a reader's claim that keeps positions from being truncated.  Once the clients'
+// permissions are stored in the log, only the hold's owner and administrators may change it.
 LastFailure LastCommands::contest_hold() {
   if (choice_ != 3) return {};
   using enum Certificate;
@@ -328,7 +332,8 @@ LastFailure LastCommands::release_holds() {
 LastFailure LastCommands::limit_size() {
   const ClusterOptions& options = calls_.host().options;
   if (options.entry_bytes_max < kLargeEntryBytes) return {};
-  // Otherwise the judge `times` would blame an earlier age limit for the truncation that follows.
+  // The check of entries' times is told that any truncation is wanted.  Otherwise it would take the
+  // truncation by size, which follows, for a wrong truncation by an earlier age limit.
   if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
   // Each stream has as many entries as a member accepts at a time.
   const auto count = static_cast<std::uint32_t>(options.clients.requests_max / 2);
@@ -342,7 +347,7 @@ LastFailure LastCommands::limit_size() {
   return await_truncation(kMebibyte - options.entry_bytes_max, kMebibyte + kMebibyte / 64);
 }
 
-// A backup must succeed even if all its entries pass the age limit while it stalls.
+// A backup must succeed even if retention's age limit expires all its entries while it is paused.
 LastFailure LastCommands::back_up_slowly() {
   if (choice_ != 0 || calls_.host().options.clients.wrong_clocks != 0) return {};
   if (!operator_.set_age(0)) return failed_command();
@@ -367,7 +372,8 @@ LastFailure LastCommands::limit_age() {
 
 LastFailure LastCommands::renumber_all() {
   if (choice_ != 1) return {};
-  // The age limit is removed, because a late append would pass it while the members move.
+  // Retention's age limit is switched off, because it would truncate a late append while the
+  // members move to new addresses.
   if (!has_renumbered_ && !operator_.set_age(0)) return failed_command();
   if (!has_renumbered_ && !operator_.renumber_all()) return {};
   has_renumbered_ = true;
@@ -391,7 +397,9 @@ LastFailure LastCommands::exchange_addresses() {
   return operator_.move_all(exchanged_) ? write_natively() : failed_command();
 }
 
-// Retention is allowed again after each pause, because earlier appends may still arrive.
+// Sleeps for `time`, so that retention can truncate the log.  After each part of that time, the
+// invariant checks are told that all chosen entries may go, because earlier appends may still
+// arrive.
 void LastCommands::let_retention_work(Duration time) {
   constexpr int kParts = 4;
   for (int part = 0; part < kParts; ++part) {

@@ -40,8 +40,9 @@ MembershipTracker::Change MembershipTracker::changes_under_way() const {
   return all;
 }
 
-// A coordinator may count answers that were sent before a disk was lost: a newcomer's answer, and a
-// member's confirmation.  Each step of a change adds or removes one member.
+// Returns true if the next member list, which adds or removes one member, would still have a quorum
+// after `id` has lost its disk.  A coordinator may write that list on the strength of answers from
+// before the loss, in which a joining machine or a member said that it has the log.
 bool MembershipTracker::next_list_survives(NodeId id) const {
   const sim::NodeSet& members = lists_.rbegin()->second.members;
   const sim::NodeSet voters = (members & voting_) - sim::NodeSet::of(id);
@@ -53,7 +54,8 @@ bool MembershipTracker::next_list_survives(NodeId id) const {
   return can_shrink || !confirmed_.contains(id) || (change.leaving & voters).empty();
 }
 
-// While a list is proposed, no member may lose its disk, because the next list is not known yet.
+// Returns true if every member list in use keeps a quorum of voters when `id` loses its disk.
+// While a new list is proposed, no member may lose its disk, because the outcome is not known yet.
 bool MembershipTracker::survives_disk_loss(NodeId id) const {
   if (!next_list_survives(id)) return false;
   const sim::NodeSet others = voting_ - sim::NodeSet::of(id);

@@ -120,7 +120,8 @@ void Operator::cancel() {
   maybe(rpc_.ask<ListOfMembers>("ChangeMembers", at, Certificate::kOperator, request).has_value());
 }
 
-// Readers set and release their holds by gRPC too.
+// Sets a hold, which keeps the positions from `from` on from being truncated, or releases it if
+// `from` is empty.  One call in four uses gRPC with a reader's certificate.
 bool Operator::change_hold(const std::string& text,
                            const std::string& name,
                            std::optional<Position> from) {
@@ -199,7 +200,8 @@ void Operator::set_limits() {
   }
 }
 
-// A new limit also releases the hold that a restore has set.
+// A restore from a backup sets the hold "restored", which blocks truncation.  Setting a limit on
+// age releases that hold, so the command is expected to change both.
 bool Operator::set_age(std::uint64_t seconds) {
   return change_limits(
       "retention set --age " + (seconds == 0 ? "none" : std::to_string(seconds) + "s"),
@@ -370,8 +372,9 @@ bool Operator::move_all(sim::NodeSet moved) {
       });
 }
 
-// The command asks the judge for a value that no list can have.  So the judge objects if the
-// command succeeds, and also if the list gets the address that was typed.
+// Runs `member add` or `member move` with a wrong address, which must be refused.  The check of
+// settings is told to expect a value that no member list can have.  So it fails if the command
+// succeeds, and also if the list gets the address that was typed.
 void Operator::mistype(NodeId machine, std::uint32_t which) {
   const Values wanted{SettingsJudge::member(machine, "a mistyped address", "another")};
   const NodeId other = calls_.host().machines == 1
@@ -379,7 +382,8 @@ void Operator::mistype(NodeId machine, std::uint32_t which) {
                            : sim::node_at(machine.value % calls_.host().machines);
   const auto members = [](NodeId id) { return member_address_of(id, HostName::kSecond).text(); };
   const auto clients = [](NodeId id) { return client_address_of(id, HostName::kSecond).text(); };
-  // The first two pairs are for `member add`, and the others for `member move`.
+  // Each pair is an address for members and one for clients.  The first two pairs have no address
+  // for clients and go to `member add`; the others go to `member move`.
   const std::array<std::pair<std::string, std::string>, 7> typed{
       {{members(kNoSuchMachine), ""},
        {clients(machine), ""},

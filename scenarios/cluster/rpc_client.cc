@@ -173,13 +173,15 @@ bool RpcClient::read(const std::string& method,
     // entries.
     if (reading.since_ms && !next && page.entries.empty()) continue;
     for (const protocol_client::ReadEntry& entry : page.entries) {
-      // The judge `times` has checked that a fault explains each unsure time.
+      // Entries whose time is flagged as unsure are exempt.  The invariant checker `times` has
+      // verified that an injected fault explains each such flag.
       if (entry.time_ms != 0 && !entry.is_time_unsure && entry.time_ms < reading.since_ms)
         wrong("returns an older entry");
       if (reading.to && entry.position > reading.to) wrong("returns an entry after its end");
       if (calls_.below(8) == 0) seen_ = entry;
     }
-    // The judge `no_holes` must also see the positions that the first page may have skipped.
+    // The read is recorded from the latest position at which it was allowed to start, so that the
+    // invariant checker `no_holes` notices if the first page has skipped entries.
     if (!next && !page.entries.empty() && (reading.since_ms || !reading.follow)) {
       const Position latest_start = reading.since_ms ? std::max(since, truncated) : truncated;
       next = std::min(latest_start, page.entries.front().position);

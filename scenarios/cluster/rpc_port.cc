@@ -25,7 +25,8 @@ class RpcPort::Transport : public Decisions {
  protected:
   RpcExchange& exchange() { return *exchange_; }
 
-  // Runs `arrived` in a later step, so that nothing leaves a step which a crash interrupts.
+  // Runs `arrived` after the network delay, in a later event.  A simulated crash may interrupt the
+  // current event, and nothing from an interrupted event may reach the other side.
   void after_delay(std::function<void()> arrived) {
     under_way_.emplace_back(port_.loop().now() + exchange_->delay, std::move(arrived));
     arrival_.set(under_way_.front().first);

@@ -27,11 +27,12 @@ constexpr std::size_t kRequestsEach = 16;
 constexpr std::size_t kMemberConnectionsMax = 16;
 // A frame needs at most this many bytes for each entry, besides the entry's own bytes.
 constexpr std::size_t kEntryOverheadBytes = 256;
-// The ratio of the ballast to ClientSettings::reserve_bytes is about the same as in production.
+// The ballast is a file that a member deletes to get space when its disk is full.  The ratio of its
+// size to ClientSettings::reserve_bytes is about the same as in production.
 constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
 
-// In runs with short queues, a few readers fill the memory budget for pages.  In other runs, pages
-// keep their full size.
+// Returns the memory budget for replies to reads.  In runs with short send queues it is so small
+// that a few readers fill it.  In other runs it is large, so that replies keep their full size.
 std::size_t read_memory_bytes_of(const ClientSettings& settings) {
   return settings.queue_bytes_max < (24 << 10) ? 1 << 10 : 1 << 20;
 }
@@ -163,7 +164,8 @@ protocol_link::Dial SimServer::dial() {
   };
 }
 
-// These times relate to ClientSettings::bound as the defaults relate to a client's deadline.
+// The timeouts below are fractions of ClientSettings::bound, the time that the cluster may take to
+// settle after a fault.  The defaults in production are such fractions of a client's deadline.
 protocol_link::NetworkOptions SimServer::network_options() const {
   protocol_link::NetworkOptions options = mesh_options(node_.options());
   for (const NodeId id : host_.later_members)

@@ -29,7 +29,8 @@ using sim::UnsyncedEntries;
 using Contents = std::map<std::string, std::string>;
 
 constexpr int kWrites = 110;
-// With this number of changes, the device never dies.
+// The simulated disk fails after a given number of file changes.  This value means that it never
+// fails.
 constexpr std::uint64_t kNever = ~0ULL;
 
 struct Setup {
@@ -261,7 +262,8 @@ TEST(CrashMatrix, DefaultLossesTakeNothingAcknowledged) {
     const Tally tally = crash_everywhere({.loss = loss});
     EXPECT_EQ(tally.lost + tally.unopened, 0) << describe(loss) << ": " << print(tally);
     if (loss.data == UnsyncedData::kLost) {
-      // Each write has one crash point at which it is synced but not answered: its note in SYNCED.
+      // The write in flight survives only if the crash comes after its sync, while the file SYNCED
+      // records the synced length.  That is one crash point for each write.
       EXPECT_LE(tally.with_more, kWrites) << print(tally);
       synced_in_flight = tally.with_more;
     } else {
@@ -291,7 +293,8 @@ TEST(CrashMatrix, CrashesWhileOpeningTakeNothingAcknowledged) {
   }
 }
 
-// If zeros are written ahead of a log's end, an interrupted write reads as zeros from the cut on.
+// A write-ahead log may be padded with zeros beyond its end.  The missing part of an interrupted
+// write then reads as zeros, instead of as the end of the file.
 TEST(CrashMatrix, PaddedLogsLoseNothing) {
   for (const std::size_t padding : {std::size_t{512}, std::size_t{16'384}}) {
     for (const PowerLoss& loss : default_losses()) {

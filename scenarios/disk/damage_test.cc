@@ -218,7 +218,8 @@ TEST_F(DamagedStore, AScrubFindsEachKindOfDamageAndAStartKnowsIt) {
     ASSERT_FALSE(found);
     EXPECT_EQ(found.error().kind, StoreError::Kind::kCorrupt);
     kill();
-    // The power loss erases what the file SYNCED records about the damaged batch.
+    // The power loss erases the latest update of the file SYNCED, which records how much of the
+    // write-ahead log is synced.  So that file no longer reveals the damaged batch.
     files_.lose_power({}, 1);
     const auto before = files_.snapshot().files;
     EXPECT_EQ(exit_code(check()), 3);

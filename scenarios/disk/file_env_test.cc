@@ -87,8 +87,8 @@ TEST_F(FileEnvTest, ItGrowsWhereTheZerosEnd) {
     sizes.insert(log_size());
   }
   expect_log(written_);
-  // The zeros after the first batch have room for a dozen more.  The next zeros have room for the
-  // rest.
+  // The file is padded with zeros only twice: after the first batch, with room for a dozen more,
+  // and then once for all the remaining batches.
   EXPECT_EQ(sizes.size(), 2u);
 }
 

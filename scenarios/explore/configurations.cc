@@ -72,7 +72,8 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .node_factory = {.members = 5},
                  .script = lost_vote,
                  .bounds = lost});
-  // With member 1 down, which knows the most, there are fewer schedules to search.
+  // Member 1 is the coordinator and knows the most.  With it down, there are fewer orders of events
+  // to search.
   std::vector<Command> ghost_vote = lost_vote;
   ghost_vote.push_back(command(What::kCrash, 0));
   Bounds few = bounds(1, 1);
@@ -139,7 +140,8 @@ void add_older_copy(std::vector<Configuration>& all) {
   all.push_back(std::move(marked));
 }
 
-// A rival's promises, fills and own append meet member 1's run of entries at each of its positions.
+// Adds configurations in which member 1 has sent several entries as one batch while member 2 runs
+// for coordinator.  Member 2's promise requests and writes may hit each position of that batch.
 void add_split_runs(std::vector<Configuration>& all) {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kAppend, 0));
@@ -194,7 +196,8 @@ void add_gaps(std::vector<Configuration>& all) {
                  .bounds = bounds(0, 3)});
 }
 
-// Adds configurations for behaviour that 'running' does not reach.
+// Adds configurations for behaviour that the search of the configuration named "running" does not
+// reach, such as writes that time out.
 void add_special(std::vector<Configuration>& all) {
   Bounds given_up = bounds(0, 2);
   given_up.budget.alarms = 8;

@@ -257,8 +257,8 @@ class Reductions : public testing::TestWithParam<LeftOut> {
     return explore_log(configuration, options, {});
   }
 
-  // The members must reach the same states with and without the reduction, and the reduction must
-  // save some work.
+  // A reduction lets the search skip some events, and `take_back` switches one off.  The members
+  // must reach the same states either way, and the search must be smaller with the reduction.
   void audit(void (*take_back)(explore::Reductions&)) {
     ExploreOptions options;
     const Explored without = explored_with(options);
@@ -283,7 +283,7 @@ TEST_P(Reductions, IdleDeliveriesLeadToNoStateOfAMember) {
     reductions.idle_deliveries = false;
   };
   if (GetParam().links == explore::Links::kUnordered) return audit(take_back);
-  // On ordered links, no delivery is left out.
+  // On ordered links the search skips no delivery, so this option must make no difference.
   ExploreOptions options;
   const Explored without = explored_with(options);
   take_back(options.reductions);

@@ -27,9 +27,9 @@ void FileStore::expect(bool same, const char* asked) const {
       fmt::format("{}: LevelDB's contents differ from the checker's model of the disk", asked);
 }
 
-// Simulates a power failure that loses all unsynced data.  The checker's model of the disk allows
-// that to undo deletions.  LevelDB's deletions are synced, so only one of the model's images occurs
-// here.
+// Simulates a power failure that loses all unsynced data, and returns the disk contents that
+// remain.  The model checker's abstract disk may also undo deletions, and so has several outcomes.
+// LevelDB's deletions are synced, so only one of those outcomes occurs here.
 std::vector<explore::Image> FileStore::survivors() const {
   std::vector<explore::Image> all = model_.survivors();
   machine_.port().die();

@@ -156,7 +156,8 @@ class LogActor final : public explore::Actor {
         append(op, 0);
         return;
       case LogOperation::kOverreach:
-        // The target lies beyond the window, so no client can have been told of that position.
+        // The truncation names a position far beyond all appends in flight, of which no client can
+        // have been told.
         truncate(op, Position{last_.value + 100});
         return;
       case LogOperation::kTrim:
@@ -185,7 +186,7 @@ class LogActor final : public explore::Actor {
   }
 
   void append(std::uint64_t op, std::uint64_t entry) {
-    // Each further entry of a run is an operation of its own.
+    // One call appends `run_` entries.  Each entry is recorded as an operation with its own id.
     const auto number = [](std::uint64_t first, std::uint64_t i) { return first | i << 16; };
     std::vector<KeyedEntry> entries;
     for (std::uint64_t i = 0; i < run_; ++i) {
@@ -322,13 +323,14 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
   options.key_positions = 64;
   if (options_.in_pieces) options.fetch_bytes_max = 1;
   if (options_.impatient) options.write_deadline = Duration::milliseconds(300);
-  // The deadline is longer than all alarms of a search together, so a member waits for its
-  // witnesses.
+  // A member that starts waits for the others to confirm that its disk is not an older copy.  The
+  // deadline is longer than all timers of a search together, so the member never gives up.
   if (options_.older_copies) options.witness_deadline = Duration::seconds(3600);
   options.first_format = options_.format;
   options.mesos_compat = options_.compat;
   options.auto_initialise = options_.blank ? AutoInitialise::kOn : AutoInitialise::kOff;
-  // Two boots of a member must never use the same ballot.
+  // Under Mesos' rule for recovery (`d2`), ballots contain `disks_lost`.  It differs for each boot,
+  // so that two boots of a member never use the same ballot.
   if (options_.compat.d2 && life > 1) {
     options.mesos_compat.disks_lost = static_cast<std::uint16_t>(life - 1);
   }

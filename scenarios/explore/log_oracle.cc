@@ -192,7 +192,8 @@ class Trial {
             "restarted with rounds reserved up to {}, after it had used round {}", rounds, used));
   }
 
-  // The member may have stored a TRUNCATE, and crashed before it reported that.
+  // Checks where a restarted member's log begins; `made_at` is the position of the TRUNCATE entry
+  // that set `begin`.  The member may have stored that entry, and crashed before it reported it.
   std::string begins(Memory::Position begin, Memory::Position made_at) {
     if (begin < self().begin) {
       return about(
@@ -220,9 +221,9 @@ class Trial {
     return {};
   }
 
-  // A member must store nothing below the position at which its log began before this step.  The
-  // events within the step may come in any order.  The tombstone that records a beginning lies just
-  // below that beginning.
+  // A member must store nothing below the position at which its log began before this step, whose
+  // events may come in any order.  The one exception is the tombstone, a record that marks the
+  // log's beginning and lies just below it.
   std::string kept(Memory::Position position, std::uint64_t flags) const {
     const bool carrier = (flags & kTombstoneFlag) != 0 && position + 1 == begin_before_;
     if (position >= begin_before_ || carrier) return {};
@@ -307,8 +308,8 @@ class Trial {
     return {};
   }
 
-  // Returns true if no member has promised or voted yet.  A log that is founded in format 3 has its
-  // first list that early.
+  // Returns true if no member has promised or voted yet.  A log that is created in format 3 stores
+  // its first member list in that state, so that list needs no confirmation by a quorum.
   bool is_unused() const {
     for (const Memory::Member& member : memory_.members)
       for (const auto& [incarnation, acceptor] : member.acceptors)
@@ -316,8 +317,8 @@ class Trial {
     return memory_.chosen.empty();
   }
 
-  // Returns true if a quorum of the list has made the same confirmation, even if some of those
-  // members have lost their disks since.
+  // Returns true if a quorum of member list `version` has confirmed, for the same ballot and
+  // position, that it has the whole log.  Members that have lost their disks since still count.
   bool was_confirmed(Memory::Version version) const {
     const Memory::List& list = memory_.lists.at(version);
     return std::ranges::any_of(memory_.members, [&](const Memory::Member& one) {
@@ -329,8 +330,8 @@ class Trial {
     });
   }
 
-  // Settling is a promise for all positions, including positions with a promise of their own.  That
-  // matters only once the members change.
+  // The member has stored the result of `ballot`'s election or, if `whole`, that it has the log up
+  // to `upto`.  Either is a promise for all positions, which matters only once the members change.
   void settled(Memory::Ballot ballot, Memory::Position upto, bool whole) {
     if (whole) self().confirmed = {.ballot = ballot, .upto = upto, .version = self().version};
     if (!whole && memory_.lists.size() == 1) return;
@@ -485,8 +486,8 @@ class Trial {
     return problem;
   }
 
-  // Checks Voting's NoneOtherChoosableAt for every lower ballot.  Ballots without votes are all
-  // alike, so only the highest of them is checked.
+  // Returns true if no other value can be chosen in a lower ballot (NoneOtherChoosableAt in
+  // Lamport's Voting).  Ballots without votes are all alike, so only the highest is checked.
   bool is_safe(Memory::Position position, Memory::Ballot ballot, Memory::Digest value) const {
     std::set<Memory::Ballot> lower{ballot - 1};
     for (const Memory::Member& member : memory_.members) {

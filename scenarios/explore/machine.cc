@@ -95,7 +95,8 @@ std::shared_ptr<ReplicaStore> Machine::make_store() {
   return storage::make_durable_store(
       port_,
       kDirectory,
-      // With this size, about every second batch writes a summary.
+      // With so small a `summary_bytes`, the store writes a summary of its records with about every
+      // second batch.
       {.database = {}, .summary_bytes = 100, .verifies_at_start = true},
       {.log_zeros = terms_.log_padding, .syncs_directories = !terms_.directories_unsynced});
 }

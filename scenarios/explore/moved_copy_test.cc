@@ -48,7 +48,7 @@ class MovedCopy final : public explore::StateSpace {
       step([&](State& s) { return s.directories[i].boots != 0 && boot(s, i); });
       step([&](State& s) { return mark(s.proposers[i], s.directories[s.proposers[i].calls]); });
       step([&](State& s) { return move(s, s.proposers[i]); });
-      // A member that restarts calls the listed address again.
+      // A proposer that restarts forgets the copy's address, and calls the original member again.
       step([&](State& s) { return std::exchange(s.proposers[i].calls, kOriginal) == kCopy; });
       for (const bool is_heard : {false, true})
         step([&](State& s) { return ask(s, i, is_heard); });

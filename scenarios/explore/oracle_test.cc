@@ -264,7 +264,8 @@ TEST_F(OracleTest, AfterAWipeWhatIsChosenStaysAllTheSame) {
   EXPECT_THAT(vote(3, 6, 8), HasSubstr("after another one was chosen at 5"));
 }
 
-// This is gap G2(a) of Mesos.
+// A member that recovers from a lost disk must not forget its promises.  Mesos lets it forget them
+// (gap G2(a) in docs/operate/mesos.md).
 TEST_F(OracleTest, ANewDiskKeepsWhatTheOldOneHadPromised) {
   promise(1, 5);
   promise(3, 5);
@@ -359,7 +360,8 @@ TEST_F(Changing, who_has_a_newer_list_votes_under_that_only) {
   const std::string before = memory_;
   EXPECT_THAT(vote(1, 5, 7), HasSubstr("could still be, chosen in a lower one"));
   memory_ = before;
-  // Member 3 alone is no quorum of the founders, and member 2 alone is no quorum of the new list.
+  // Members 1 and 2 adopt the list {1, 2}.  No lower ballot can then choose a value: member 3 alone
+  // is no quorum of the old list {1, 2, 3}, and member 2 alone is no quorum of the new one.
   change(kOneAndTwo, {1, 2});
   EXPECT_THAT(vote(1, 5, 7), IsEmpty());
 }
@@ -375,7 +377,7 @@ TEST_F(Changing, a_list_takes_effect_after_a_quorum_has_confirmed) {
   memory_ = before;
   confirm(2, 5);
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), IsEmpty());
-  // The confirmations were valid for only one list.
+  // The quorum's confirmations allowed list 1 only.  List 2 needs new ones.
   EXPECT_THAT(have_list(1, 2, 0b0111), HasSubstr("written before a quorum confirmed"));
 }
 
@@ -413,7 +415,8 @@ TEST_F(Changing, who_confirms_votes_in_no_lower_ballot_wherever_it_voted_before)
   const std::string before = memory_;
   EXPECT_THAT(vote(1, 7, 8), HasSubstr("could still be, chosen in a lower one"));
   memory_ = before;
-  // At ballot 3, member 3 could still form a quorum with member 2.
+  // Member 3's promise of ballot 4 is not enough: members 2 and 3 could still choose a value in a
+  // ballot below 7.
   promise(3, 4);
   const std::string promised = memory_;
   EXPECT_THAT(vote(1, 7, 8), HasSubstr("could still be, chosen in a lower one"));

@@ -31,11 +31,12 @@ constexpr std::string_view kPlan = "recorded.plan";
 constexpr std::string_view kProperty = "recorded.property";
 constexpr std::string_view kEvent = "recorded.event";
 constexpr std::string_view kTrail = "recorded.trail.";
-// Each line of a trail holds this number of events.
+// A trail has one hash byte for each event of a recorded run.  Each line of it in a plan file holds
+// this number of events.
 constexpr std::size_t kTrailPerLine = 48;
 
-// The first marker announces the second, which a truncated file lacks.  Both are comments, so that
-// earlier releases can read the file.
+// A plan file has the line kAnnounced and, later, the line kEnd, so a file with only the first was
+// cut short.  Both lines are comments, so that earlier releases can read the file.
 constexpr std::string_view kAnnounced = "# A whole file also has the line: # end";
 constexpr std::string_view kEnd = "\n# end";
 
@@ -131,7 +132,8 @@ std::optional<std::size_t> line_named_in(std::string_view error) {
   return sim::parse_unsigned(error.substr(0, error.find(':')));
 }
 
-// Finds the subject of the scenario that the file names.  Null stands for the log.
+// Finds the system under test for the scenario that the file names.  Null stands for holdfast's own
+// log.
 tl::expected<const Subject*, std::string> subject_in(const sim::Plan& file, Subjects subjects) {
   std::string name = RunPlan().scenario;
   for (const auto& [key, value] : file.scenario)
@@ -200,7 +202,8 @@ class ScenarioLines {
     return "";
   }
 
-  // The lines of a trail must be in order, because a missing line would shift all later events.
+  // Parses one line of the trail, which has a hash byte for each event of the recorded run.  The
+  // lines must be in order, because a missing line would shift all later events.
   std::string take_trail(const std::string& key, const std::string& value) {
     const std::string expected = std::string(kTrail) + std::to_string(trail_lines_);
     if (key != expected) {

@@ -51,8 +51,8 @@ std::string validate(const RunPlan& plan) {
   }
   for (const Operation& operation : plan.operations) {
     if (operation.at.ns() < 0) return to_string(operation) + ": at= is before the run begins";
-    // A run tracks the member lists only if it has newcomers.  Otherwise it might wait for a member
-    // that has left.
+    // A run follows changes of the member list only if it has newcomers: machines that are not
+    // members at first.  Without them it might wait for a member that has been removed.
     const bool is_command = operation.kind >= OperationKind::kMemberAdd &&
                             operation.kind <= OperationKind::kMemberRemove;
     if ((operation.kind == OperationKind::kChange || is_command) && plan.cluster.newcomers == 0) {

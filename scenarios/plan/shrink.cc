@@ -295,7 +295,8 @@ class Shrinker {
     try_each("members", edits);
   }
 
-  // The last phase is replaced first, so that the indexes of the earlier faults stay valid.
+  // A fault of the kind kPhase freezes links and starts a client operation.  Tries to replace each
+  // one by its operation alone, from the last to the first, so that the indexes stay valid.
   void phases() {
     Edits edits;
     for (std::size_t i = plan_.faults.size(); i-- > 0;) {

@@ -92,8 +92,8 @@ class ReplaceableActor final : public explore::Actor {
     return chained({.low = release_ == kToday ? 1u : 0u}, actor_->state_name());
   }
 
-  // On unordered links a frame may reach a later boot of its receiver.  A change of the release
-  // causes such a boot even if the budget has no crash left.
+  // Returns true if the frame can have no effect on this member any more.  On unordered links it
+  // may arrive after a restart, which a change of the release causes even if no crash is left.
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
     if (links_ == explore::Links::kUnordered) losses = std::max(losses, explore::Losses::kMemories);
     return actor_->deaf_to(frame, losses);

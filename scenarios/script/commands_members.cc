@@ -12,7 +12,8 @@ namespace {
 
 std::string change(const ScriptCluster::Call& call, const sim::NodeSet& wanted, Duration patience) {
   const MemberList now = call.node.members().describe();
-  // The script need not check for newcomers, because the member refuses a machine that is none.
+  // Any machine is offered as a new member, because the coordinator itself refuses a machine that
+  // is not waiting to join.
   const auto anybody = [](NodeId) { return true; };
   const ChangeResult result =
       call.node.change_members(wanted_members(now, wanted, anybody), now.version, patience);

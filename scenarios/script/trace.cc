@@ -249,7 +249,8 @@ void Trace::end_step() {
     ChosenUpto& told = chosen_[each.from];
     if (each.chosen != told) {
       told = each.chosen;
-      // Ballot 0 only means that the member has restarted, so it is not shown.
+      // A frame also says up to which position the log is chosen, and under which ballot.  Ballot 0
+      // there only means that the sender has restarted, so it is not shown.
       if (told.ballot != Ballot{})
         text += fmt::format(" chosen=({}, {})", to_text(told.ballot), told.upto.value);
     }

@@ -8,7 +8,8 @@ void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::Memo
   Copy& taken = copies_[copy];
   taken.image.copy_from(image);
   if (node == nullptr || !node->is_ready() || !node->watermark()) return;
-  // The state in memory is never behind the disk, so it gives an upper bound for the copy.
+  // Records how far the member had promised and voted when its disk was copied.  The state in
+  // memory is never behind the disk, so it is an upper bound for what the copy holds.
   const Metadata& metadata = node->image().metadata();
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
@@ -54,9 +55,10 @@ void OlderCopies::gave_up_waiting(NodeId id) {
   suspects_.at(id).gave_up_waiting = true;
 }
 
-// A witness that has restarted may have forgotten what it knew.  In format 3, witnesses refuse a
-// copy even after it has stopped waiting, so the copy can do no harm if all other members are
-// witnesses.
+// Returns true if member `id` may vote from an older copy of its disk without being detected.  A
+// witness is a member that knows of a vote which the copy lacks; it no longer counts once it has
+// restarted.  If the copy has stopped waiting for witnesses, detection is required only in format 3
+// and only if all other members are witnesses, because they then all refuse the copy.
 bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
   const Suspect& suspect = suspects_.at(id);
   const Copy& copy = copies_.at(suspect.copy);
