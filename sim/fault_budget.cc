@@ -31,7 +31,8 @@ bool FaultBudget::allows(FaultKind kind, NodeId node) const {
       return (broken_disks_ | self).size() <= broken_disks_max_;
     case FaultKind::kBitFlip:
       return false;
-    // NodeFactory::may_put_back() decides about a copy later, when the copy is to be put back.
+    // Replacing a disk by an older copy is always allowed here.  NodeFactory::may_put_back()
+    // decides about it later, when the copy is to be put back.
     case FaultKind::kStaleCopy:
     case FaultKind::kCut:
     case FaultKind::kIsolate:

@@ -467,7 +467,7 @@ void World::end_processes() {
   });
 }
 
-// After heal(), only the healed nodes boot again.
+// Schedules a boot.  Once heal() has ended the faults for a set of nodes, only these boot again.
 void World::plan_boot(NodeId node, Duration after) {
   if (!healed_ || healed_->contains(node)) machine_of(node).plan_boot(after);
 }
@@ -500,7 +500,8 @@ void World::heal(NodeSet core) {
   healed_ = core;
   const auto& words = core.indexes.words;
   recorder_.fold(words[0]);
-  // Empty words are skipped, so a small world's fingerprint does not depend on the size of NodeSet.
+  // The empty words of the bit set are skipped, so that the hash of a run with few nodes does not
+  // depend on how many nodes a NodeSet can hold.
   for (std::size_t i = 1; i < words.size(); ++i)
     if (words[i] != 0) recorder_.fold(words[i]);
   observer_.on_heal(now(), core);

@@ -1,4 +1,5 @@
-// These benchmarks measure the world alone, without judges: five nodes answer every frame.
+// These benchmarks measure the simulator alone, without the protocol or checks of properties: five
+// nodes answer every frame.
 
 #include <memory>
 

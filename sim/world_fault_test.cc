@@ -281,7 +281,8 @@ TEST_F(WorldFaultTest, TheCastMayForbidAWipe) {
   EXPECT_TRUE(node_factory_.wiped_nodes.empty());
 }
 
-// A wipe waits for a step of its target.  By then, the other nodes may have lost too many disks.
+// The loss of a disk can be delayed until its node's next step.  By then, the other nodes may have
+// lost too many disks, so the node factory must be asked for permission again.
 TEST_F(WorldFaultTest, TheCastIsAskedAgainWhenAWipeComesTrue) {
   node_factory_.script.alarm = [](Toy& toy) { toy.ports.network.send(kTwo, frame_of("a step")); };
   node_factory_.script.start = [](Toy& toy) {

@@ -186,7 +186,8 @@ TEST_F(WorldLinkTest, AClogMakesDelaysGrow) {
   }
   ASSERT_EQ(delays.size(), 10u);
   EXPECT_EQ(std::count(delays.begin(), delays.end(), ms(1)), 6);
-  // Four frames were sent 5, 15, 25 and 35 ms after the start of a clog of 200 %.
+  // The fault adds a delay of 200 % of the time that it has lasted so far.  Four frames were sent
+  // 5, 15, 25 and 35 ms after its start.
   for (const std::int64_t extra : {10, 30, 50, 70}) {
     EXPECT_EQ(std::count(delays.begin(), delays.end(), ms(1 + extra)), 1) << extra;
   }

@@ -126,7 +126,8 @@ void WorldMachine::delay_requests() {
   event.node = id().value;
   event.life = node_->life();
   event.word = number;
-  // The number as tie-break keeps departures of one instant in order.
+  // The serial number is the queue's tie-break, so delayed outputs that leave the node at the same
+  // instant keep their order.
   queue_.push(last_departure_, number, std::move(event));
 }
 

@@ -267,7 +267,8 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name, const 
 }
 
 StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
-  // If the file's end is already hidden, LevelDB's error had another cause.
+  // LevelDB has reported corruption.  If an unfinished write at the end of this file is already
+  // hidden from it, the error had another cause.
   if (view_.is_shortened(name)) return {};
   LogScan scan;
   const leveldb::Status status = scan_log_file(view_, name, scan);
@@ -291,8 +292,9 @@ StoreResult<void> Database::check_manifest(const std::string& name) {
                   "lost its end (" + std::string(advice(StoreError::Kind::kCorrupt)) + ")");
 }
 
-// Checks that each log has all the bytes that SYNCED records.  The member may have replied on the
-// basis of these bytes, so their loss must not pass for an unfinished write.
+// Checks that each write-ahead log has as many bytes as the file SYNCED lists as durable.  The
+// member may have replied on the basis of these bytes, so their loss must not pass for an
+// unfinished write.
 StoreResult<void> Database::check_synced() {
   const Synced synced = read_synced(view_, path_);
   was_closed_ = synced.is_closed && synced.logs.front().number >= oldest_log_;

@@ -26,8 +26,8 @@ class DurableStore final : private OwnEnv, public LevelDbStore {
       : OwnEnv(files, durable),
         LevelDbStore(env, path, options) {}
 
-  // A failure to note the clean stop is harmless, because the next start then merely begins a
-  // scrub.
+  // A failure to record the clean stop is harmless, because the next start then merely begins a
+  // background check of all stored entries.
   ~DurableStore() override {
     if (is_sound()) maybe(file_env.note_clean_stop());
   }

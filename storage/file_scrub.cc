@@ -6,7 +6,8 @@
 namespace holdfast::storage {
 namespace {
 
-// Opening a table and finding its end is charged to the budget as this many bytes.
+// Each step of the check may read only a limited number of bytes.  Opening a table file and finding
+// its end counts as this many bytes against that limit.
 constexpr std::size_t kTableCostBytes = 16 << 10;
 
 }  // namespace

@@ -151,8 +151,9 @@ class Inspector {
     if (!scan.damage) return;
     const std::string where =
         full(name) + " at byte " + std::to_string(scan.damage->offset) + ": " + scan.damage->text;
-    // If the running member noted damage in this file, the damage is not an unfinished write,
-    // because the member knew better than SYNCED what it had synced.
+    // If the running member recorded damage in this file, the damage is not an unfinished write.
+    // The member knew exactly what it had synced, whereas the lengths in the file SYNCED may lag
+    // behind.
     const bool is_noted = noted_ && noted_->find("/" + name + " at byte") != std::string::npos;
     if (tail == Tail::kMayBeUnfinished && !scan.damage->intact_behind && !is_noted) {
       find(Severity::kNote,
@@ -174,8 +175,8 @@ class Inspector {
 
   void read_records() {
     OverlayEnv overlay(&files_);
-    // A log that has lost its end is already reported.  Hiding SYNCED lets the database open
-    // anyway, so that the remaining records can be shown.
+    // A write-ahead log that is shorter than the file SYNCED says is already reported.  Hiding
+    // SYNCED lets the database open anyway, so that the remaining records can be shown.
     if (result_.worst() != Severity::kNote && files_.FileExists(full("CURRENT")))
       maybe(overlay.RemoveFile(full(kSyncedName)).ok());
     auto database = Database::open(overlay, path_, DatabaseOptions{});
@@ -214,7 +215,8 @@ class Inspector {
     if (restorer_.metadata()) result_.metadata = restored.metadata;
     for (auto& [action, alone, is_in_run] : stored_) {
       if (is_in_run && action.position < garbage_bound(restored.begin)) continue;
-      // A vote also counts as learned if the mark in a later record covers it.
+      // A vote also counts as learned (known to be chosen) if a later record says that the votes
+      // below some higher position are learned.
       action.learned = is_learned(action, {.alone = alone}, restorer_.learned_below());
       result_.records.push_back(std::move(action));
     }

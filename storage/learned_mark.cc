@@ -20,8 +20,8 @@ void LearnedMark::restore(const std::vector<Action>& votes,
                           Position below) {
   HOLDFAST_REQUIRE(votes_.empty() && !end_);
   HOLDFAST_REQUIRE(below <= (end ? end->next() : Position{0}), below);
-  // Votes below `begin` are not in `whole`, so they get a placeholder without a value.  Such a vote
-  // holds the mark back until it is erased.
+  // Truncated votes are not in `whole`, so they get a placeholder without a value.  Until such a
+  // vote is erased, the mark (the position below which all stored votes are chosen) cannot pass it.
   for (const Action& vote : votes)
     votes_.emplace(vote.position, Action{.position = vote.position});
   for (const Action& action : whole)
@@ -85,9 +85,10 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     carries = true;
     confirmed_.clear();
   }
-  // A confirmed vote is written again if no record or note can carry a mark for it.  The loop goes
-  // from the highest position down, so that the first vote written carries the mark for the lower
-  // ones.
+  // `confirmed_` has the stored votes that are now known to be chosen.  Each is written again,
+  // unless a record at or above it, or a separate note, can say that all votes below some higher
+  // position are chosen.  The loop goes downwards, so that the first vote written says it for the
+  // lower ones.
   for (auto at = confirmed_.rbegin(); at != confirmed_.rend(); ++at) {
     const Position p = (*at)->position;
     if (p < below_ && carrier && p <= *carrier) {
@@ -106,10 +107,11 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     const bool replaces = end_before && p <= *end_before;
     if (replaces || (carries && p == *carrier)) one.mark.learned_below = std::min(below_, p.next());
   }
-  // If any action is left out, a written record or a note must carry the mark that covers it.
+  // An action may be left out only if a written record or a note says that its vote is chosen.
   HOLDFAST_CHECK(needs_note_ || written_.empty() == batch.actions.empty(), batch.actions.size());
-  // Only the highest record stores the batch's count.  The count cannot get lost, because a batch
-  // that replaces or truncates this record has a count that is at least as high.
+  // `batch.count` numbers the directory's synced batches, so that an older copy can be recognised.
+  // Only the highest record stores it.  It cannot get lost, because a batch that replaces or
+  // truncates this record has a count that is at least as high.
   const auto highest = std::ranges::max_element(
       written_, {}, [](const Written& one) { return one.action->position; });
   if (highest != written_.end()) highest->mark.count = batch.count;

@@ -12,8 +12,9 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
   const std::optional<Position> made_at =
       action.value->type == ValueType::kTruncate ? action.position : action.value->begin_at;
   Begin& known = state_.begin;
-  // Among records with the same `begin`, the lowest one that names its TRUNCATE wins.  The order of
-  // the calls must not matter, because a vote is added only when a later mark covers it.
+  // Of the records that truncate the log to the same `begin`, the lowest one that knows the
+  // position of the TRUNCATE entry wins.  The order of the calls must not matter, because a vote is
+  // added late, when a later record shows that it is chosen.
   const bool same = begin == known.position && made_at;
   if (begin > known.position || (same && (!known.made_at || action.position < state_.begin_from))) {
     known = {begin, made_at};
@@ -31,7 +32,8 @@ void LearnedState::add(const Action& action) {
   state_.filled.note(action);
   state_.last_stamp.note(action.position, value.stamp);
   if (value.type == ValueType::kAppend) return;
-  // The stamp is dropped if this tombstone has replaced the entry that had it.
+  // A tombstone is a NOP that stands for a truncated prefix.  If it replaces the entry from which
+  // `last_stamp` took its time and size, these are forgotten.
   if (value.tombstone && state_.last_stamp.position == action.position) state_.last_stamp = {};
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
 }

@@ -22,7 +22,8 @@ namespace {
 // delete.
 constexpr std::size_t kErasedBytesMin = 256;
 constexpr int kCompactionAttempts = 3;
-// The age of the last scrub is capped at ten years, in case the wall clock is far off.
+// The time since the last full check of the stored entries is capped at ten years, in case the wall
+// clock is far off.
 constexpr std::uint64_t kAgeMaxMs = std::uint64_t{3650} * 86'400'000;
 
 leveldb::WriteOptions synced() {
@@ -81,8 +82,8 @@ tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
     if (!first_error_) first_error_ = error;
     dead_.store(true, std::memory_order_release);
   }
-  // Damage that keeps the database from opening needs no note, because the next start finds it
-  // again.
+  // Damage is recorded in a file for the next start.  That is not needed if it keeps the database
+  // from opening, because the next start then finds it again.
   if (error.kind == StoreError::Kind::kCorrupt && database_ != nullptr)
     maybe(note_damage(device_, path_, error.text));
   return tl::unexpected(std::move(error));
@@ -155,8 +156,8 @@ StoreResult<Restored> LevelDbStore::scan() {
   packer_->restore(restored);
   keeper_ = std::make_unique<NoteKeeper>(*scanned, options_.summary_bytes);
   scrub_ = scanned->has_read_all ? verified : restorer.note().value_or(StoreNote()).scrub;
-  // After an unclean stop a scrub begins, because the last process may have found damage that the
-  // disk did not let it note.
+  // After an unclean stop a scrub (a background check of all records) begins, because the last
+  // process may have found damage that it could not record on the disk.
   if (!scanned->has_read_all && !database_->was_closed() && !scrub_.rest)
     scrub_ = {Interval{{}, restored.end.value_or(Position{})}, wall_ms(), scrub_.verified_ms};
   erase_from_ = scanned->lowest.value;
@@ -211,8 +212,9 @@ StoreResult<std::vector<Action>> LevelDbStore::read(Position from,
   if (auto ok = alive(); !ok) return tl::unexpected(ok.error());
   std::vector<Action> found;
   if (from > to || from > Position::max()) return found;
-  // The mark is read before the records.  A newer mark could cover an old vote that this read sees,
-  // although the mark's batch has replaced that vote.
+  // The position below which stored votes count as chosen is read before the records.  Otherwise a
+  // concurrent batch could replace a vote and raise that position, and this read would report the
+  // old vote as chosen.
   const Position learned_below = learned_.durable_below();
   const Position bound{bound_};
   RecordCursor records = cursor();
@@ -248,7 +250,7 @@ ScrubPlace LevelDbStore::scrub_place() const {
 // been replaced.
 StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& budget) {
   RecordCursor records = cursor();
-  // A new round does not seek, so that it begins with the metadata record.
+  // At the beginning of a check the cursor does not seek, so that the metadata record is read too.
   if (place.rest->first > Position{0}) records.seek(place.rest->first);
   while (true) {
     const auto next = records.next({.has_payloads = false});
@@ -259,8 +261,8 @@ StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& bu
       file_scrub_ = std::make_unique<FileScrub>(device_, path_);
       return {};
     }
-    // The next call resumes at this record, not after it, so that it also checks the notes that
-    // follow it.
+    // The next call resumes at this record, not after it, so that it also checks the store's
+    // bookkeeping records (notes), whose keys follow this record's key.
     const Position reached = (*next)->positions.first;
     if (records.bytes() < budget || reached <= place.rest->first) continue;
     place.rest->first = reached;
@@ -361,8 +363,8 @@ StoreResult<bool> LevelDbStore::free_below(Position bound,
                                            std::size_t records_max,
                                            std::size_t bytes_max) {
   if (bytes_max == 0) return ReplicaStore::free_below(bound, records_max, 0);
-  // A part smaller than the memtable is not compacted by itself, because the compaction would copy
-  // the records that are still to be erased.
+  // If a call may erase fewer bytes than a memtable holds, only the last call compacts.  An earlier
+  // compaction would copy the records that are still to be erased.
   const bool frees_parts = bytes_max >= options_.database.write_buffer_bytes;
   while (true) {
     Erasing erasing{bound, records_max, bytes_max};

@@ -48,8 +48,9 @@ void NoteKeeper::finish(const WriteBatch& batch,
     Codec::encode_record(record, value);
     out.Put(std::string(RecordKey(*mark.end()).view()) + suffix, value);
   };
-  // A batch of fetched records normally gets no summary, because its key at the end of the log
-  // would make their table overlap all others.
+  // A summary describes all learned records, so that a start need not read them.  A batch of old
+  // entries fetched from other members normally gets none, because the summary's key is at the end
+  // of the log and would make their LevelDB table overlap all others.
   const bool summarizes = has_tombstone || (unsummarized_bytes_ >= summary_bytes_ && !batch.apart);
   if (summarizes) {
     StoreSummary summary = learned_.summary();
@@ -57,7 +58,8 @@ void NoteKeeper::finish(const WriteBatch& batch,
     put(kSummarySuffix, summary);
     unsummarized_bytes_ = 0;
   }
-  // Each summary and each truncation needs a new note, because a start reads no note below the
+  // A note is a small record with the state that changes too often for the metadata record.  Each
+  // summary and each truncation needs a new one, because a start reads no note below the newest
   // summary, and a truncation deletes older notes.
   if (summarizes || batch.metadata || mark.needs_note() || learned_.begin().position != begin)
     put(kNoteSuffix, StoreNote{mark.below(), count_, metadata_.watermarks, metadata_.marks, scrub});

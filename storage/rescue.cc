@@ -14,10 +14,12 @@
 namespace holdfast::storage {
 namespace {
 
-// A KnownList is a member list that some survivor has learned or voted for.
+// A KnownList is a member list that some survivor (a data directory that is left of the cluster)
+// has learned or voted for.
 struct KnownList {
   MemberList list;
-  // `is_chosen` is false if the survivors have only voted for the list.
+  // `is_chosen` is false if the surviving directories have only voted for the list, and none knows
+  // that it was chosen.
   bool is_chosen = true;
   // `at` is the position of the learned record that holds the list, if a survivor still has it.
   std::optional<Position> at;
@@ -37,8 +39,8 @@ class KnownLists {
     }
   }
 
-  // Returns the highest version that any survivor has learned or voted for, or nullopt if not even
-  // the founders are known.
+  // Returns the highest version of the member list that any surviving directory has learned or
+  // voted for, or nullopt if not even the initial members are known.
   std::optional<std::uint64_t> top() const {
     if (lists_.empty()) return std::nullopt;
     return std::ranges::max(lists_, {}, version_of).list.version;
@@ -94,8 +96,8 @@ class KnownLists {
   std::vector<KnownList> lists_;
 };
 
-// Returns true if `survivor` is the latest directory that voted as the member `seat`, or would vote
-// as that member as soon as it hears of the list.
+// Returns true if `survivor` votes as the member `seat`, or would as soon as it hears of the member
+// list, and no surviving directory knows that the member has since voted with a newer disk.
 bool holds_seat(const Survivor& survivor,
                 const ListedMember& seat,
                 const std::vector<Survivor>& survivors) {
@@ -110,7 +112,7 @@ bool holds_seat(const Survivor& survivor,
       survivors, [&](const Survivor& other) { return other.metadata.known.voted(seat.id) > life; });
 }
 
-// Returns the members of `list` whose latest directory is among the survivors.
+// Returns the members of `list` whose newest data directory is among `survivors`.
 std::vector<NodeId> present(const MemberList& list, const std::vector<Survivor>& survivors) {
   std::vector<NodeId> ids;
   for (const ListedMember& seat : list.members) {
@@ -130,8 +132,8 @@ std::string join(const std::vector<NodeId>& ids) {
   return text;
 }
 
-// Returns the reason why an entry that no survivor has may have been chosen under `list`.  Returns
-// an empty string if that is impossible.
+// Explains why the members of `list` may have chosen an entry that none of the surviving
+// directories has.  Returns an empty string if that is impossible.
 std::string may_miss_of(const MemberList& list, const std::vector<Survivor>& survivors) {
   const std::vector<NodeId> here = present(list, survivors);
   const Quorum quorum(list.members.size());
@@ -195,8 +197,8 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                                    b.log,
                                    b.cluster));
       }
-      // The digest of the founders is 0 in a newcomer that has not heard it yet, and then matches
-      // any.
+      // `config` is a hash of the log's initial members.  It is 0 in a newly added member that has
+      // not heard it yet, and then matches any other value.
       if (a.config != b.config && a.config != 0 && b.config != 0) {
         return foreign(survivors[j],
                        survivors[i],
@@ -207,8 +209,8 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                        survivors[i],
                        "are of different logs with the same cluster id; merge those of one log");
       }
-      // A directory without records is not refused as a copy, because it may have been started in
-      // the place of the other one.
+      // Two directories with the same identity are refused as copies only if both have records,
+      // because an empty one may have been started in the place of the other.
       const bool has_both = survivors[j].end && survivors[i].end;
       if (has_both && a.member == b.member && a.incarnation == b.incarnation &&
           a.directory == b.directory) {
@@ -268,7 +270,8 @@ Rescue::Rescue(std::vector<Source> sources) {
     const Survivor& survivor = source.survivor;
     begin_ = std::max(begin_, survivor.begin.position);
     end_ = std::max(end_, survivor.end);
-    // Every position up to a settled end was chosen, even if none of these directories has it.
+    // `settled.upto` is the end of the log at the last election that this member confirmed.  Every
+    // position up to it was chosen, even if none of these directories has it.
     const ChosenUpto& settled = survivor.metadata.settled;
     if (settled.ballot != Ballot{}) end_ = std::max(end_, std::optional(settled.upto));
     readers_.push_back({.survivor = std::move(source.survivor), .records = source.records});
@@ -311,7 +314,8 @@ StoreResult<std::optional<Rescued>> Rescue::next() {
   }
 }
 
-// Merges the records at `position`.  Returns nullopt if none of them has a value that counts.
+// Merges the records at `position`.  Returns nullopt if none has a learned value, or a vote that
+// may have been chosen.
 StoreResult<std::optional<Rescued>> Rescue::take(Position position) {
   HOLDFAST_REQUIRE(position >= next_, position, next_);
   const Reader* learned = nullptr;

@@ -9,10 +9,12 @@
 namespace holdfast::storage {
 namespace {
 
-// This is roughly the overhead of one entry in a run.
+// A run is one stored record that holds several consecutive entries.  Each entry adds roughly this
+// many bytes to it, besides its payload.
 constexpr std::size_t kEntryBytes = 16;
 
-// Returns how many of the first actions can be one run that ends at `last` or below.
+// Returns how many of the first actions in `rest` can be stored together in one record (a run) that
+// ends at the position `last` or below.
 std::size_t run_length(std::span<const RunPacker::Written> rest,
                        Position last,
                        std::size_t bytes_max) {

@@ -38,13 +38,14 @@ StoreResult<Scanned> scan_rest(RecordCursor& cursor, Scanned scanned) {
   return scanned;
 }
 
-// Adds what the summary beside the position `at` does not cover, and returns the last position.
+// `summary` is stored at the position `at`, and describes the records that were learned when it was
+// written.  Adds all other records to `scanned`, and returns the last position.
 StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
                                                    Position at,
                                                    StoreSummary summary,
                                                    Scanned& scanned) {
-  // The scan also covers truncated votes above the mark, because they hold the mark back until they
-  // are deleted.
+  // Truncated votes from `learned_below` on are read too, because that position (below which all
+  // stored votes are chosen) cannot advance past them until they are deleted.
   const Position from = std::min({garbage_bound(summary.begin), summary.learned_below, at});
   // The record at `at` is always read, because it may be the last one of the log.
   std::vector<Interval> gaps = summary.learned.absent(from, at, SIZE_MAX);
@@ -82,12 +83,13 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
   if (!std::ranges::equal(one.unlearned, other.unlearned, {}, outline, outline)) return "the votes";
   if (summarized.restorer.learned_below() != all.learned_below()) return "the mark";
   if (one.last_stamp.stamp != other.last_stamp.stamp) return "the last time";
-  // Only keys that both tables must have are compared, because the keys that a full table forgets
-  // depend on the order in which it got them.
+  // Only the idempotency keys that both scans must have kept are compared, because the keys that a
+  // full KeyTable forgets depend on the order in which it got them.
   const Position from = *std::max(one.keys_from, other.keys_from);
   if (keys_above(one, from) != keys_above(other, from)) return "the keys";
-  // Whether the NOP after a member list counts as filled depends on the order of the records, so
-  // filled positions are compared only in a log without lists.
+  // `filled` has the positions at which an election may have replaced an append by a NOP.  Whether
+  // the NOP that follows a member list is among them depends on the order in which the records are
+  // read, so they are compared only in a log without member lists.
   const bool has_lists = summarized.restorer.learned().summary().filled.of_last_list != Ballot{};
   return has_lists || one.filled == other.filled ? nullptr : "the filled positions";
 }
@@ -134,8 +136,9 @@ StoreResult<void> compare_scans(const Scanned& summarized,
   return wrong_summary(path, what);
 }
 
-// The scan skips payloads, because nearly every record looks like a vote until a later mark covers
-// it.  Only the few writes that were in flight remain unlearned, and are read again here.
+// Reads the payloads of the votes that are not known to be chosen.  The scan at the start skips all
+// payloads, because nearly every record looks like such a vote until a later record shows that it
+// is chosen.  Only the few writes that were in flight remain, and are read again here.
 StoreResult<void> read_payloads(RecordCursor cursor, std::vector<Action>& unlearned) {
   const StoredRecord* record = nullptr;
   for (Action& action : unlearned) {

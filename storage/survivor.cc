@@ -17,7 +17,8 @@ struct SurvivorDirectory::Reading {
   OverlayEnv overlay;
   std::unique_ptr<Database> database;
   Codec codec;
-  // `learned_below` is the highest learned mark that any record carries.
+  // The stored votes below `learned_below` are known to be chosen.  It is the highest such position
+  // that any record states.
   Position learned_below;
   std::optional<RecordCursor> records;
   // `record` is the current record, and `taken` counts its actions that have been returned.

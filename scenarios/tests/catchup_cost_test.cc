@@ -1,7 +1,7 @@
-// Measures the simulated time of a catch-up, and compares it with the rule of Mesos (D8: one ballot
-// round per position, one after the other).  The test prints both times.  The comparison favours
-// Mesos: its rule also syncs a promise and a learned mark per position, and ours waits for no sync
-// here.
+// Measures the simulated time in which a member learns the entries that it has missed, and compares
+// it with the method of the Apache Mesos log (the switch D8: one Paxos round per position, one
+// after the other).  The test prints both times.  The comparison favours Mesos: the real Mesos also
+// syncs a promise and a learned record per position, and our imitation waits for no sync here.
 
 #include <cstdint>
 #include <iostream>

@@ -1,5 +1,5 @@
-// Tests the production server with simulated clients, and older copies of disks in the default
-// profile.
+// Tests the production server with simulated clients.  It also tests members whose disk is replaced
+// by an older copy of itself.
 
 #include "scenarios/catalog/client_scenarios.h"
 
@@ -37,7 +37,8 @@ class Tally final : public sim::Observer {
     if (event.node != NodeId{4}) return;
     if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
     if (event.kind != EventKind::kAppendReturned) return;
-    // A client without the role records its failure at once; all others need a round trip.
+    // An append by a client that lacks the permission to append is recorded as failed at the
+    // instant of its call, and is not counted.  All other appends take a round trip.
     if (called_.at(event.words.begin()[0]) == event.at) return;
     ++appends[static_cast<Outcome>(event.words.begin()[1])];
   }
@@ -97,7 +98,8 @@ class ClientScenarios : public testing::Test {
   Tally tally;
 };
 
-// This dialer reaches a member that refuses three connections as full, and the fourth for good.
+// This dialer imitates a member that refuses the first three connections because it has too many,
+// and later ones because they name another cluster, which a retry cannot cure.
 class CrowdedDialer final : public protocol_client::Dialer, private Random {
  public:
   Instant now() const override { return now_; }
@@ -148,7 +150,8 @@ TEST_F(ClientScenarios, ACoordinatorWithALowDiskHandsOver) {
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
 }
 
-// The coordinator's next write finds the disk full before its check of free space has noticed.
+// The disk fills up so suddenly that a write fails before the coordinator's check of free space
+// notices.  The coordinator survives by deleting its ballast, a file that only reserves space.
 TEST_F(ClientScenarios, ACoordinatorWhoseDiskIsFilledLivesOnItsBallast) {
   plan.cluster.store = StoreKind::kLevelDb;
   suffer(sim::FaultKind::kDiskFull, 1, 0);
@@ -160,7 +163,8 @@ TEST_F(ClientScenarios, ACoordinatorWhoseDiskIsFilledLivesOnItsBallast) {
   EXPECT_EQ(tally.events[EventKind::kHandedOver], 1);
 }
 
-// Meanwhile the judge `truthful` checks what the status says.
+// During the run, the property check named `truthful` also verifies the status that the members
+// report.
 TEST_F(ClientScenarios, AppendsAreRefusedWhenEveryDiskIsLow) {
   for (const std::uint8_t node : {1, 2, 3})
     suffer(sim::FaultKind::kDiskFull, node, 1'000'000);
@@ -214,18 +218,21 @@ TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
   EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
 
-// The judge `settings` compares the limits and holds of each backup with the commands.
+// A hold keeps positions from being truncated.  The property check named `settings` verifies that
+// each backup has the holds and retention limits that the operator's commands have set.
 TEST_F(ClientScenarios, ABackupAtAMemberThatMissedTheFirstListHasTheHolds) {
-  // The operator draws the format of each upgrade, and only format 2 is reached without member 3.
-  // It also draws the source of each backup: one in twelve is taken at member 3.
+  // The commands are repeated, because the simulated operator makes random choices.  It picks the
+  // data format to upgrade to, and only the upgrade to format 2 succeeds without member 3.  It also
+  // picks the member at which a backup is taken, which is member 3 in one case of twelve.
   for (std::int64_t time = 500; time < 2500; time += 200)
     at(time, 1, OperationKind::kHold);
   for (std::int64_t time = 2500; time < 5500; time += 50)
     at(time, 1, OperationKind::kBackup);
   expect_pass();
 
-  // Every member must answer before the first list is written, so member 3 stops hearing the others
-  // at the moment when the coordinator learns that list.
+  // Member 3 is to miss the first member list in the log.  Every member must answer before that
+  // list is written, so member 3 stops hearing the others only when the coordinator learns the
+  // list.
   const Duration learned = tally.has_list_since.at(NodeId{1});
   plan.faults.push_back({.kind = sim::FaultKind::kFreeze,
                          .at = learned,
@@ -250,7 +257,8 @@ TEST_F(ClientScenarios, AMemberIsReachedOnlyAtItsNewAddress) {
   EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
 }
 
-// The removals are repeated, because the operator does not always say --two.
+// The removals are repeated, because the simulated operator does not always pass the option --two,
+// without which a change that leaves only two members is refused.
 TEST_F(ClientScenarios, ARemovedMachineThatKnowsNoPresentMemberAsksForTheList) {
   plan.cluster.newcomers = 1;
   plan.world.nodes = 5;
@@ -297,8 +305,9 @@ TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
   EXPECT_EQ(tally.events[EventKind::kRegistered], 1);
 }
 
-// Member 2 misses a write, votes for the next one, and is then copied.  The
-// vote that it casts later lies below the end of the copy, so its watermark does not show the loss.
+// Member 2 misses a write and votes for the next one.  Its disk is copied, it votes for the missed
+// position, and the copy is put back.  The copy lacks that vote but ends at the same position, so
+// the loss cannot be detected by comparing the ends of the log.
 TEST(OlderCopy, AMissingVoteBelowTheEndIsNoticedFromFormat3On) {
   using sim::FaultKind;
   RunPlan plan;

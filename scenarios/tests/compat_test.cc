@@ -42,7 +42,8 @@ std::set<std::string> broken(const RunResult& result) {
   return names;
 }
 
-// It is not enough that a rule of the acceptor is broken: an acknowledged entry must be lost.
+// The run must really lose an acknowledged entry.  It is not enough that a member breaks one of the
+// rules of a Paxos acceptor.
 void expect_entries_lost(const RunPlan& plan, std::string_view which) {
   const RunResult result = run_plan(plan);
   EXPECT_EQ(result.exit_code, kSafety) << which;
@@ -58,7 +59,7 @@ void expect_clean(const RunPlan& plan, std::string_view which) {
   EXPECT_EQ(result.outcome, RunOutcome::kPassed) << which << ": " << result.note;
 }
 
-// ---- The shrunk plans.
+// ---- The saved plan files, each a failing run that was reduced to a few faults and operations.
 
 std::vector<std::filesystem::path> plan_files() {
   std::vector<std::filesystem::path> files;
@@ -139,8 +140,9 @@ constexpr Duration millis(std::int64_t n) {
 }
 
 // The plan has one second of elections and appends, on a network that loses a quarter of the
-// frames.  Members fetch late, so a position stays open for the next coordinator.  Such runs lose
-// entries by G1 and G2 far more often than those of the swarm, and take a few milliseconds.
+// frames.  Members fetch missed entries late, so a position stays open for the next coordinator.
+// Such runs take a few milliseconds, and lose entries by Mesos's bugs G1 and G2
+// (docs/internals/origins.md) far more often than the simulator's general random runs.
 RunPlan lossy_plan(std::uint64_t seed, int members, Duration appends_every) {
   RunPlan plan;
   plan.world.seed = seed;
@@ -194,10 +196,10 @@ RunPlan draw_g3(std::uint64_t seed) {
 
 struct Search {
   const char* gap;
-  // Draws a plan with the rule of Mesos.
+  // Draws a plan in which the members follow the faulty rule of Mesos that this search is about.
   RunPlan (*draw)(std::uint64_t seed);
-  // The limit is several times the average need, because every change of the protocol's code
-  // changes which seeds fail.
+  // The most seeds to try.  It is several times the number that it takes on average to lose an
+  // entry, because every change of the protocol's code changes which seeds fail.
   std::uint64_t seeds_max;
 };
 
@@ -231,9 +233,10 @@ INSTANTIATE_TEST_SUITE_P(Gaps,
                                          Search{"g3", draw_g3, 1'000}),
                          [](const auto& test) { return std::string(test.param.gap); });
 
-// ---- A rule that is only slow.
+// ---- A rule of Mesos that is slow, but loses no entries.
 
-// D8 is no gap: with the rule of Mesos, catching up takes longer but stays correct.
+// With the switch `d8`, a member catches up as in Mesos, by one Paxos round per position.  That
+// takes longer, but must stay correct.
 TEST(Swarm, WithD8SwitchedBackNothingIsLost) {
   for (std::uint64_t seed = 1; seed <= 25; ++seed) {
     RunPlan plan = draw_members_only(seed, sim::Profile::kDefault);

@@ -1,4 +1,5 @@
-// Runs the elector's scenarios, checks that the judge `steady` can fail, and prints how long a
+// Runs the scenarios of the elector, the part of a member that decides when to start an election.
+// It also checks that the property `steady` (no needless elections) can fail, and prints how long a
 // cluster is without a coordinator after a crash.
 
 #include "scenarios/catalog/elector_scenarios.h"
@@ -65,7 +66,8 @@ TEST(ElectorScenarios, APauseLongerThanTheTimeoutIsAnElectionAndIsObjectedTo) {
   EXPECT_EQ(churned.exit_code, 11);
 }
 
-// Counts canvasses, attempts at elections and won elections, until a quorum is healed.
+// Counts canvasses (requests for support before an election), attempts at elections and won
+// elections, until the simulator ends the faults for a quorum of the members.
 class Elections : public Watcher {
  public:
   void on_event(const sim::TraceEvent& event) override {
@@ -113,7 +115,8 @@ TEST(ElectorScenarios, InAThousandSecondsNobodyIsElectedButTheFirst) {
   }
 }
 
-// The forced elections imitate members without a canvass, which run as soon as they are cut off.
+// A member normally asks the others for support (a canvass) before it starts an election.  The
+// forced elections imitate members that skip this, and start one as soon as they are cut off.
 TEST(ElectorScenarios, RunningWithoutACanvassIsChurnAndIsObjectedTo) {
   StackPool stacks;
   RunPlan plan = draw_elector_partial_partition(1, Profile::kDefault);

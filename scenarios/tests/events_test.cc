@@ -1,5 +1,5 @@
-// Members and clients must record the words of each event as protocol/model/events.h describes
-// them.
+// Each trace event carries a few numbers, its words.  Members and clients must fill them in as
+// protocol/model/events.h describes.
 
 #include "protocol/model/events.h"
 
@@ -36,7 +36,7 @@ bool can_be(WordType type, std::uint64_t word) {
     case WordType::kPositionOrNone:
       return word < kBallots || word == kNoPosition;
     case WordType::kBallot:
-      // A restore writes the ballot 1.
+      // Restoring a backup writes the ballot 1, which is below kBallots.
       return word >= kBallots || word <= 1;
     case WordType::kFlags:
       return word >> 8 <= static_cast<std::uint64_t>(ValueType::kTruncate) && (word & 0xf8) == 0;
@@ -114,7 +114,8 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
   for (const Scenario& scenario : scenarios()) {
     if (!scenario.planted) play(scenario.draw(1, sim::Profile::kDefault));
   }
-  // Seed 1 of the swarm may be a run with clients, so a run without clients is added.
+  // The general random scenario may have drawn a run with simulated clients for seed 1, so a run
+  // with members only is added.
   play(draw_members_only(1, sim::Profile::kDefault));
   RunPlan noticed = find_scenario("restored_backup")->draw(1, sim::Profile::kDefault);
   noticed.cluster.witness_deadline = Duration::milliseconds(200);

@@ -65,7 +65,8 @@ TEST(Excuses, a_second_member_keeps_its_disk_only_while_it_joins) {
   auto open = tracker.on_change_asked({.joining = sim::NodeSet::of({2})});
   EXPECT_FALSE(tracker.survives_disk_loss({2}));
   EXPECT_TRUE(tracker.survives_disk_loss({3}));
-  // The proposal outlives the request, and is not chosen.
+  // The coordinator proposes the new member list at position 7.  The request for the change then
+  // ends while the proposal is still open, and finally another value is learned at that position.
   tracker.on_event({.node = {1}, .kind = EventKind::kProposed, .words = {7, 1, 4}});
   open.reset();
   EXPECT_FALSE(tracker.survives_disk_loss({2}));

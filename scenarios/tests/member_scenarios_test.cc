@@ -35,7 +35,7 @@ TEST(MemberScenarios, any_members_become_any_others) {
   EXPECT_GT(decided, kSeeds * 9 / 10);
 }
 
-// A run without newcomers has only the founders' list.
+// A run without spare machines that could join has only one member list, the initial one.
 TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
   StackPool stacks;
   RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
@@ -52,7 +52,7 @@ TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
   EXPECT_EQ(lists, 1u);
 }
 
-// The shrinker only tries plans that are valid.
+// Such a plan must be invalid, so that it is never tried while a failing plan is being minimised.
 TEST(MemberScenarios, a_change_needs_newcomers) {
   RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
   ASSERT_EQ(validate(plan), "");

@@ -165,7 +165,8 @@ class MeshStory final : private sim::NodeFactory, private sim::Observer {
 
   Site& site(NodeId machine) { return sites_[sim::index_of(machine)]; }
 
-  // In each turn, the coordinator takes the next step of the change, and appends.
+  // Runs the world for `time`.  Every kTurn, the coordinator takes the next step of the change of
+  // members, and appends an entry.
   void run_for(Duration time) {
     for (const Instant end = world_->now() + time; world_->now() < end;) {
       for_each_node(sim::NodeSet::first(4), [&](NodeId id) {
@@ -240,7 +241,8 @@ class MeshStory final : private sim::NodeFactory, private sim::Observer {
 
   void on_heal(Instant, sim::NodeSet) override {}
 
-  // If false, the lists leave the founders' addresses to the configuration.
+  // If false, the member lists in the log have no addresses for the initial members, so these
+  // addresses come from the configuration.
   const bool lists_name_founders_;
   std::array<Site, 5> sites_;
   int lives_ = 0;

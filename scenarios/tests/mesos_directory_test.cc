@@ -131,8 +131,9 @@ Fixture before_0_17() {
   return {"before_0_17", {voted, voted, common}, 0, 3, {"one", "two", "three"}};
 }
 
-// From 0.17 to 1.4, a directory may have holes, promises without a value, and a vote above its
-// promise (gap G1).
+// From Mesos 0.17 to 1.4, a directory may have positions without a record, promises without a
+// value, and a vote whose ballot is above the promise of its record (G1 in
+// docs/internals/origins.md).
 Fixture of_0_17() {
   return {"of_0_17",
           {{metadata(kVoting, 300),
@@ -172,8 +173,9 @@ Fixture of_0_19() {
           {"one"}};
 }
 
-// Since 1.5, Mesos writes tombstones.  A recovered replica has the promise 0, and so are its
-// tombstone's ballots.  Its deletions were lost, because Mesos up to 1.11.0 never syncs them.
+// Since 1.5, Mesos writes tombstones: learned NOPs that stand for a truncated prefix.  A recovered
+// replica has promised the ballot 0, and its tombstone has the ballot 0 too.  Here its truncated
+// records are still present, because Mesos up to 1.11.0 never syncs deletions.
 Fixture of_1_5() {
   return {"of_1_5",
           {{metadata(kVoting, 0),

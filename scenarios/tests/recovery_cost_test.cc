@@ -21,8 +21,8 @@ namespace {
 constexpr std::size_t kEntryBytes = 16 << 10;
 constexpr std::size_t kWindow = 64;
 constexpr std::uint64_t kPrefix = 1'000'000;
-// The run appends and truncates only this many positions of the prefix.  The log starts after the
-// others.
+// Of the kPrefix truncated positions, a run really appends and truncates only the last kTruncated.
+// The log is created with a first position that skips the rest.
 constexpr std::uint64_t kTruncated = 512;
 constexpr NodeId kVictim{3};
 
@@ -43,13 +43,14 @@ ClusterOptions members(std::uint64_t first_position) {
   return options;
 }
 
-// Counts the victim's messages, bytes and syncs.
+// Counts the messages, bytes and syncs of the victim, the member that has lost its disk.
 class Meter final : public sim::Observer, public sim::EventSink {
  public:
   bool running = false;
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
-  // The victim reads nothing, so its disk jobs are the opening of the store and its synced batches.
+  // The recovering member reads nothing from its disk, so each of its disk jobs is either the
+  // opening of the store or a synced write.
   std::uint64_t syncs = 0;
 
   void on_event(const sim::TraceEvent&) override {}
@@ -161,7 +162,8 @@ class RecoveryCost : public testing::Test {
     }
   }
 
-  // A further megabyte must cost the same between any two sizes.
+  // The cost must grow linearly with the size of the log, so each measurement must lie close to the
+  // line between those of the smallest and the largest log.
   static void expect_linear(const std::vector<Cost>& costs) {
     const Cost& smallest = costs.front();
     const Cost& largest = costs[costs.size() - 2];
@@ -219,7 +221,8 @@ TEST_F(RecoveryCost, GrowsWithTheBytesOfTheLogAndNotWithItsPrefix) {
   const std::vector<Cost> costs = measure_all(kKilobytes);
   expect_independent_of_the_prefix(costs);
   expect_linear(costs);
-  // The limit leaves no room for entries that are sent twice.
+  // The network may carry only 5 % more bytes than the log has, so a recovery that sends entries
+  // twice fails the test.
   for (const Cost& cost : costs)
     EXPECT_LE(cost.bytes, cost.kilobytes * 1024 * 105 / 100) << cost;
 }

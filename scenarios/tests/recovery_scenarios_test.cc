@@ -114,7 +114,8 @@ TEST(RecoveryScenarios, TheLogWorksAfterACrashAtEveryStepOfARecovery) {
     expect_passes(
         draw_recovery_crash_steps(seed, sim::Profile::kDefault), "recovery_crash_steps", account);
   EXPECT_TRUE(account.reached(Point::kRecoveryResumed));
-  // The bound is lower than kRuns, because some runs do not heal the recovering member.
+  // The bound is lower than kRuns, because in some runs the recovering member is not among the
+  // machines that the simulator frees of faults at the end.
   EXPECT_GE(account.points[static_cast<std::size_t>(Point::kRecoveryDone)], kRuns - 10);
 }
 

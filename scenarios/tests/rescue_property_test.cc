@@ -1,5 +1,6 @@
-// Random runs are cut short, and some of the disks are merged as if all others were lost.  The
-// rescue's report must agree with the chosen values.
+// Tests a rescue, which merges the surviving disks of a cluster into one log.  Random runs are cut
+// short, and some of the disks are merged as if all others were lost.  The rescue's report must
+// agree with the values that were really chosen.
 
 #include <set>
 
@@ -20,17 +21,19 @@ constexpr std::uint64_t kRescueSeeds = 100;
 #else
 constexpr std::uint64_t kRescueSeeds = 800;
 #endif
-// This number of sets of disks is tried after each run.
+// After each run, this many random subsets of the members' disks are merged.
 constexpr std::uint64_t kSets = 12;
 
-// Counts the cases over all runs, because a test that never reached them would pass as well.
+// Counts how often each kind of result occurred in all runs, so that the test can fail if one of
+// them was never exercised.
 struct Seen {
   std::uint64_t merged = 0;
   std::uint64_t quorums = 0;
-  // Rescues that were complete with fewer disks than a quorum.
+  // The number of merges that recovered the complete log from fewer disks than a quorum.
   std::uint64_t complete = 0;
   std::uint64_t of_changed_members = 0;
-  // Rescues that lacked or replaced a chosen value, and whose report had warned of that.
+  // The number of merges that lacked or replaced a chosen value, and whose report had warned of
+  // that.
   std::uint64_t missed = 0;
 };
 

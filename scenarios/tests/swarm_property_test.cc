@@ -173,16 +173,16 @@ void expect_found(const std::function<void(RunPlan&)>& plant,
   EXPECT_EQ(run(repaired, stacks).exit_code, 0) << "and only because of what was planted";
 }
 
-// The canary replies before its sync.  Its shrunk plan has little more than the crash that shows
-// it.
+// The canary is a planted bug: a member replies before its write is synced.  The minimised failing
+// plan should have little more than the one crash that exposes the bug.
 TEST(SwarmProperty, FindsAndShrinksTheCanary) {
   expect_found([](RunPlan& plan) { plan.cluster.canary = 1; },
                [](RunPlan& plan) { plan.cluster.canary = 0; },
                6);
 }
 
-// Gap G3 of the Mesos log needs no fault, only two coordinators and a client that ignores a
-// refusal.
+// In the Mesos log, a coordinator that is refused stays elected and takes the winner's ballot.
+// This bug needs no fault to show, only two coordinators and a client that ignores a refusal.
 TEST(SwarmProperty, FindsAndShrinksBallotTheft) {
   expect_found(
       [](RunPlan& plan) {

@@ -57,7 +57,8 @@ TEST(Wipes, PassAndReachEveryPathOfARecovery) {
   }
 }
 
-// Shows that the scenario can fail: with the rule of Mesos for lost disks (D2), entries are lost.
+// Shows that the scenario can fail.  Entries are lost if a member that has lost its disk votes
+// again with its promises forgotten, as in Mesos (the switch D2).
 TEST(Wipes, FindTheGapOfMesosWithinAHundredSeeds) {
   StackPool stacks;
   std::uint64_t disagree = 0;

@@ -53,8 +53,9 @@ void list_directories(const Directory& directory,
   }
 }
 
-// At a sync, keeps only the writes whose earlier sync has failed.  The file's size and its
-// truncations are durable from now on, so undoing such a write must not touch them.
+// At a sync, removes all changes from `file.unsynced` except the "forgotten" writes, which are
+// not durable because an earlier sync of them has failed.  The file's size and its truncations are
+// durable from now on, so undoing such a write must not touch them.
 void keep_forgotten_writes(File& file) {
   std::vector<File::Change> kept;
   std::string replaced;
@@ -249,8 +250,8 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
   if (bytes.empty()) return;
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t end = at + bytes.size();
-  // The kernel still has the page that it failed to write, so it writes that page again with the
-  // new bytes.
+  // An overlapping write whose sync has failed gets another chance to become durable: the kernel
+  // still has the page in its cache, and writes it again together with the new bytes.
   for (File::Change& change : file.unsynced) {
     if (change.at < end && at < change.at + change.written) change.forgotten = false;
   }

@@ -243,7 +243,8 @@ class ModelledFileSystem {
     }
   }
 
-  // Reads the names from a snapshot, which timelines and copies of disks use too.
+  // Lists all paths through snapshot(), so that this function is tested too.  The simulator relies
+  // on it for failure reports and for copies of disks.
   Names names_in_listing() const {
     const FileSystemImage image = files_.snapshot();
     Names names{{"", nullptr}};

@@ -79,7 +79,8 @@ std::vector<Undone> take_back(File& file) {
   for (std::size_t i = file.unsynced.size(); i-- > 0;) {
     const File::Change& change = file.unsynced[i];
     if (change.forgotten) continue;
-    // A truncation whose sync has failed is not undone, and may have removed all of a write.
+    // A write may lie wholly beyond the end of the file, because a later truncation whose sync has
+    // failed is not undone.  Such a write is left out of the result.
     if (change.written == 0) undone.push_back({.at = change.at, .written = {}});
     if (change.written > 0 && change.at < file.bytes.size())
       undone.push_back({.at = change.at, .written = file.bytes.substr(change.at, change.written)});
@@ -201,7 +202,9 @@ bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   return counts && file.bytes != before;
 }
 
-// Does for one file what FileSystem::keep_first() describes.
+// Keeps the first `units` units of the file's unsynced changes, and undoes the rest.  A unit is
+// `unit_bytes` of new data, one overwritten sector, or one write of only zeros.  Returns true if
+// any change was undone.
 bool keep_first(File& file, std::size_t units, std::size_t unit_bytes) {
   for (const Undone& change : take_back(file)) {
     const bool at_once = change.written.find_first_not_of('\0') == std::string::npos;

@@ -6,7 +6,8 @@
 
 namespace holdfast::explore {
 
-// A state consists of each node's local state, the judgement, and the sorted messages in flight.
+// A state consists of each node's local state, the state of the property checker `judge_`, and the
+// sorted messages in flight.
 
 void Automata::initial(Transitions& out) {
   next_.clear();

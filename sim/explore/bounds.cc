@@ -15,14 +15,16 @@ constexpr std::uint8_t byte_of(std::uint32_t word, unsigned index) {
   return static_cast<std::uint8_t>(word >> (24 - 8 * index));
 }
 
-// Returns the index of an operation's count among the bytes of a budget.  The kinds from 8 on use
-// the last two bytes, so that budgets without them keep the fingerprints that certificates record.
+// A Budget, which says how many more operations and faults may happen, is packed into bytes.
+// Returns the index of the byte for operations of `kind`.  The kinds from 8 on use the last two
+// bytes, so that budgets without them keep the hashes that saved search results contain.
 constexpr unsigned place_of_operation(unsigned kind) {
   return kind < 8 ? kind : kind + 6;
 }
 
-// Hashes `name` with its place in the state, so that equal parts in different places add different
-// terms to the state's fingerprint.
+// A state's hash is the sum of one term for each of its parts.  Returns the term for the part with
+// the hash `name`.  It depends on `place`, so that equal parts in different places add different
+// terms.
 Fingerprint in_place(std::uint32_t place, const Fingerprint& name) {
   return chained({.high = 0x51afb4e2c0d11e55ULL, .low = place}, name);
 }

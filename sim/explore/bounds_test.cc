@@ -8,7 +8,8 @@ namespace {
 
 using ::testing::ElementsAre;
 
-// The fingerprints in certificates depend on these words, so they must not change.
+// The packed form of a budget goes into the state hashes that saved search results (certificates)
+// contain, so it must not change.
 TEST(Budgets, have_the_words_that_they_had_before_there_were_more_kinds) {
   const Budget budget{.operations = {1, 2, 3, 4, 5, 6, 7, 8},
                       .alarms = 9,

@@ -22,7 +22,7 @@ class Uniform final : public Chooser {
 
 class Priorities final : public Chooser {
  public:
-  // `steps` is the expected length of the walk.
+  // `steps` is the expected number of steps of the walk, one random path through the state space.
   Priorities(std::uint64_t key, std::uint32_t bug_depth, std::uint64_t steps)
       : key_(key),
         steps_(steps) {
@@ -47,8 +47,8 @@ class Priorities final : public Chooser {
   static constexpr std::uint64_t kThreads = 3;
   static constexpr std::uint64_t kAlone = 4;
 
-  // Returns the index of the move with the highest priority.  A fault waits for its random step,
-  // unless only faults are left.
+  // Returns the index of the move with the highest priority.  A move that is a fault is skipped
+  // until a step that was drawn for it at random, unless only faults are left.
   std::size_t first(std::uint64_t step, std::span<const Move> moves) {
     std::size_t best = moves.size();
     for (const bool faults_wait : {true, false}) {
@@ -62,8 +62,9 @@ class Priorities final : public Chooser {
     HOLDFAST_UNREACHABLE("nothing to choose from");
   }
 
-  // In half of the walks each event counts as a thread of its own, so that the events of one thread
-  // are reordered too.
+  // Priorities belong to threads, which are groups of related events, such as the deliveries on one
+  // link.  In half of the random walks each event gets a priority of its own instead, so that the
+  // events of one thread are reordered too.
   std::uint32_t thread_of(const Move& move) const {
     return (mix(key_, kAlone) & 1) != 0 ? move.event : move.thread;
   }
@@ -81,14 +82,16 @@ class Priorities final : public Chooser {
 
   std::uint64_t key_;
   std::uint64_t steps_;
-  // The number of priorities that are lowered at each step.
+  // Maps a step's number to how often, at that step, the thread that would run next is given the
+  // lowest priority.
   std::map<std::uint64_t, unsigned> changes_;
   // The priority of each thread.  A priority that has been lowered is negative.
   std::map<std::uint32_t, std::int64_t> priorities_;
   std::int64_t lowest_ = 0;
 };
 
-// The first walk has to guess its length.  Later walks use the length of the longest earlier walk.
+// A random walk needs an estimate of its number of steps.  The first walk uses this guess, and
+// later walks use the length of the longest earlier walk.
 constexpr std::uint64_t kFirstGuess = 32;
 
 }  // namespace

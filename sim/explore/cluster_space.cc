@@ -18,7 +18,8 @@ constexpr unsigned kNodeShift = 16;
 constexpr std::size_t kVariantsMax = 1u << (kKindShift - kVariantShift);
 static_assert(kMessagesMax <= 1u << kKindShift);
 
-// Only a crash within a step has variants.  Other events use these bits for their argument.
+// Returns how many low bits of an EventName are free for the node and the argument.  A crash in the
+// middle of a step has fewer, because it also needs bits for its variant: how far the node got.
 constexpr unsigned bits_below_variant(Kind kind) {
   const bool has_variants = kind == Kind::kCrashAtDelivery || kind == Kind::kCrashAtOperation;
   return has_variants ? kVariantShift : kKindShift;
@@ -26,8 +27,8 @@ constexpr unsigned bits_below_variant(Kind kind) {
 
 }  // namespace
 
-// From the high bits down, a name holds the kind, the variant, and then either the message or the
-// node and the argument.
+// Packs the event into one number.  From the high bits down, it holds the kind, the variant (how
+// far a crashing node got), and then either the message or the node and the argument.
 EventName Named::name() const {
   const std::uint32_t rest = is_delivery(kind) ? argument : node << kNodeShift | argument;
   HOLDFAST_CHECK(rest >> bits_below_variant(kind) == 0, rest);
@@ -316,7 +317,8 @@ void ClusterSpace::add(
   out.add(event.name(), next_);
 }
 
-// Returns true if the transition has only removed frames, which could just as well happen later.
+// Returns true if the new state `next_` differs from `before` at most by frames that are no longer
+// in flight.  Losing these frames could just as well happen later.
 bool ClusterSpace::only_lost(Words before) const {
   const auto flying = static_cast<std::ptrdiff_t>(first_flying_);
   return std::equal(before.begin(), before.begin() + flying, next_.begin()) &&
@@ -332,9 +334,9 @@ void ClusterSpace::drop_lost() {
   next_.erase(std::remove_if(flying, next_.end(), lost), next_.end());
 }
 
-// Drops the frames that can no longer have an effect.  A frame can become dead only when it is
-// sent, when its receiver changes, or when the budget shrinks, so only the frames that
-// `may_have_died` selects are tested.
+// Drops the frames in flight that can no longer have an effect.  A frame can become useless only
+// when it is sent, when its receiver changes, or when `budget` (the faults and operations that may
+// still happen) shrinks, so only the frames that `may_have_died` selects are tested.
 template <typename MayHaveDied>
 void ClusterSpace::drop_dead(const Budget& budget, const MayHaveDied& may_have_died) {
   const auto flying = next_.begin() + static_cast<std::ptrdiff_t>(first_flying_);
@@ -358,7 +360,8 @@ void ClusterSpace::add_down(
 }
 
 std::uint32_t ClusterSpace::ruled(std::uint32_t ruling, Observation seen) {
-  // A script goes on after a violation, and its later events must not hide the violation.
+  // The fixed series of events that sets up the initial state goes on after a violation.  The first
+  // violation is kept, so that later events cannot hide it.
   if (scripted_ && !rulings_[ruling].violation.empty()) return ruling;
   const std::uint64_t key = std::uint64_t{ruling} << 32 | seen;
   const auto [place, fresh] = known_rulings_.try_emplace(key, 0);
@@ -390,7 +393,8 @@ const Fingerprint& ClusterSpace::worth_of(const Budget& budget) {
   return *worth_of_last_;
 }
 
-// On ordered links, a frame's term also depends on the frames that are ahead of it on its link.
+// Returns the sum of the hashes of the frames in flight.  On links that keep their order, a frame's
+// hash is chained with those of the frames ahead of it, so that the order affects the sum.
 Fingerprint ClusterSpace::worth_of(Words flying) const {
   Fingerprint sum;
   Fingerprint link;
@@ -418,7 +422,8 @@ std::string ClusterSpace::violation(Words state) {
   return fair_run_->stuck(now.locals, now.flying);
 }
 
-// Each link between two nodes is a thread, and so is each kind of event at one node.
+// Assigns the event to a "thread", a group of events that share a priority in a random walk.  Each
+// link between two nodes is a thread, and so is each kind of event at one node.
 StateSpace::Mover ClusterSpace::mover_of(EventName event) const {
   const Named named = Named::of(event);
   const auto kind = static_cast<std::uint32_t>(named.kind) << kKindShift;

@@ -91,8 +91,9 @@ class Counter {
     }
   }
 
-  // Makes the search try another process in the place of step i.  That process must be able to
-  // begin the later steps that do not depend on step i.
+  // Step i races with the step `next`.  To try the other order too, the search must run another
+  // process in the place of step i.  It picks a process that can go first among `next` and the
+  // later steps that do not depend on step i.
   void reverse(std::size_t i, const Ready& next, const Steps& before) {
     Steps rest;
     std::vector<Process> beginners;

@@ -8,14 +8,16 @@
 namespace holdfast::explore {
 namespace {
 
-// A fair run that exceeds one of these limits counts as stuck.
+// A fair run continues from a state without further faults, to check that the cluster makes
+// progress.  If it exceeds one of these limits, the state is reported as stuck.
 constexpr std::uint32_t kRoundsMax = 300;
 constexpr std::uint32_t kStepsOfRoundMax = 20'000;
 
 // An operation is requested again if it has not ended after this number of rounds.
 constexpr std::uint32_t kPatience = 8;
 
-// The fair run's operations get a serial number that is higher than any that a budget hands out.
+// The operations that this liveness check requests get a serial number above those of all
+// operations that the search itself can request.
 constexpr std::uint8_t kSerial = 200;
 
 }  // namespace
@@ -61,8 +63,8 @@ bool FairRun::execute(Now& now, Node node, LocalEvent event) {
   return true;
 }
 
-// Boots nodes, finishes disk jobs and delivers frames until only alarms are left.  Returns false if
-// the nodes never come to rest.
+// Boots nodes, finishes disk jobs and delivers frames until only timers are left to fire.  Returns
+// false if there is still work after kStepsOfRoundMax steps.
 bool FairRun::settle(Now& now) {
   for (std::uint32_t steps = 0; steps < kStepsOfRoundMax; ++steps) {
     bool any = false;
@@ -115,7 +117,8 @@ void FairRun::work(Now& now) {
     execute(now, node, LocalEvent::of({.kind = kind, .serial = kSerial}));
     return;
   }
-  // No node can perform the operation any more, so the run repeats the previous stage.
+  // No node can perform the operation any more, so the run goes back to the previous operation in
+  // `goal_.works`.
   now.work = std::max<std::size_t>(now.work - 1, 1);
   ring(now);
 }

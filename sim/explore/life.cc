@@ -14,7 +14,8 @@ std::size_t lane_index(Lane lane) {
 
 }  // namespace
 
-// One object implements all ports of a node, so that it can collect the effects of a step.
+// One object implements all of a node's interfaces to the outside (clock, network, disk and so on),
+// so that it can collect everything that the node does while it handles one event.
 class NodeProcess::Ports final : public Clock,
                                  public Network,
                                  public Disk,

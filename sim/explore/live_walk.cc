@@ -9,7 +9,8 @@ std::uint32_t folded(std::uint64_t hash) {
   return static_cast<std::uint32_t>(hash >> 32);
 }
 
-// The frames of one link form a thread, and so does each kind of event at one node.
+// Assigns the event to a "thread", a group of events that share a priority in a random walk.  The
+// frames of one link form a thread, and so does each kind of event at one node.
 Move move_of(const System& system, const SystemEvent& event) {
   const auto kind = static_cast<std::uint64_t>(event.kind);
   std::uint64_t thread = mix(kind, event.node);

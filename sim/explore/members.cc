@@ -154,8 +154,9 @@ const Reaction& Members::react(LocalState local, LocalEvent event) {
   return reactions_[index];
 }
 
-// A few paths into the state are enough, because data that the state's hash omits is omitted on
-// every path.
+// `way` is another path to a node state with the same hash.  Checks that the node reacts alike
+// after both paths, which it may not if the hash omits some data.  A few paths per state are
+// enough, because such data is omitted on every path.
 void Members::audit_merge(LocalState local, OtherWay way) {
   constexpr std::size_t kWaysMax = 3;
   std::vector<OtherWay>& ways = other_ways_[local];
@@ -263,16 +264,17 @@ std::uint32_t Members::index_of(LocalState local, LocalEvent event) const {
   return known_reactions_.at(key_of(local, event));
 }
 
-// A cached process may have reached `local` by another path.  Audits compare the paths into a
-// state, so no process is cached while audits are on.
+// Returns a process in the state `local`, from the cache if possible.  A cached process may have
+// reached `local` by another path, so none is cached while the option `audit` is on, which compares
+// a node's behaviour after different paths.
 std::unique_ptr<NodeProcess> Members::life_at(LocalState local) {
   std::unique_ptr<NodeProcess> kept = spares_.take(local);
   return kept ? std::move(kept) : replay_to(local);
 }
 
-// Replays the events that led to `local`.  The effects are compared after each step.  Without
-// audits the state's hash is compared only at the end, because it costs nearly half as much as a
-// step.
+// Replays the events that led to `local`, and compares the effects of each step with the recorded
+// ones.  Unless the option `audit` is on, the state's hash is compared only at the end, because it
+// costs nearly half as much as a step.
 std::unique_ptr<NodeProcess> Members::replay_to(LocalState local) {
   const Local now = locals_[local];
   auto life = std::make_unique<NodeProcess>(

@@ -7,8 +7,8 @@
 namespace holdfast::explore {
 namespace {
 
-// A path stores four words for an event and the number of frames that died with it, and then two
-// words for each of those frames.
+// A path is a list of 32-bit words.  Four words hold an event and the number of frames that were
+// dropped after it because they could have no more effect.  Two words follow for each such frame.
 constexpr std::size_t kWordsOfEvent = 4;
 constexpr std::size_t kWordsOfOrigin = 2;
 

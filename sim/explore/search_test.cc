@@ -85,7 +85,8 @@ TEST(Search, DepthFirstFindsAWay) {
   EXPECT_EQ(walked, space.wrong);
 }
 
-// The test asks during the search, as the handler does that reports a hang of the code under test.
+// In the middle of a search, the test asks for the events that led to the current state.  The
+// handler that reports a hang of the code under test does the same.
 TEST(Search, SaysHowItCameToTheStateItGoesOnFrom) {
   class Asked : public Counters {
    public:
@@ -130,7 +131,8 @@ TEST(Search, StopsWhenAsked) {
   }
 }
 
-// The search is stopped repeatedly, and each time resumed from the closed states alone.
+// The search is stopped repeatedly.  Each time it is resumed from the "closed" states alone, which
+// are the states whose successors have all been searched.
 TEST(Search, GoesOnFromWhatWasClosed) {
   const auto space_of = [] { return Counters(5, 6); };
   auto space = space_of();

@@ -460,7 +460,8 @@ Fingerprint System::name() const {
   for (auto frame = flying_.begin(); frame != flying_.end(); ++frame) {
     Fingerprint worth = worth_of(*frame);
     if (bounds_.links == Links::kConnections) {
-      // The frame's term also covers all frames that are ahead of it on its link.
+      // The frame's hash is chained with those of the frames ahead of it on its link, so that their
+      // order affects the state's hash.
       std::optional<Fingerprint> link;
       for (auto each = flying_.begin(); each <= frame; ++each)
         if (each->has_link_of(*frame))

@@ -3,8 +3,9 @@
 namespace holdfast::explore {
 namespace {
 
-// Returns the lexicographically smallest run of the trace.  Each step goes to the process with the
-// lowest number whose next step has all its dependencies done.
+// Returns the lexicographically smallest of all runs that differ from `run` only in the order of
+// independent steps.  Each step goes to the process with the lowest number whose next step has all
+// its dependencies done.
 std::vector<std::uint32_t> least_run(const std::vector<Taken>& run) {
   std::vector<std::uint32_t> least;
   Steps done;

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kSmallest = 1024;
 
-// The index is between 67 and 85 % full.
+// The hash table grows by 27 % when it is 85 % full, so it stays between 67 and 85 % full.
 constexpr std::size_t kFullPercent = 85;
 constexpr std::size_t kGrowthPercent = 127;
 
@@ -87,7 +87,8 @@ std::size_t Visited::after(std::size_t slot) const {
   return slot + 1 < index_.size() ? slot + 1 : 0;
 }
 
-// Both indexes are traversed in order, but the entries lie anywhere in memory and are prefetched.
+// Moves all slots into a larger hash table.  The old and the new table are both traversed in order,
+// but the entries to which the slots refer lie anywhere in memory, and are therefore prefetched.
 void Visited::grow() {
   decltype(index_) smaller(index_.size() * kGrowthPercent / 100, Slot{.number = kNone, .tag = 0});
   smaller.swap(index_);

@@ -65,8 +65,8 @@ TEST(Walk, EndsWhenNothingCanHappen) {
   }
 }
 
-// One thread must finish before the other begins.  That is one of 2^30 uniform walks, but half of
-// all orders of priorities.
+// The violation needs one thread to finish before the other begins.  Choosing each step uniformly
+// finds that once in 2^30 walks, but giving the threads random priorities finds it in half of them.
 TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
   Threads space(2, 30);
   space.wrong = {30, 0, 1};

@@ -32,7 +32,8 @@ SimNetwork::SimNetwork(const NetworkOptions& options, std::uint64_t seed, int no
   });
 }
 
-// A link's key does not depend on how many nodes there are.
+// Calls `visit` with each link and the key of its random draws.  A link's key does not depend on
+// how many nodes there are.
 template <typename Visit>
 void SimNetwork::for_each_key(std::uint64_t seed, Visit visit) {
   // The links among the first eight nodes have their own numbering, so that existing seeds and plan
@@ -199,8 +200,8 @@ void SimNetwork::release(NodeId from, NodeId to, Instant now, std::vector<Releas
     const Duration after = options_.release_shuffled != 0
                                ? uniform(key.draw(number), Duration(), spread)
                                : spread / count * i;
-    // The tie-break keeps the frames in order even if the spread is too short to give each its own
-    // time.
+    // The tie-break orders events of the same instant.  Unless the held frames are to be shuffled,
+    // it keeps them in order even if `spread` is too short to give each its own time.
     const std::uint32_t tie_break = options_.release_shuffled != 0
                                         ? static_cast<std::uint32_t>(key.draw(~number))
                                         : static_cast<std::uint32_t>(i);

@@ -23,8 +23,9 @@ constexpr bool kSudden = false;
 constexpr std::int64_t kHour = 3'600'000'000'000;
 constexpr std::int64_t kMillion = 1'000'000;
 
-// A set of a small world is hashed as a single word, because the fingerprints of seeds and plan
-// files from release 0.1.0 depend on that.
+// Hashes the nodes or links that a fault affects.  Links among the first eight nodes are packed
+// into a single word, because the run hashes of seeds and plan files from release 0.1.0 depend on
+// that.
 std::uint64_t digest(const Group& group) {
   constexpr unsigned kSmall = 8;
   const ByteSet& nodes = group.nodes.indexes;

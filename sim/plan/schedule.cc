@@ -168,7 +168,8 @@ Group Drawing::draw_group(const FaultInfo& kind, KeyedRandom key) const {
     case GroupMeaning::kKey:
       return {.key = key.draw(kGroup)};
     case GroupMeaning::kNodes: {
-      // Half of the faults on one node's links affect all of its links, which an empty group means.
+      // An empty group stands for all other nodes.  Half of the faults on one node's links get it,
+      // and so affect all links of that node.
       const bool everybody = kind.targeted && kind.kind != K::kBridge;
       if (everybody && chance(key.draw(kMode), 500'000)) return {};
       return {.nodes = draw_side(key)};
@@ -194,7 +195,8 @@ std::int64_t Drawing::draw_arg(const FaultInfo& kind, KeyedRandom key) const {
     case ArgMeaning::kDirection:
       return uniform(key.draw(kArg), 0, 2);
     case ArgMeaning::kVariant:
-      // With three or fewer nodes the symmetric ring would cut no link, so the one-way ring is
+      // The argument selects how a ring-shaped partition cuts links: in both directions (0) or in
+      // one (1).  With three or fewer nodes the first kind would cut no link, so the second is
       // used.
       return nodes() <= 3 ? 1 : uniform(key.draw(kArg), 0, 1);
     case ArgMeaning::kCount:
@@ -244,8 +246,9 @@ void Drawing::add_crash(Fault fault, KeyedRandom key) {
   }
 }
 
-// A lost disk alone finds few bugs; it takes late frames of the old coordinator too.  So most wipes
-// come with a freeze or a pause of the coordinator.
+// Adds the loss of a disk.  That alone exposes few bugs, because they also need late frames of the
+// old coordinator.  So most losses come with a fault that holds back the coordinator's frames or
+// pauses its process.
 void Drawing::add_wipe(const Fault& fault, KeyedRandom key) {
   faults_.push_back(fault);
   if (!chance(key.draw(kMode), 600'000)) return;
@@ -283,8 +286,9 @@ void Drawing::draw_class(FaultClass fault_class, Duration every) {
   }
 }
 
-// A phase ends after a drawn time, because other conditions might never hold: heartbeats keep the
-// world busy, an operation may need the frozen links, and no frame arrives if all links are frozen.
+// Divides the run into phases, each of which holds back the frames on some links.  A phase ends
+// after a drawn time, because other conditions might never hold: heartbeats keep the world busy, an
+// operation may need the held links, and no frame arrives if all links are held.
 void Drawing::draw_phases() {
   const Duration mean = options_.schedule.phase_length;
   Duration at;
@@ -316,7 +320,8 @@ std::vector<Fault> Drawing::all() {
   const bool frozen = schedule.style == Style::kFrozen || schedule.style == Style::kMixed;
   const bool phases = schedule.style == Style::kPhases || schedule.style == Style::kMixed;
   if (phases) draw_phases();
-  // The style kPhases has no other network faults, and the frozen styles have many freezes.
+  // A freeze or a phase is a fault that holds back the frames on some links.  The style kPhases has
+  // no network faults but phases, and the styles kFrozen and kMixed have many freezes.
   const bool only_phases = schedule.style == Style::kPhases;
   const Duration freezes = frozen ? options_.length / 25 : schedule.freezes_every;
   draw_class(FaultClass::kCuts, only_phases ? Duration() : schedule.cuts_every);

@@ -24,8 +24,8 @@ namespace {
 
 // A file's buffer is written out when it reaches this size, without waiting for the next sync.
 constexpr std::size_t kBufferBytes = PacedWrites::kPieceBytes;
-// No zeros are written ahead while the average batch is larger than this, because they would cost
-// more than they save.
+// A write-ahead log is normally extended with zeros ahead of its writes.  That is skipped while the
+// average write batch is larger than this, because the zeros would cost more than they save.
 constexpr std::size_t kPaddedBatchMax = 100 << 10;
 
 bool is_log(const std::string& path) {
@@ -67,7 +67,8 @@ class Writer final : public leveldb::WritableFile {
  private:
   Status write(Part part) {
     if (contents_.waiting() == 0) return Status::OK();
-    // Only large writes are paced, because a small one is about to be synced anyway.
+    // After a large write, `paced_` starts flushing the bytes to the disk, so that they do not pile
+    // up before the sync.  A small write is about to be synced anyway.
     const bool is_much = contents_.waiting() >= PacedWrites::kPieceBytes;
     int error = file_ ? contents_.write(*file_, part) : EBADF;
     if (error == 0 && is_much) error = paced_.wrote(*file_, contents_.end());
@@ -91,8 +92,8 @@ class PlainContents {
   // Returns the offset up to which the file has been written.
   std::uint64_t end() const { return at_; }
 
-  // Unless everything must be written, only whole pieces are, because a write that begins or ends
-  // within a page takes twice the processor time.
+  // Unless `part` is kAll, only a multiple of kBufferBytes is written, because a write that begins
+  // or ends within a page takes twice the processor time.
   int write(OpenFile& file, Part part) {
     const std::size_t rest = part == Part::kAll ? 0 : buffer_.size() % kBufferBytes;
     const std::size_t bytes = buffer_.size() - rest;
@@ -121,7 +122,8 @@ class LogContents {
 
   std::uint64_t end() const { return sectors_.end(); }
 
-  // The zeros are written together with the entries, so that one sync makes both durable.
+  // Writes the waiting bytes and, if the file has to grow, preallocates more space by appending
+  // zeros.  Both happen in this call, so that one sync makes both durable.
   int write(OpenFile& file, Part) {
     const std::size_t bytes = sectors_.waiting();
     usual_ = usual_ == 0 ? bytes : (usual_ * 7 + bytes) / 8;
@@ -142,16 +144,18 @@ class LogContents {
  private:
   std::string zeros_;
   SectorWriter sectors_;
-  // `size_` is the size of the file, including the zeros and the remains of an older log.
+  // `size_` is the size of the file, including the preallocated zeros and, if the file is reused,
+  // the remains of an older log.
   std::uint64_t size_;
-  // `usual_` is a moving average of the batch size, so that one small batch between large ones
-  // causes no zeros.
+  // `usual_` is a moving average of the batch size.  Space is preallocated only while it is small,
+  // so one small batch between large ones does not cause that.
   std::size_t usual_ = 0;
 };
 
 class Reader final : public leveldb::SequentialFile, public leveldb::RandomAccessFile {
  public:
-  // `generation` is that of a log in the sector layout, or 0 if the file is as LevelDB wrote it.
+  // `generation` is the number with which a write-ahead log tags each of its sectors
+  // (log_sectors.h), or 0 if the file has no such tags and is as LevelDB wrote it.
   Reader(std::unique_ptr<OpenFile> file, std::string path, Generation generation)
       : file_(std::move(file)),
         path_(std::move(path)),
@@ -183,7 +187,8 @@ class Reader final : public leveldb::SequentialFile, public leveldb::RandomAcces
   std::uint64_t at_ = 0;
 };
 
-// Sets `*generation` to that of a log in the sector layout, or to 0 for any other file.
+// Sets `*generation` to the number with which this write-ahead log tags its sectors
+// (log_sectors.h), or to 0 for a file without such tags.
 Status find_generation(const OpenFile& file, const std::string& path, Generation* generation) {
   *generation = 0;
   if (!is_log(path)) return Status::OK();
@@ -268,7 +273,8 @@ Status FileEnv::NewAppendableFile(const std::string& path, leveldb::WritableFile
 
 Status FileEnv::GetChildren(const std::string& path, std::vector<std::string>* names) {
   const int error = files_.list(path, names);
-  // Spare logs are hidden from LevelDB, because it removes every temporary file that it sees.
+  // Old write-ahead logs that are kept for reuse are hidden from LevelDB, because they have the
+  // names of temporary files, which it would remove.
   std::erase_if(*names, [&](const auto& name) { return spares_.has(path + "/" + name); });
   return status_of(error, path);
 }

@@ -16,9 +16,10 @@ constexpr std::string_view kMagic = "holdfLOG";
 constexpr std::size_t kStampBytes = 8;
 constexpr char kDamaged = '\xff';
 
-// A stamp is the sector's number and the generation, multiplied by this factor.  The factor is odd,
-// so the multiplication can be inverted.  A flipped bit in a stamp always changes the upper half of
-// the inverted value, which then no longer matches the sector's number.
+// Each sector begins with a stamp: the sector's number and the log's generation (which rises each
+// time the file is reused), multiplied by this factor.  The factor is odd, so the multiplication
+// can be inverted.  A flipped bit in a stamp always changes the upper half of the inverted value,
+// which then no longer matches the sector's number.
 constexpr std::uint64_t kFactor = 0x9e3779b97f4a7c15;
 
 constexpr std::uint64_t inverse(std::uint64_t odd) {
@@ -44,8 +45,8 @@ std::string first_sector(Generation generation) {
   return sector;
 }
 
-// Returns the generation of the log that wrote the sector, or 0 if the stamp is damaged or was
-// never written.
+// Decodes the stamp, the tag at the start of a sector.  Returns the generation (the serial number
+// within this file) of the log that wrote the sector, or 0 if the stamp is damaged or unwritten.
 Generation generation_in_stamp(std::string_view stamp, std::uint64_t sector) {
   const std::uint64_t value = little_endian(stamp.substr(0, kStampBytes)) * inverse(kFactor);
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
@@ -60,9 +61,9 @@ int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::stri
   return error;
 }
 
-// Finds out whether a file without a valid first sector once had one.  A file that begins with an
+// Finds out whether a file without a valid header sector once had one.  A file that begins with an
 // intact record is in LevelDB's own layout.  In any other file every sector is searched for a valid
-// stamp, however much is damaged.
+// stamp (the tag that our layout puts on each sector), however much is damaged.
 int has_lost_first_sector(const OpenFile& file, bool* lost) {
   *lost = false;
   std::string block;

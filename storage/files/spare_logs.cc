@@ -21,8 +21,8 @@ bool SpareLogs::keep(const std::string& log) {
   Generation before = 0;
   const bool fits = files_.size(log, &spare.bytes) == 0 && spare.bytes <= kBytesMax &&
                     files_.open(log, Opening::kKeep, &spare.file) == 0;
-  // Only a log in the sector layout can be reused, because other files have no stamps that tell
-  // their old bytes from those of the next log.
+  // A file can be reused only if each of its sectors is tagged with the log that wrote it
+  // (log_sectors.h).  Otherwise its old bytes could not be told from those of the next log.
   const bool taken = fits && generation_of(*spare.file, &before) == 0 && before != 0 &&
                      files_.rename(log, name) == 0;
   if (taken) {

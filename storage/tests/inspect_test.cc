@@ -272,8 +272,8 @@ TEST_F(BitFlips, InTheManifest) {
     const Outcome outcome = flip(name, 0, bytes.size(), 1);
     print(name, outcome);
     EXPECT_EQ(outcome.silent, 0u);
-    // A damaged last edit looks like an unfinished write, but is refused because the files that the
-    // earlier edits name are gone.
+    // Damage in the MANIFEST's last record looks like an unfinished write.  It is reported as
+    // damage all the same, because the files that the earlier records name are gone.
     EXPECT_EQ(outcome.noted, 0u);
   }
 }

@@ -12,7 +12,8 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-// A Row describes one written record: its position, its mark, and its flag `alone`.
+// A Row describes one written record: its position, its mark (the position below which it declares
+// the stored votes chosen), and its flag `alone`, which exempts it from the marks of other records.
 using Row = std::tuple<std::uint64_t, std::uint64_t, bool>;
 
 class LearnedMarkTest : public testing::Test {

@@ -560,7 +560,8 @@ class TableCountingEnv : public OverlayEnv {
   std::atomic<int> tables_made = 0;
 };
 
-// A nearly full disk may have no room for a compaction's copy of these records.
+// While records are erased in slices, no compaction may copy the ones that are still to be erased,
+// because a nearly full disk may have no room for the copies.
 TEST(Store, RecordsThatAreAboutToBeErasedAreNotCopied) {
   TableCountingEnv env;
   LevelDbStore store(env, "log", reclaiming());

@@ -183,8 +183,8 @@ RC_GTEST_FIXTURE_PROP(LogSectorsTest, AFlippedBitIsSeen, ()) {
     RC_ASSERT(sector != before.substr(from, kSectorData));
     RC_ASSERT(std::ranges::count(sector, 'a') == 0);
   } else {
-    // The sector belongs to the older log, whose bytes are never read, or to the page that was
-    // cleared.
+    // The flipped bit lies beyond the end of the new log.  Its sector either belongs to the older
+    // log, whose bytes are never read, or to the zeros that fill the new log's last page.
     RC_ASSERT(sector == std::string(kSectorData, '\0') ||
               sector == std::string(kSectorData, '\xff'));
   }

@@ -247,7 +247,9 @@ TEST(Rescue, ListsThatWereOnlyVotedForMayBeInForce) {
 
 TEST(Rescue, TheListBeforeCountsWhereSomethingOfItsTimeIsMissing) {
   const Value list = members(1, seats({1, 2, 3, 4}));
-  // Members 3 and 4 are half of the four, but 1 and 2 alone decided while there were three.
+  // Members 3 and 4 survive, and one of them is in every quorum of the four.  But before member 4
+  // joined, the lost members 1 and 2 were a quorum, so position 0 is safe only if a survivor has
+  // it.
   EXPECT_EQ(may_miss({directory_of(3, 3, {learned({0}, text("a")), learned({1}, list)}),
                       directory_of(4, 0, {learned({0}, text("a")), learned({1}, list)})}),
             "");
@@ -330,7 +332,8 @@ TEST(SurvivorDirectory, IsReadWithWhatOtherRecordsSay) {
     batch.metadata->cluster = 5;
     batch.metadata->member = {1};
     ASSERT_TRUE(store.write(batch).has_value());
-    // The first two votes turn out to be chosen, which only the mark in the next record stores.
+    // The first two votes turn out to be chosen.  Their records are not rewritten: only the record
+    // at position 3 says that they are.
     Action first = batch.actions[0];
     Action list = batch.actions[1];
     first.learned = list.learned = true;

@@ -1,4 +1,6 @@
-// Compares the store of format 3 with the store in memory, using tiny runs and frequent summaries.
+// Compares the LevelDB store in data format 3 with the store in memory.  That format packs
+// consecutive entries into one record and writes summaries of the log; here such records are tiny
+// and the summaries frequent.
 
 #include <map>
 

@@ -57,8 +57,8 @@ double cpu_seconds() {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) * 1e-9;
 }
 
-// Measures the cost of the fingerprint, the digests and the ring of recent events, as a share of
-// the time without them.  Two equal worlds run in turn, and only one keeps those records.
+// Measures what the simulator's records of a run cost (its hashes and its ring of recent events),
+// as a share of the time without them.  Two equal simulations run in turn, and only one keeps them.
 void account(benchmark::State& state, scenarios::StoreKind store) {
   StackPool stacks;
   SteadyAppends with(store, stacks, Account::kKept);

@@ -22,7 +22,8 @@ void enter_code(Activity& activity) {
   activity.is_in_code = true;
 }
 
-// The functions of an Activity refer to local variables, so they are removed when the scope ends.
+// Clears the callbacks of an Activity (the record of what the search is doing) at the end of a
+// scope, because they refer to local variables of that scope.
 struct ActivityScope {
   ~ActivityScope() {
     activity.is_in_code = false;
@@ -33,8 +34,8 @@ struct ActivityScope {
   Activity& activity;
 };
 
-// Forwards every call to another StateSpace, and notes in the Activity when the code under test may
-// be running.
+// Forwards every call to another StateSpace, and notes in `activity` when the code under test may
+// be running, so that a hang of that code can be reported.
 class TimedSpace final : public StateSpace {
  public:
   TimedSpace(StateSpace& space, Activity& activity) : space_(space), activity_(activity) {
@@ -125,7 +126,7 @@ class Exploration {
   }
 
  private:
-  // Returns the events of the script, followed by `more`.
+  // Returns the fixed events that set up the model's initial state, followed by `more`.
   std::vector<FoundEvent> after_script(const std::vector<EventName>& more) const {
     std::vector<EventName> names = space_.start_events();
     names.insert(names.end(), more.begin(), more.end());
@@ -159,7 +160,8 @@ class Exploration {
     return model_.script ? model_.script(space_) : space_.start_after({});
   }
 
-  // A violation during the script is the result, also if the rest of the script was not possible.
+  // Returns true if a property is already violated by the script, the fixed events that set up the
+  // initial state.  That violation is the result, also if the rest of the script was not possible.
   bool fails_in_script() {
     Transitions start;
     space_.initial(start);
@@ -173,7 +175,8 @@ class Exploration {
     return true;
   }
 
-  // `walk` takes the walks, and stores any violation.  Its argument tells it whether to continue.
+  // Calls `walk`, which follows random paths through the state space and stores any violation.  Its
+  // argument tells it whether to continue.
   template <typename Walk>
   void take_walks(const Walk& walk) {
     Result& result = explored_.result;
@@ -191,7 +194,8 @@ class Exploration {
                                                    : Ending::kExhausted;
   }
 
-  // Both engines return the events that lead to the violation, if there is one.
+  // Explores the model with the slow engine, which replays all nodes from their boots for every
+  // transition.  Returns the events that lead to the violation, if there is one.
   std::vector<FoundEvent> by_replay() {
     const ActivityScope scope{activity_};
     SchedulePlayer player(model_);
@@ -267,7 +271,8 @@ class Exploration {
     return after_script(result.violation.events);
   }
 
-  // Replays the events that the search has found on the reference engine.
+  // Checks the violation that the search has found, by playing its events again on the slow
+  // reference implementation of the model checker.
   void confirm(const std::vector<FoundEvent>& events) {
     SchedulePlayer player(model_);
     const auto is_found = [&](const std::string& text) {

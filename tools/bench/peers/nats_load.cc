@@ -105,7 +105,8 @@ class Connection {
   std::string unread_;
 };
 
-// Each append in flight has a slot, whose number ends the subject of its acknowledgement.
+// Each append in flight has a numbered slot.  The number is the last part of the NATS subject on
+// which the append is acknowledged.
 class Publisher {
  public:
   Publisher(const Load& load, std::size_t number, Counted& counted)

@@ -1,4 +1,5 @@
-// A load on C-raft behind raft-server, as grpc-load is one on etcd.
+// A load generator for raft-server, the benchmark's server around the library C-raft.  It
+// corresponds to grpc-load for etcd.
 //
 // raft-load HOST PORT OUTSTANDING CONNECTIONS BYTES SECONDS WARM-UP-SECONDS
 // raft-load HOST PORT: exits with 0 if the server there leads, else with 1.
