@@ -19,7 +19,8 @@ void note(int signal) {
   received_signal = signal;
 }
 
-// timeout(1) sends its signal to the process, and then again to the process group.
+// Records the signal, and lets the process survive one more, because timeout(1) sends its signal to
+// the process, and then again to the process group.
 void note_and_allow_another(int signal) {
   note(signal);
   handle_once(signal, note);

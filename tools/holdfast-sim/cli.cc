@@ -71,7 +71,8 @@ int list_command(const ListCommand& command) {
   return kExitPassed;
 }
 
-// A file that no row of `others` recognises is played as a plan file.
+// Defines the command `replay`.  It first offers its file to the commands in `others`, which may
+// have file formats of their own, and otherwise replays the file as the plan of a simulated run.
 CommandInfo replay_row(const CommandTable& others) {
   return {"replay", [others](CommandLine& line) -> CommandInfo::Action {
             const auto command = std::make_shared<ReplayCommand>();

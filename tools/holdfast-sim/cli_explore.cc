@@ -36,7 +36,8 @@ void add_choice(CLI::App& app,
       ->type_name("WORD");
 }
 
-// The settings of the model stay text, since a schedule file may give them as well.
+// Adds the flag for one setting of the model checker.  Its value is stored unparsed, because the
+// same setting may also come from a saved counterexample (a schedule file).
 void add_model_setting(CLI::App& explore, const ModelSetting& setting, ModelSettings& settings) {
   const std::string flag = "--" + setting.name;
   const auto set = [&settings, name = setting.name](const std::string& value) {

@@ -54,7 +54,8 @@ void add_steering(CLI::App& run, RunCommand& command) {
       ->excludes(toward);
 }
 
-// Adds the options that make sense only with the coverage points of the log.
+// Adds the options that apply only to holdfast's own log, such as those about coverage points
+// (counters on rare paths of its code).
 void add_coverage(CLI::App& run, RunCommand& command) {
   add_steering(run, command);
   run.add_flag("--gate-points",
@@ -71,8 +72,8 @@ void add_coverage(CLI::App& run, RunCommand& command) {
 void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, CommandLine& line) {
   add_scenario(app, name, campaign.choice, line);
   campaign.program = line.program;
-  // protocol_main() may get arguments other than those of the process, which then cannot be
-  // started again for a replay.
+  // A program that tests a user's protocol repeats seeds only within this process.  It may pass
+  // protocol_main() other arguments than its own, so a new process might not run `replay`.
   if (campaign.choice.subject->kind() == scenarios::Subject::Kind::kProtocol)
     campaign.repeats = Repeats::kSomeHere;
   add_jobs(app, campaign.jobs);
@@ -180,14 +181,15 @@ void add_run(CommandLine& line, RunCommand& command) {
   add_campaign(run, "SCENARIO", campaign, line);
   const scenarios::Subject& subject = *campaign.choice.subject;
   campaign.failures_max = 1;
-  // A protocol's program plays the seeds 1 to 1000 unless it is told otherwise.
+  // A program that tests a user's protocol runs the seeds 1 to 1000 by default, not random ones.
   const bool is_fixed = !subject.runs_log();
   add_seeds(
       run,
       seeds,
       is_fixed ? "default 1" : "default: chosen at random and printed, or 1 for a planted bug",
       is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
-  // This check needs the scenario, so it is queued behind the check that looks the scenario up.
+  // The default seeds depend on the scenario, so they are set by a step in `line.later`, after the
+  // earlier step that looks the scenario up by its name.
   run.callback([&line, &run, &command, is_fixed] {
     line.later.push_back([&run, &command, is_fixed] { set_default_seeds(run, command, is_fixed); });
     // With a report file, a run of holdfast's own code goes on after the first failure, because the

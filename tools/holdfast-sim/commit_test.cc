@@ -10,8 +10,8 @@ using testing::HasSubstr;
 
 constexpr const char* kId = "d72140b1f0e8a5d7c3b29604f8e1d5a7b3c09e42";
 
-// The seeds must not change, because reports of old runs name them.  Each is the output of `printf
-// %s ID | xxhsum -H3`, less six digits.
+// The seed derived from a commit id must not change, because reports of old runs name it.  Each is
+// the output of `printf %s ID | xxhsum -H3` without its last six hexadecimal digits.
 TEST(Commit, SeedsNeverChange) {
   EXPECT_EQ(first_seed_of(kId), 0x8db1eb18f3u);
   EXPECT_EQ(first_seed_of(std::string(64, 'a')), 0x2dddcef07du);

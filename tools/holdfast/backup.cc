@@ -75,7 +75,7 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
-  // With 0, the format of the backup follows that of the log.
+  // `format` is the backup's file format, 1 or 2.  With 0, it is chosen by the log's own format.
   int format = 0;
 
   bool to_pipe() const { return output == "-"; }
@@ -306,8 +306,8 @@ int restore(const RestoreArguments& arguments) {
   if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
   const auto reader = BackupReader::open(arguments.input);
   if (!reader) return complain(reader.error(), ExitCode::kDamaged);
-  // The id is checked before the other members are asked, because with a wrong id their answers
-  // would mean nothing.
+  // The configuration's cluster id is checked against the backup first.  With a wrong id, asking
+  // the other members below whether the cluster is in use would prove nothing.
   const auto fits = real::check_restored_cluster(arguments.input, *config, progress_of("checking"));
   if (!fits) return complain(fits.error().text, real::exit_code_of(fits.error().kind));
   if (const auto refused = refuse_if_cluster_in_use(*config, arguments.never_started))

@@ -96,7 +96,9 @@ int complain(const Failed& failed) {
                             exit_code_for(failed.kind));
   if (failed.kind == ErrorKind::kDiskLow)
     complain("if a hold prevents a truncation, `holdfast status` names it", ExitCode::kDone);
-  // The hint is left out for a change of the members, where the other cluster is the newcomer's.
+  // If another cluster has answered, a hint says that ours may have been restored from a backup.
+  // It is left out when members are being changed, because then the machine that is being added
+  // belongs to the other cluster.
   if (real::is_other_cluster(failed) && failed.kind != ErrorKind::kChangeRefused &&
       failed.kind != ErrorKind::kNewcomerWaits)
     complain(std::string(real::kClusterHasChanged), ExitCode::kDone);

@@ -161,15 +161,16 @@ void print_answer(const real::Answered& answered,
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
 
-// --after applies only to the first command, because the invocation that printed that flag cannot
-// have sent a later one.
+// Returns a function that submits commands.  A command with an unknown outcome ends the program,
+// which prints --key and --after for a retry.  So --after applies only to the retry's first
+// command: the later ones were never sent.
 Write submitter(Client& client,
                 const Call& call,
                 LineKeys keys,
                 const std::function<void(const real::Answered&)>& print) {
   return [=, &client, &call](std::string command) mutable {
-    // A repeat gets no advice on retrying: the user already has the flags, and the error says what
-    // must change first.
+    // With --after, the user is retrying a command whose outcome was unknown.  Another failure then
+    // prints no advice on retrying, because the user already has the flags for that.
     const bool is_repeat = keys.after.has_value();
     const auto answered = client.submit_again(
         std::move(command), call.patience, keys.first, std::exchange(keys.after, std::nullopt));
@@ -338,8 +339,8 @@ std::string trouble_of(Client& client, NodeId member, Instant end) {
   return status && status->disk ? real::trouble_of(*status->disk) : "";
 }
 
-// Returns true if some member votes and has a healthy disk.  A member whose disk is in trouble
-// would at once hand over to that member.
+// Returns true if some member votes and has a healthy disk.  It is then pointless to make a member
+// with a troubled disk the coordinator, because it would pass the role on at once.
 bool has_fit_member(Client& client, Instant end) {
   return std::ranges::any_of(client.options().members, [&](const auto& member) {
     const auto status = status_before(client, member.id, end);

@@ -88,9 +88,9 @@ void add_inspection(CLI::App& app,
   command->callback([=] { done(inspect(*request, detail)); });
 }
 
-// Returns the evidence that the cluster has been in use, or "" if no answer shows that.  In such a
-// cluster an empty directory is a lost one, and a second initialisation would forget the member's
-// promises.  Refusing a member that was never started does no harm: it recovers from the voters.
+// Returns the evidence that the cluster has been in use, or "" if no other member reports any.  In
+// such a cluster, an empty data directory may mean lost data, and initialising it again would
+// forget the member's promises.  A member that is refused wrongly recovers from the voters.
 std::string evidence_of_use(const real::Config& config, const real::ClientOptions& options) {
   std::string voters;
   std::size_t voting = 0;

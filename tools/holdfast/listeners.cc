@@ -234,12 +234,13 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   const std::vector<Machine> roots = look(client, forest, patience);
   const Machine* upstream = nullptr;
   const Machine* const listener = find(roots, arguments.listener, upstream);
-  // A listener without an upstream is in no tree, so the argument is taken as its client address.
+  // A listener that no machine feeds was not found above, so the command's argument is then taken
+  // as the listener's address for clients.
   const auto at = listener != nullptr && listener->clients ? *listener->clients
                                                            : Address::parse(arguments.listener);
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
-  // The call names no id, because a member that has lost its disk does not answer under its listed
-  // one.
+  // The request is addressed to no particular member id, because a member that has lost its disk
+  // does not answer under the id that the member list has for it.
   real::ClientOptions any_id = client.options();
   any_id.members = {{NodeId{}, *at}};
   any_id.configured.clear();
@@ -253,7 +254,8 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   }
   const Instant deadline = real::monotonic_now() + patience;
   const NodeId id = branch->member;
-  // Errors are retried, because a member that has lost its disk restarts when it gets its id back.
+  // This loop waits until the listener has a machine to learn from, or another member id.  Errors
+  // are retried, because a member that has lost its disk restarts when it gets its id back.
   while ((!branch || (!branch->upstream && branch->member == id)) &&
          real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);

@@ -17,7 +17,7 @@ namespace {
 
 using real::ExitCode;
 
-// The lines in flight may have this many bytes, plus one more line.
+// No further input line is sent while the lines that await their result have this many bytes.
 constexpr std::size_t kBytesInFlightMax = 8 << 20;
 
 class Feeder {
@@ -56,7 +56,8 @@ class Feeder {
       written += line.result->has_value() ? 1 : 0;
       is_unknown |= !*line.result && line.result->error().kind == real::ErrorKind::kUnknown;
     }
-    // The other exit codes promise that nothing was written from this line on.
+    // Every failure code but kUnknown tells the caller that neither the first failed line nor any
+    // later line is in the log.
     if (written > 0 || is_unknown) code = static_cast<int>(ExitCode::kUnknown);
     fmt::print(
         stderr,
@@ -80,7 +81,8 @@ class Feeder {
     std::optional<real::ClientResult<Position>> result = {};
   };
 
-  // Returns a position below every copy that the log may have of the open lines, if one is known.
+  // `open_` holds the lines that were sent but not reported as appended.  Returns a log position
+  // that lies before every entry that these lines may have become, if one is known.
   std::optional<Position> below_open_lines() const {
     std::optional<Position> lowest = lines_.keys.after_of(printed_);
     for (const Line& line : open_) {

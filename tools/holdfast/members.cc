@@ -323,7 +323,9 @@ int show_list(const MemberArguments& arguments) {
   };
   std::string text = line("member", "address", "client address", "status", "learned");
   for (const ListedClient& member : list->members) {
-    // A member whose listed address is invalid can be asked only if the client's file has it.
+    // A member is asked for its status only if the client knows an address for it.  If the
+    // cluster's list has an invalid one, the address can only come from the client's configuration
+    // file.
     const auto& known = client.options().members;
     const auto status = known[real::place_of(client.options(), member.id)].id == member.id
                             ? client.status(member.id, std::min(call->patience, kAnswer))
@@ -358,7 +360,8 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
   ConfigText text(config);
   text.set_members(*members);
   if (!config.self) return text.as_file(config.file);
-  // Release 0.2.0 takes [[members]] for the founders, unless the file names them.
+  // The founders are the members with which the log began.  Release 0.2.0 assumes that the file's
+  // [[members]] are the founders, so cluster.founders must be set if the two lists differ.
   if (!std::ranges::equal(list.founders, list.members, {}, {}, &ListedClient::id))
     text.set("cluster", "founders", founders_of(list));
   const real::Config::Member& at = config.self->reached;

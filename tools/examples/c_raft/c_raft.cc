@@ -38,8 +38,9 @@ std::string commits_stay(JudgeMemory& memory, const Observation& seen) {
   return "the leader of term " + to_string(term) + " lacks the committed entry " + entry;
 }
 
-// Like commits_stay(), but only for entries that an earlier leader wrote.  Shrinking keeps the
-// judge that objects, so it cannot turn this failure into a simpler one.
+// Like commits_stay(), but only for entries that were committed in a later term than they were
+// written in.  This is a separate check, because a failing run is shrunk only to runs that fail the
+// same check.  Shrinking thus cannot replace this failure by a simpler one.
 std::string inherited_commits_stay(JudgeMemory& memory, const Observation& seen) {
   if (seen.what == "committed" && seen.values[0] == seen.values[2]) return "";
   return commits_stay(memory, seen);

@@ -10,7 +10,7 @@ using namespace holdfast::testing;
 
 namespace {
 
-// Adds a mark to one value by compare-and-set, and reads it again after a conflict.
+// Appends one '|' to the value of the key "marks" by compare-and-set, and retries after a conflict.
 void increment(Session& s) {
   while (true) {
     const std::string item = s.query("marks");
@@ -26,7 +26,7 @@ void put_and_delete(Session& s) {
   s.expect(s.query(key) == "0 ", "a deleted key is missing");
 }
 
-// The n-th compare-and-set that succeeds writes n marks.
+// No update is lost if the n-th successful compare-and-set writes a value with n '|' characters.
 bool loses_no_update(const AppliedCommands& commands) {
   std::ptrdiff_t marks = 0;
   return std::ranges::all_of(commands, [&](const AppliedCommand& command) {

@@ -8,12 +8,12 @@ using namespace holdfast::testing;
 
 namespace {
 
-// Returns "JOB TOKEN" of a claim's answer.
+// Extracts the lease, "JOB TOKEN", from the answer to the command "claim".
 std::string lease_of(const std::string& answer) {
   return answer.substr(0, answer.rfind(' '));
 }
 
-// Some workers take longer than their lease.
+// Adds a job, leases a job for 200 ms, and works for up to 600 ms, so that some leases expire.
 void work(Session& s) {
   s.submit("add job" + std::to_string(s.number()));
   const std::string claimed = s.submit("claim 200");

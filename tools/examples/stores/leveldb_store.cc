@@ -17,7 +17,7 @@ class LevelDb final : public DurableStore {
   explicit LevelDb(const ProgramContext& context) {
     leveldb::Options options;
     options.create_if_missing = true;
-    // A small buffer gives the background thread work.
+    // A small write buffer fills quickly, so that LevelDB's background thread has to flush it.
     options.write_buffer_size = 64 << 10;
     check(leveldb::DB::Open(options, ".", &db_));
     writes_.sync = !context.has("no_sync");

@@ -16,7 +16,7 @@ class RocksDb final : public DurableStore {
   explicit RocksDb(const ProgramContext& context) {
     rocksdb::Options options;
     options.create_if_missing = true;
-    // A small buffer gives the background threads work.
+    // A small write buffer fills quickly, so that RocksDB's background threads have to flush it.
     options.write_buffer_size = 64 << 10;
     check(rocksdb::DB::Open(options, ".", &db_));
     writes_.sync = !context.has("no_sync");

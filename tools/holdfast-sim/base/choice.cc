@@ -43,14 +43,15 @@ std::string apply_all(const Choice& choice, RunPlan& plan) {
 }
 
 bool suits(const Choice& choice, const RunPlan& drawn) {
-  // Only the faults and operations of a run with clients can be drawn for another length.
+  // --sim-time needs a plan with simulated clients, because only such a plan's faults and
+  // operations can be generated again for another length of the run.
   if (choice.sim_time && drawn.cluster.clients.on == 0) return false;
   RunPlan plan = drawn;
   for (const auto& [name, value] : choice.settings)
     if (!scenarios::suits_every_run(name, value)) apply(plan, name, value);
   if (plan != drawn) return false;
-  // A plan that the settings make invalid does not suit.  If they make an ordinary plan invalid
-  // too, plan_of() reports the error.
+  // A generated plan is also rejected if the --set flags make it invalid.  If they make the plan
+  // that is finally used invalid too, plan_of() reports the error.
   return apply_all(choice, plan).empty() && validate(plan.cluster).empty();
 }
 
@@ -84,8 +85,8 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
   if (const std::string problem = apply_all(choice, plan); !problem.empty()) return Error(problem);
   const bool has_clients = plan.cluster.clients.on != 0;
   std::int64_t& newcomers = plan.cluster.newcomers;
-  // The plan gets fewer listeners if that is needed to leave machines for three members and for the
-  // clients.
+  // `newcomers` counts the machines that start as listeners (copies of the log that do not vote).
+  // It is lowered if needed, to leave three machines for members and one for the clients.
   if (has_clients && !is_set(choice, "log.newcomers"))
     newcomers = std::clamp<std::int64_t>(plan.world.nodes - 4, 0, newcomers);
   if (!(plan.world == drawn.world) || (has_clients && newcomers != drawn.cluster.newcomers))

@@ -69,7 +69,7 @@ std::string_view store_error_text(StoreError::Kind kind) {
   return "unknown error";
 }
 
-// Returns the label that is printed before the value of an event's word.
+// Returns the label that is printed before the field `name` of a trace event.
 std::string label_of(EventKind kind, std::string_view name) {
   if (kind == EventKind::kHandedOver && name == "member") return "to member ";
   if (kind == EventKind::kLearned && name == "truncate_to") return "truncates to ";
@@ -104,8 +104,8 @@ std::string word_text(EventKind kind, const EventWord& word, std::uint64_t value
     case WordType::kIncarnation:
     case WordType::kOperation:
       return label_of(kind, word.name) + std::to_string(value);
-    // words_text() formats flags together with the digest that follows them, so flags get here only
-    // if that digest is missing.
+    // words_text() prints a field of flags together with the next field, the digest of a log value.
+    // Flags get here only if the event lacks that digest.
     case WordType::kFlags:
       return std::to_string(value);
   }
@@ -131,8 +131,8 @@ std::string ids_text(std::span<const std::uint64_t> bits) {
   return text;
 }
 
-// Returns the descriptions of the words that an event of this kind has, but not more descriptions
-// than there are `words`.
+// `words` are the numeric fields of a trace event.  Returns the name and type of each field that
+// both `words` and the definition of `kind` have.
 std::span<const EventWord> known_words(EventKind kind, std::span<const std::uint64_t> words) {
   const EventInfo* const event = find_event(kind);
   if (event == nullptr) return {};
@@ -350,7 +350,8 @@ Topic about(const std::optional<Position>& position, std::optional<Ballot> ballo
   return subject;
 }
 
-// Returns the topic for a range of positions.  An empty range gives a topic without positions.
+// A Topic holds the log positions and the ballot that a message concerns.  An empty range of
+// positions gives a Topic without positions.
 Topic about(Position from, Position to) {
   Topic subject;
   if (from <= to) subject.positions = Interval{from, to};

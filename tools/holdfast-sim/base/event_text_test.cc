@@ -79,7 +79,8 @@ TEST(EventText, KnowsWhatAnEventIsAbout) {
   EXPECT_EQ(topic_of(EventKind::kCatchingUp, range), (Topic{.positions = Interval{{3}, {9}}}));
   const std::uint64_t empty[] = {9, 3};
   EXPECT_EQ(topic_of(EventKind::kCatchingUp, empty), Topic{});
-  // A call of truncate names the first position to keep, and that position is not its topic.
+  // The topic of an event is the log positions and the ballot that it concerns.  A call of truncate
+  // has none: its argument, 9, is only the first position to keep.
   const std::uint64_t truncate[] = {1, 9};
   EXPECT_EQ(topic_of(EventKind::kTruncateCalled, truncate), Topic{});
 }

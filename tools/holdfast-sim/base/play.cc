@@ -57,7 +57,8 @@ SeedRecord Player::play(std::uint64_t seed, const Hooks& hooks) {
 
 void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record) {
   const std::uint64_t lot = mix(kRepeats, record.seed) % 100;
-  // A violation by a user's protocol counts only if it happens again.
+  // If the code under test is a user's protocol, a failed seed is always run again, and its
+  // violation counts only if the second run is identical.
   const bool must_repeat = record.failed() && !choice_.subject->runs_log();
   if (lot >= kTwiceOfHundred && !must_repeat) return;
   RunHooks run_hooks;

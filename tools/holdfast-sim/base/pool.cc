@@ -243,8 +243,8 @@ std::optional<SeedRecord> Pool::pop() {
 
 namespace {
 
-// This dispatcher serves runs in the main process.  That process gets Ctrl-C directly, and has no
-// parent that needs reports in case of a crash.
+// A Dispatcher connects a simulated run to the pool of workers.  This one is for runs in the main
+// process, which gets Ctrl-C directly, and has no parent to send its progress to.
 class OwnDispatcher final : public Pool::Dispatcher {
  public:
   bool interrupted() const override { return interrupt_signal() != 0; }

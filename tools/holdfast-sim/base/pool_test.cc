@@ -189,7 +189,7 @@ TEST(Pool, InterruptDropsRunsUnderWay) {
   }
   ::usleep(300'000);
   pool.interrupt();
-  // The pool still delivers the results that come after the dropped run.
+  // Run 1 was interrupted, so its result is dropped.  The results of the later runs still arrive.
   EXPECT_THAT(indexes_of(all_of(pool)), ElementsAre(2, 3, 4, 5, 6, 7, 8, 9));
 }
 

@@ -8,7 +8,8 @@ std::string printable(std::string_view text) {
   const std::string lines = protocol_link::terminal_lines(text);
   std::string out;
   out.reserve(lines.size());
-  // GitHub skips white space before a workflow command, including Unicode white space.
+  // GitHub Actions executes an output line that begins with "::" as a command, even after white
+  // space.  Any non-ASCII byte may be Unicode white space, so it counts as indentation.
   bool is_indentation = true;
   for (std::string_view rest = lines; !rest.empty(); rest.remove_prefix(1)) {
     const auto c = static_cast<unsigned char>(rest.front());

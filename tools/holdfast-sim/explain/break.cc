@@ -39,8 +39,8 @@ std::string state_of(const FiberInfo& fiber) {
   return fmt::format("waiting until {}{}", seconds_text(fiber.wakes.ns()), cancelled);
 }
 
-// Returns a line "NODE ADDRESS STATE" for each fiber of every node that is up.  ADDRESS is
-// FiberInfo::put_away in hexadecimal, and STATE is free text.
+// Returns a line "NODE ADDRESS STATE" for each fiber of every node that is up.  ADDRESS is where
+// the fiber's registers are saved, in hexadecimal, and STATE is free text.
 std::string fibers_text(scenarios::Cluster& cluster) {
   std::string text;
   const auto nodes = static_cast<unsigned>(cluster.world().options().nodes);

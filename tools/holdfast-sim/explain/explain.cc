@@ -18,11 +18,12 @@ namespace {
 
 using scenarios::RunPlan;
 
-// Each figure of an explanation comes from this many runs with different random choices.
+// To measure how often a variant of a failing run still fails, it is run with this many seeds.
 constexpr std::uint64_t kSamples = 20;
 // The table that shows when the failure became inevitable has this many rows.
 constexpr std::size_t kMoments = 6;
-// A run that fails after more events than this is too long to be analysed over time.
+// If a run fails after more events than this, the search for the time at which its failure became
+// inevitable is skipped.
 constexpr std::uint64_t kEventsMax = 20'000;
 
 RunPlan rekeyed(RunPlan plan, Duration at, std::uint64_t seed) {
@@ -89,8 +90,8 @@ class Explanation {
       scenarios::erase_items(less, i, i + 1);
       without(less, "without " + items[i]);
     }
-    // The author of a state machine has not chosen the log's settings.  A list of them would
-    // wrongly suggest a bug in timeouts or elections.
+    // For a test of a user's state machine, the log's settings are not varied.  The user has not
+    // chosen them, and listing them would wrongly suggest a bug in timeouts or elections.
     if (subject_of(plan_).kind() == scenarios::Subject::Kind::kStateMachine) return;
     for (const auto& [name, value] : scenarios::list_unusual_settings(plan_)) {
       RunPlan usual = plan_;
@@ -170,8 +171,8 @@ class Explanation {
       if (!failed) return;
       (*failed == kSamples ? surely : perhaps) = middle;
     }
-    // New random choices from times_[surely] on also affect the events at that time, so the last
-    // event that is fixed lies at the time before, times_[perhaps].
+    // Runs that are reseeded at times_[surely] always fail.  They share with the original run only
+    // the events before that time, and the last of those is at times_[perhaps].
     text_ += "  inevitable from here on:\n  " + line_at(times_[perhaps]) + "\n";
   }
 
@@ -237,8 +238,8 @@ class Explanation {
   const FailureName& name_;
   PlanRunner& plan_runner_;
   std::string text_;
-  // `is_frequent_` is true if the whole plan fails so often with other random choices that a
-  // variant without any failure is significant.
+  // `is_frequent_` is true if at least a quarter of the reruns with other random choices fail too.
+  // Only then is a fault reported as necessary when no rerun fails without it.
   bool is_frequent_ = false;
   std::vector<std::string> told_;
   std::vector<Duration> times_;

@@ -82,7 +82,8 @@ int export_command(const ExportCommand& command) {
   }
   const scenarios::Subject& subject = subject_of(file->plan);
   std::error_code error;
-  // A user's project has no such folder before its first export.
+  // The folder for regression tests is created only in a user's project, which has none before its
+  // first export.
   if (subject.has_user_code()) std::filesystem::create_directory(command.folder, error);
   if (!std::filesystem::is_directory(command.folder, error)) {
     return complain(

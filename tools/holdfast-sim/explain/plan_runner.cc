@@ -23,7 +23,7 @@ constexpr Duration kTick = Duration::milliseconds(100);
 constexpr Duration kPatience = Duration::seconds(120);
 // A timeline for a person is cut after this many events.
 constexpr std::uint64_t kToldEvents = 20'000;
-// The command `diff` compares timelines itself, so it can take more events.
+// The command `diff` prints only where two runs' lists of events differ, so it allows longer lists.
 constexpr std::uint64_t kDiffEvents = 1'000'000;
 
 std::int64_t now_ns() {

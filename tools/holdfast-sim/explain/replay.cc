@@ -40,7 +40,8 @@ using scenarios::RunPlan;
 constexpr const char* kNoPicture =
     "no picture: the process that played the run died; `replay --until EVENT` stops before that";
 
-// Finds the simulator's event during which a node recorded the wanted protocol event.
+// Nodes record numbered trace events while the simulator executes its steps.  This class finds the
+// step during which the trace event with the number `wanted` is recorded.
 class EventFinder final : public sim::Observer, public sim::EventSink {
  public:
   explicit EventFinder(std::uint64_t wanted) : wanted_(wanted) {}

@@ -40,7 +40,8 @@ void RequestLines::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kAppendCalled) operation.digest = words[1];
   if (event.kind == EventKind::kTruncateCalled)
     operation.digest = Value::truncate({words[1]}).digest();
-  // A client records these events in the step in which the answer arrives.
+  // A client records these two kinds of events at the instant at which the server's answer arrives,
+  // so the operation is linked below to the answer that arrived last.
   if (event.kind != EventKind::kReadCalled && event.kind != EventKind::kBarrierReturned) return;
   if (!latest_answer_) return;
   const Sent& answer = sent_[*latest_answer_];

@@ -20,12 +20,14 @@
 namespace holdfast::tools {
 namespace {
 
-// The timeline keeps this many lines even beside a long description of the violation.
+// A failure report shows at least this many lines of events, even if the description of the
+// violation is so long that the report then exceeds its usual length.
 constexpr std::size_t kTimelineLinesMin = 8;
-// The latest requests and answers that concern the failure, up to this number, are preferred even
-// to faults.
+// When the list of events is shortened, up to this many of the latest client requests and answers
+// that concern the failure are kept in preference to the lines about injected faults.
 constexpr std::size_t kRequestLinesMin = 6;
-// In the timeline of a user's protocol, this character begins a line that led to a marked line.
+// In the list of events of a user's protocol, '*' marks the lines that show the failure, and this
+// character marks the lines that led to them.
 constexpr char kCauseMark = '>';
 
 enum class Relevance : std::uint8_t {
@@ -59,7 +61,8 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
     columns >> time >> line.node >> std::ws;
     if (!time.ends_with('s') || time.find_first_not_of("0123456789.") != time.size() - 1) continue;
     std::getline(columns, line.event);
-    // The timeline of a state machine has its mark after the time.
+    // A '*' marks a line that shows the failure.  In the test of a user's state machine, it follows
+    // the time instead of beginning the line, so it was read as the node.
     line.is_marked = line.is_marked || line.node == "*";
     lines.push_back(std::move(line));
   }
@@ -68,7 +71,8 @@ std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
 
 class RelevanceRating {
  public:
-  // If `wants_errors` is true, errors that do not concern the failure rank like clients' calls.
+  // Rates the lines of a list of events by their relevance to `violation`.  With `wants_errors`,
+  // lines about unrelated errors are rated as highly as lines about clients' calls.
   RelevanceRating(const ViolationRecord& violation, bool wants_errors)
       : events_(numbers_after("#", violation.text)),
         positions_(numbers_after("position ", violation.text)),
@@ -146,9 +150,9 @@ bool shows_damage(const std::string& event) {
          event.find(": EIO") != std::string::npos || event.find(": ENOSPC") != std::string::npos;
 }
 
-// The timeline of a user's protocol is a selection already.  This keeps its lines near the marked
-// ones and within marked calls.  It prefers what faults did to a program, then crashes and the
-// nodes' own words, to frames, timers and saves.
+// Shortens the list of events of a user's protocol to `lines_max` lines.  It keeps the lines that
+// are near those marked '*' (the failure), or between a marked call and its answer.  Disk damage is
+// preferred most, then crashes, and routine lines (frames, timers, saves) least.
 std::string lines_near_marks(const std::string& timeline, std::size_t lines_max) {
   const std::vector<TimelineLine> lines = parse_timeline(timeline);
   const auto cost = [&](std::size_t at) {

@@ -121,7 +121,8 @@ std::string story_of(const Shrunk& shrunk) {
 }
 
 bool shows_log_events(const Shrunk& shrunk) {
-  // A user's check may have the name of a property of the log, as exactly_once() has.
+  // The property's name does not show whether the log or a user's check has failed, since both may
+  // use one name, such as exactly_once.  The source path of the failed check decides.
   const std::string& check = shrunk.name.check;
   const bool of_the_log = !properties::impact_of(shrunk.name.property).empty() &&
                           (check.starts_with("properties/") || check.starts_with("scenarios/"));

@@ -138,7 +138,7 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (note.moment != sim::FrameMoment::kDelivered) return;
     const auto payload = sim::Streams::payload_of(*note.frame);
     const auto envelope = codec_.decode(payload.value_or(*note.frame));
-    // A connection drops the copies of a frame that it has received.
+    // The network may duplicate a frame, but a connection delivers it once, so it is shown once.
     if (!envelope || (payload && !received_.insert(hash_bytes(*note.frame)).second)) return;
     const std::string who = fmt::format("{}>{}", note.from.value, note.to.value);
     if (const auto* promise = std::get_if<PromiseReply>(&envelope->body)) {
@@ -161,8 +161,8 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (record.kind == sim::WorldEventKind::kDisk) end_job(id, at, record.content);
     for (int i = 0; i < cluster_->members() && !over_; ++i)
       look_at_disk(sim::node_at(static_cast<unsigned>(i)), at);
-    // Only the end of a step reveals whether the step completed a disk job, so an empty line is
-    // reserved at the beginning of the next step.
+    // An empty line is reserved before the lines of the simulator's next step.  If that step turns
+    // out to have completed a disk write, end_job() puts "commit ends" there.
     step_line_ = lines_.size();
     lines_.emplace_back();
     ended_ = over_;
@@ -186,9 +186,10 @@ class Story final : public sim::Observer, public sim::EventSink {
   };
 
   struct Member {
-    // The first disk job of a boot opens the directory, which the event `restored` already shows.
+    // `opened` is true once the member's first disk job after its boot has ended.  That job only
+    // opens the data directory, so it is not shown as a commit.
     bool opened = false;
-    // Tickets count the jobs of a disk in the order in which they begin.
+    // A ticket is the serial number that a disk job gets when it begins.
     std::uint64_t last_ticket = 0;
     std::optional<Job> job;
     int stalls = 0;
@@ -247,7 +248,8 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (member.stalls > 0 || id.value > cluster_->members()) return;
     member.last_ticket = std::max(member.last_ticket, ticket);
     const bool changed = has_changed(id, member);
-    // If the process stopped in this step, the job was its last one, and not the opening of a boot.
+    // The first disk job after a boot opens the data directory, and is not shown as a commit.  If
+    // the member is down now, this job was instead the last one before it stopped.
     const bool opening = cluster_->world().up(id) && !std::exchange(member.opened, true);
     const std::string who = std::to_string(id.value);
     const std::string text = fmt::format("disk job {}", ticket);
@@ -294,7 +296,8 @@ class Story final : public sim::Observer, public sim::EventSink {
   // Empty lines are placeholders, which take() removes.
   std::vector<std::string> lines_{""};
   std::size_t step_line_ = 0;
-  // `over_` is set after the last wanted event, and `ended_` after the step of that event.
+  // `over_` is set after the last trace event that is to be shown, and `ended_` once the simulator
+  // has finished the step that recorded this event.
   bool over_ = false;
   bool ended_ = false;
 };

@@ -19,7 +19,8 @@ namespace {
 template <typename Field>
 using Named = std::vector<std::pair<std::string, Field*>>;
 
-// Operations that the model never limits are left out.
+// Pairs the name of each client operation with its entry in `operations`.  Operations for which the
+// model has no limit on their number are left out.
 template <typename Field>
 Named<Field> operations_of(const ExploreModel& model,
                            std::array<Field, explore::kOperationKinds>& operations) {

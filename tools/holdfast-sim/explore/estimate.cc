@@ -6,7 +6,8 @@
 namespace holdfast::tools {
 namespace {
 
-// The estimate uses this many ratios between the sizes of consecutive levels of the search.
+// The total number of states is extrapolated from this many growth ratios, each between the numbers
+// of states at two consecutive depths of the breadth-first search.
 constexpr std::size_t kRatios = 6;
 constexpr unsigned kMostLevels = 1000;
 constexpr double kMostGrowth = 3;

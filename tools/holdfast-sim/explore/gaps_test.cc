@@ -1,6 +1,6 @@
-// These tests replay the schedules with which the model checker found the gaps in the rules of
-// Mesos.  Under those rules each schedule ends in a violation, and under holdfast's rules none
-// does.  The simulator must agree.
+// The model checker found safety bugs ("gaps") in the rules of the replicated log of Apache Mesos.
+// These tests replay the sequences of events that show them.  Each must end in a violation under
+// the rules of Mesos and in none under holdfast's, in the model checker and in the simulator.
 
 #include <algorithm>
 #include <filesystem>
@@ -71,11 +71,13 @@ TEST(Gaps, ArePlayedAndClosed) {
   EXPECT_EQ(for_each_schedule(HOLDFAST_GAPS_DIR, check), 4u);
 }
 
-// A schedule that exposes a mutant (properties/mutants) must pass with the unchanged code.
+// Each of these sequences of events exposes a bug that was planted on purpose (properties/mutants).
+// Without the planted bug, it must cause no violation.
 TEST(Gaps, OfMutantsAreClosed) {
   const auto check = [](const std::string& path, const LoadedSchedule& loaded) {
     const auto [repaired, judged] = played(loaded, true);
-    // The unchanged code may make later events impossible, so only most of them have to be played.
+    // The events were recorded with a planted bug.  Without it, the later ones may be impossible,
+    // so only more than half of them have to be replayed.
     EXPECT_GT(repaired.counterexample.size(), loaded.events.size() / 2) << path;
     EXPECT_EQ(repaired.confirmed, "") << path;
     EXPECT_TRUE(judged.violations.empty()) << path << ": " << judged.violations.front();

@@ -23,7 +23,7 @@
 namespace holdfast::tools {
 namespace {
 
-// The signal handler has no other way to find the guard.
+// A signal handler takes no user argument, so it finds the ExploreGuard through this variable.
 ExploreGuard* active_guard = nullptr;
 
 // Raises SIGVTALRM at this interval of processor time; 0 stops the timer.
@@ -38,8 +38,9 @@ void set_real_timer(int seconds) {
   ::setitimer(ITIMER_REAL, &timer, nullptr);
 }
 
-// A process that is only starved does not go to sleep, while a blocked one does so after each
-// signal.
+// Returns whether the process has slept since the last call, which left its count in `sleeps`.
+// Code that is blocked in a system call sleeps again after each timer signal, while a process that
+// merely gets no processor time does not.
 bool has_slept_since(std::int64_t& sleeps) {
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
@@ -57,7 +58,8 @@ int wait_for(pid_t child) {
   return status;
 }
 
-// Both processes run one program, so values go through the pipe as they lie in memory.
+// The searching process sends the details of its crash to a forked reporter through a pipe.  Both
+// run the same program, so values are sent as their raw bytes.
 struct PipeEnd {
   template <typename Value>
   bool pass(Value& value) {
@@ -103,7 +105,8 @@ ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Dea
     : title_(std::move(title)) {
   HOLDFAST_REQUIRE(active_guard == nullptr);
   std::fflush(nullptr);
-  // Without a second process, a death is still reported, but without its events.
+  // The child waits to report a crash of this process, with the events that led to it.  If the
+  // child cannot be started, a crash is still reported, but without those events.
   if (std::array<int, 2> ends{}; ::pipe2(ends.data(), O_CLOEXEC) == 0) {
     reporter_ = ::fork();
     ::close(ends[reporter_ == 0 ? 1 : 0]);
@@ -128,7 +131,8 @@ ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Dea
     if (handlers_before_[i].sa_handler == SIG_DFL) ::sigaction(kSignals[i], &action, nullptr);
   }
   set_processor_timer(1);
-  // A process also sleeps at each stop in a debugger, which would look like blocked code.
+  // The real-time timer detects blocked code by the process's sleeping.  It stays off under a
+  // debugger, where the process also sleeps at each breakpoint.
   if (!is_debugged()) set_real_timer(1);
   std::atexit(abort_if_guarded);
 }

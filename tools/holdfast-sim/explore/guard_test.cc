@@ -22,7 +22,7 @@ void tell_death(const Death& death) {
     fmt::print(stderr, "; {} {}", found.event.node, found.frame.value_or("none"));
 }
 
-// Raises the signal as often as the timer does during a hang.
+// Imitates a hang: raises the signal once for each second that ExploreGuard lets code run.
 void signal_under_guard(int signal, bool is_in_code) {
   ExploreGuard guard("running, append=1", tell_death);
   guard.activity().is_in_code = is_in_code;

@@ -147,11 +147,13 @@ class ExplorableLog final : public Explorable {
     auto model = std::make_unique<LogModel>();
     Configuration configuration =
         *std::ranges::find(scenarios::configurations(), settings.name, &Configuration::name);
-    // A saved schedule includes the events of the start-up script, and its budget counts them.
+    // A saved counterexample begins at the members' boot, so a replay must not run the script that
+    // normally starts the cluster.  from_boot() removes it, and allows its events in the search.
     if (settings.has("from-boot") || settings.is_replay) {
       configuration = scenarios::from_boot(configuration);
     }
-    // A saved schedule names its kind of links unless they are unordered.
+    // The file of a saved counterexample states its model of the network only if that is not the
+    // one in which messages arrive in any order, so a replay starts from that default.
     if (settings.is_replay) configuration.bounds.links = explore::Links::kUnordered;
     if (settings.is_replay) configuration.bounds.budget = {};
     model->configuration = configuration;

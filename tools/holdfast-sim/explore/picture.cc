@@ -26,7 +26,7 @@ using explore::PlayedEvent;
 using sim::FrameMoment;
 using sim::LifeMoment;
 
-// An event has at most this many words.
+// A trace event has at most this many numeric fields ("words").
 constexpr std::size_t kWordsMax = 8;
 
 class Drawing {

@@ -188,8 +188,8 @@ std::vector<ScheduleLine> lines_of(std::string_view text) {
   return lines;
 }
 
-// Converts a line of a protocol's plan file to the current form of a schedule.  Returns no words if
-// the line has no meaning in a schedule.
+// Converts a line of the older file format for counterexamples of a user's protocol to the current
+// format.  Returns no words if the current format has no such line.
 std::vector<std::string> from_protocol_plan(std::vector<std::string> words) {
   if (words[0] == "option") return {};
   if (words.size() < 2 || (words[0] != "scenario" && words[0] != "operation")) return words;
@@ -234,7 +234,8 @@ tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view te
       continue;
     }
     if (header == kStateMachineHeader && words[0] == "simulation") words[0] = "configuration";
-    // In this older format, the variant of a crash stands before the event instead of after it.
+    // In this older file format, the number that says how far the node got before it crashed
+    // follows "crash-in" directly.  The current format has it at the end of the line.
     if (header == kStateMachineHeader && words[0] == "crash-in" && words.size() > 2) {
       std::rotate(words.begin() + 1, words.begin() + 2, words.end());
     }
@@ -342,7 +343,8 @@ std::string event_line(const ExploreModel& model, const SystemEvent& event) {
 
 bool is_schedule(const std::string& path) {
   if (has_first_line(path, kHeader) || has_first_line(path, kStateMachineHeader)) return true;
-  // A pipe can be read only once, and the reader of plan files needs it.
+  // Only a regular file is inspected.  Reading a pipe here would consume the input that the caller
+  // then has to parse as the plan of a simulated run.
   if (std::error_code error; !std::filesystem::is_regular_file(path, error)) return false;
   const auto lines = lines_of(read_text(path, kListBytesMax).value_or(""));
   return !lines.empty() && lines.front().text() == kProtocolHeader &&

@@ -259,8 +259,8 @@ class Exploration {
     if (!model) return model.error();
     model_ = std::move(*model);
     if (command_.options.walks.walks > 0 && command_.options.engine == explore::Engine::kReplay) {
-      // Walks with the replay engine do not hash the nodes' states, so they also turn off the
-      // reduction of dead frames, which relies on those hashes.
+      // Random walks that replay the nodes from their boots do not hash the nodes' states.  Without
+      // those hashes, the checker cannot drop the "dead" messages that can never have an effect.
       model_->terms.identity = explore::Identity::kHistory;
       model_->reductions.dead_frames = false;
     }
@@ -294,7 +294,8 @@ class Exploration {
     }
   }
 
-  // Runs in the guard's second process.  Tries each next event, to find the one that is fatal.
+  // Reports a crash or hang of the searching process, from a process that was forked beforehand.
+  // It replays the completed events, and tries each possible next event to find the fatal one.
   void report_death(const Death& death, const ExploreWatch& watch) {
     explore::SchedulePlayer player(*model_);
     const explore::Explored explored = before_death(player, death);
@@ -347,7 +348,8 @@ class Exploration {
     return write_for_programs(report, findings);
   }
 
-  // The JSON file is the certificate of this search, with those of earlier searches inside it.
+  // Writes the machine-readable reports.  The JSON file holds the record of what this search has
+  // covered (its "certificate"), and inside it the records of the command's earlier searches.
   std::string write_for_programs(const ExploreReport& report, const Findings& findings) {
     finished_.cases.back().exit_code = report.exit_code;
     finished_.certificates.back().merge_patch(findings.json);

@@ -101,7 +101,7 @@ TEST_F(Merging, CountsEverySeedOnce) {
   const std::string folder = begin("a", sweep);
   for (std::uint64_t shard = 0; shard < sweep.seeds.shards; ++shard)
     put(folder, result_of(sweep, shard, range_of(sweep, shard).count));
-  // The leftover part of a shard that another process has finished must be ignored.
+  // Shard 3 is finished, so this additional file with its first 5 seeds must be ignored.
   put(folder, result_of(sweep, 3, 5));
   const Merged all = merged({folder});
   EXPECT_EQ(all.totals.seeds, 100u);
@@ -214,8 +214,8 @@ TEST_F(Merging, SweepsOfOtherSeedsAddUp) {
   EXPECT_EQ(two.totals.digest, digest_of(1, 150));
   EXPECT_EQ(two.asked, 150u);
   EXPECT_EQ(exit_code_of(two), 0);
-  // Seeds 140 to 149 are in b.  Seed 150 is in b too, so the shard of c that begins with it is left
-  // out as a whole.
+  // Sweep b has the seeds 101 to 150, and so overlaps two shards of sweep c: 140 to 149, and 150 to
+  // 159.  Both shards are left out as a whole, although the second shares only one seed.
   const Merged three = merged({a, b, c});
   EXPECT_EQ(three.asked, 179u);
   EXPECT_THAT(three.overlapping,

@@ -39,7 +39,8 @@ Sweep sweep_from(const Json& json) {
                     .shards = number_from(json.at("shards"), 10)}};
 }
 
-// Returns the path of a plan file within `folder`, because a sweep's folder may have been moved.
+// Returns the path that the file `path` has in `folder`.  The stored directory is not used, because
+// the folder with the results may have been moved since.
 std::string file_in(const std::string& folder, const std::string& path) {
   return path.empty() ? "" : fmt::format("{}/{}", folder, fs::path(path).filename().string());
 }

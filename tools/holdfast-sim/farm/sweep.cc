@@ -215,7 +215,8 @@ class Shard {
     return true;
   }
 
-  // An error is ignored, because the finished file takes precedence over a leftover part.
+  // Deletes the file with the shard's partial results.  An error is ignored, because readers prefer
+  // the file with the final results if both exist.
   void remove_part() const {
     std::error_code ignored;
     fs::remove(part_path_, ignored);

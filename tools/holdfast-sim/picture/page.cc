@@ -55,7 +55,8 @@ Json kinds_json(const Picture& picture) {
   return rows;
 }
 
-// Stores the rows as one array per field.  `range` lists the rows that concern several positions.
+// Stores the rows (the events that the page shows) as one JSON array per field.  For a row that
+// concerns several log positions, `range` holds its index and its last position.
 Json rows_json(const Picture& picture, Ballots& ballots) {
   Json time = Json::array(), step = Json::array(), node = Json::array(), peer = Json::array();
   Json kind = Json::array(), text = Json::array(), sequence = Json::array();

@@ -27,7 +27,7 @@ constexpr int kClients = 1000;
 constexpr int kWorld = 2000;
 constexpr int kEvents = 1;
 constexpr int kStatus = 2;
-// A slice needs a duration above zero to carry a flow.
+// Perfetto attaches a message's arrow (a "flow") only to a bar (a "slice") longer than zero.
 constexpr std::int64_t kSliceNs = 1;
 
 class Trace {
@@ -144,7 +144,8 @@ class Trace {
     return row.message && picture_.messages[*row.message].from == row.node;
   }
 
-  // Returns whether both ends of a message are in the picture, so that a flow can join them.
+  // Returns whether both the sending and the arrival of a message were recorded, so that Perfetto
+  // can draw an arrow between them.
   bool flows(const PictureMessage& message) const {
     return message.sent && message.ended && picture_.rows[*message.ended].node == message.to;
   }

@@ -10,7 +10,8 @@
 namespace holdfast::tools {
 namespace {
 
-// The suggested window has enough events to explain a failure, yet its page opens at once.
+// The suggested --from and --to cover this many events before the failure: enough to explain it,
+// and few enough for the HTML page to open quickly.
 constexpr std::uint64_t kEventsAround = 2'000;
 
 std::string example_window(const Picture& picture) {

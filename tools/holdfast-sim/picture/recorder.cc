@@ -57,7 +57,8 @@ constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
 PictureGroup group_of(EventKind kind, const scenarios::Subject& tested) {
   const EventInfo* const event = find_event(kind);
   if (event == nullptr) return PictureGroup::kPoint;
-  // Where a user's state machine runs, the clients' lanes have its calls instead of the log's.
+  // In the test of a user's state machine, the page shows the calls of that state machine as the
+  // clients' calls.  The calls of the log below it go into the group of details, kPoint.
   if (kind == K::kAsked || kind == K::kAnswered) return PictureGroup::kClient;
   if (event->words[0].type == WordType::kOperation)
     return tested.has_user_code() ? PictureGroup::kPoint : PictureGroup::kClient;
@@ -118,8 +119,8 @@ MemberState state_after(sim::LifeMoment moment) {
   MemberState state{.paused = moment == Moment::kPaused};
   if (state.paused || moment == Moment::kBooted || moment == Moment::kResumed) {
     state.life = MemberState::Life::kUp;
-    // The page draws a voting member with the plain band, which here only means that the node is
-    // up.
+    // The status kVoting is used only because the HTML page draws it in the normal style of a
+    // running node.  This node does not vote.
     state.status = Status::kVoting;
   }
   return state;
@@ -186,7 +187,8 @@ void PictureRecorder::add(PictureRow row) {
   picture_.rows.push_back(std::move(row));
 }
 
-// Records the members' states and their records at each position as the window begins.
+// The window is the range of events that the page shows.  At its start, this function stores each
+// member's state, and what the member holds at each log position.
 void PictureRecorder::open_window() {
   for (std::size_t i = 0; i < states_.size(); ++i) {
     picture_.states.push_back(
@@ -433,7 +435,8 @@ void PictureRecorder::on_frame(const sim::FrameNote& note) {
   }
 }
 
-// Returns true if the note was made in the sender's step, and false if on the frame's arrival.
+// Returns true if `note` reports something that happened to a frame as it was sent, and false if it
+// happened at the receiver.
 bool PictureRecorder::at_sender(const sim::FrameNote& note) const {
   using Moment = sim::FrameMoment;
   switch (note.moment) {

@@ -248,7 +248,8 @@ properties::Members members_of(unsigned count) {
 
 enum class Input : std::uint8_t { kComplete, kIncomplete };
 
-// These judges compare the log with what clients asked for and were told, so they need notes.
+// These checks compare the log with what clients asked for and were told, so they need the clients'
+// own records, which --notes names.
 constexpr std::string_view kJudgesOfNotes[] = {"durability",
                                                "election_completeness",
                                                "validity",
@@ -258,8 +259,8 @@ constexpr std::string_view kJudgesOfNotes[] = {"durability",
                                                "history",
                                                "times"};
 
-// Passes traces and notes to the judges.  If a member boots again and no note says that it crashed,
-// a crash is assumed.
+// Feeds the traces of real members, and the notes (records of clients' calls and injected faults),
+// to the simulator's checks.  If a member boots again without a noted crash, a crash is assumed.
 class TraceJudges {
  public:
   // `traced` lists the members that have a trace.
@@ -316,9 +317,9 @@ class TraceJudges {
     return all;
   }
 
-  // Returns whether a property can be judged from traces.  Reads come from clients, which have no
-  // copy of the log, so only `history` judges them.  Traces also do not say when all faults are
-  // healed, or how often the coordinator may change.
+  // Returns whether a property can be checked on the traces of real members.  `no_holes` and
+  // `refusals` cannot, because reads are recorded by clients, which have no copy of the log.
+  // `progress` and `steady` need to know when faults end and how often the coordinator may change.
   static bool applies(std::string_view property) {
     return property != "no_holes" && property != "refusals" && property != "progress" &&
            property != "steady";
@@ -445,7 +446,8 @@ int flight_command(const FlightCommand& command) {
 
 int judge_command(const JudgeCommand& command) {
   Merged merged;
-  // Notes come first at equal times, because a fault must precede the boot that follows it.
+  // The files of notes, which record injected faults, are added before the members' traces.  At
+  // equal times they then come first, so that a crash precedes the boot that follows it.
   for (const std::string& path : command.notes)
     merged.add(std::make_unique<NoteSource>(path));
   std::set<NodeId> traced;

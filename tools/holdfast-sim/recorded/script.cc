@@ -22,7 +22,8 @@ int compare(const std::string& file, const scenarios::script::Play& play) {
   return kExitSafety;
 }
 
-// Rewrites a golden trace, but refuses if a judge has found a violation.
+// Rewrites a test script with the output that it has just produced as its expected output, unless
+// the run has violated a property.
 int rewrite(const std::string& file, const scenarios::script::Play& play) {
   if (!play.violations.empty()) {
     print_text("{}", scenarios::script::describe(play, file));

@@ -120,8 +120,8 @@ class Loop {
   }
 
  private:
-  // Plays the seeds in stretches, each with a new pool of workers, because a worker knows only what
-  // the guide had learned when the worker was forked.
+  // Runs the seeds in batches ("stretches").  The guide, which picks promising seeds from earlier
+  // results, reaches a worker only by fork(), so each batch gets a new pool of workers.
   End play_all() {
     End end = End::kAll;
     while (end == End::kAll && before_stretch_ < range_.count) {
@@ -194,8 +194,8 @@ class Loop {
   }
 
   SeedRecord record_death(const Pool::Death& death) const {
-    // If generating a plan has killed the worker, the parent must not call the guide's seed_of(),
-    // which would generate that plan again.
+    // The worker may have died while it generated a plan (the faults and operations of a seed).
+    // The guide's seed_of() generates plans too, so calling it here could kill the parent.
     const std::uint64_t seed =
         death.in_run || campaign_.guide == nullptr
             ? seed_of(death.index)
@@ -254,7 +254,7 @@ class Loop {
           campaign_.seeds.count == 1 ? std::string::npos : record.note.find('\n');
       const char* const hint = details == std::string::npos ? "" : " (run --verbose says why)";
       add(account_.undecided_reasons, {{record.note.substr(0, details) + hint, 1}});
-      // The result of a single seed is printed anyway.
+      // If only one seed is run, its result is printed elsewhere, so this line would repeat it.
       if (campaign_.names_undecided && campaign_.seeds.count > 1) {
         line_.emplace();
         print_text("seed {} is undecided: {}\n", record.seed, record.note);
@@ -322,7 +322,8 @@ class Loop {
   const Campaign& campaign_;
   const SeedRange range_;
   Player player_;
-  // The progress line is created again before any other output, which erases the old line.
+  // `line_` is replaced before other output is printed, because its destructor erases the progress
+  // line from the terminal.
   std::optional<ProgressLine> line_{std::in_place};
   const std::int64_t began_ns_ = now_ns();
   std::int64_t kept_ns_ = 0;
@@ -332,7 +333,7 @@ class Loop {
   sim::Fingerprint fingerprint_;
   End end_ = End::kAll;
   std::string problem_;
-  // `before_stretch_` is the number of runs in all earlier stretches.
+  // Seeds are run in batches ("stretches").  This is the number of runs in all earlier batches.
   std::uint64_t before_stretch_ = 0;
   GateObservers gates_{campaign_};
   // The pool's workers are forked, so they have copies of the fields above.

@@ -40,7 +40,8 @@ void FaultCoverage::on_fault(const sim::FaultNote& note) {
   const sim::Fault& fault = note.fault;
   const bool began = note.moment == sim::FaultMoment::kBegan;
   if (began && ends_life(fault)) armed_[note.node] = fault;
-  // The fault kStaleCopy counts only at its end, when the older copy is put back or refused.
+  // kStaleCopy copies a member's disk when it begins, and restores that outdated copy when it ends,
+  // unless the restore is refused.  So it is counted only at its end.
   const bool at_end = fault.kind == sim::FaultKind::kStaleCopy;
   this->note(fault, at_end ? note.moment == sim::FaultMoment::kEnded : began && !ends_life(fault));
 }

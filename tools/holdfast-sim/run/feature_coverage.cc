@@ -19,7 +19,7 @@
 namespace holdfast::tools {
 namespace {
 
-// --- what the gate demands
+// --- the calls and features that --gate-features requires the runs to exercise
 
 enum class CalledAt : std::uint8_t { kMember, kListener, kBoth };
 
@@ -81,7 +81,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention release"},
     {"request roles set"},
     {"request retention carry out"},
-    // The run records the following calls in words that begin with these names.
+    // The following calls are recognised by the text of a kAsked event, which begins with the name.
     {"holdfast backup"},
     {"holdfast restore"},
     {"holdfast rescue"},
@@ -162,7 +162,7 @@ struct RequestVariants {
 
   Names operator()(const protocol_client::FindRequest&) const { return {"request find"}; }
 
-  // The simulation of a service counts these two itself.
+  // Submit and query get no name here, because the simulation of a service counts those calls.
   Names operator()(const protocol_client::SubmitRequest&) const { return {}; }
 
   Names operator()(const protocol_client::QueryRequest&) const { return {}; }
@@ -247,7 +247,8 @@ void FeatureObserver::prepare(const scenarios::RunPlan& plan, scenarios::RunHook
 void FeatureObserver::note_call(std::string_view name, NodeId at) {
   Node* const node = run_.cluster == nullptr ? nullptr : run_.cluster->node(at);
   if (node == nullptr) return;
-  // A machine that is not a member counts as a listener once it has entries from its upstream.
+  // A call at a listener (a machine that copies the log without voting) is counted only once the
+  // listener has received entries from another machine.
   const Listener& listener = node->listener();
   if (!listener.listens() || listener.was_fed()) calls_.emplace(name, listener.listens());
 }
@@ -259,7 +260,7 @@ void FeatureObserver::note_feature(std::string_view name) {
 void FeatureObserver::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kAsked || event.kind == EventKind::kAnswered)
     return note_command(event);
-  // The other calls of clients are counted from the frames on their connections.
+  // Ids above `run_.machines` are clients.  Their requests are counted in on_frame() instead.
   if (event.node.value > run_.machines) return;
   const std::uint64_t* const words = event.words.begin();
   if (event.kind == EventKind::kHandedOver) note_feature("hand-over");
@@ -325,7 +326,8 @@ void FeatureObserver::on_point(NodeId node, Point point) {
       point == Point::kRunVoted && run_.cluster != nullptr ? run_.cluster->node(node) : nullptr;
   if (voter != nullptr && voter->members().format() >= kFormat3) note_feature("runs");
   if (point == Point::kListenerFed) note_feature("listeners");
-  // A recovery counts even if it ends after the faults are healed.
+  // This bypasses note_feature(), which ignores everything after the run's faults have ended,
+  // because the recovery of a wiped member counts even then.
   if (point == Point::kRecoveryDone && run_.wiped.contains(node)) features_.insert("lost disk");
 }
 
@@ -338,7 +340,7 @@ void FeatureObserver::on_life(const sim::LifeNote& note) {
 void FeatureObserver::on_fault(const sim::FaultNote& note) {
   const sim::FaultKind kind = note.fault.kind;
   if (note.node.value > run_.machines) return;
-  // The older copy is put back at the end of the fault.
+  // kStaleCopy replaces a member's disk with an earlier snapshot only when the fault ends.
   if (note.moment == sim::FaultMoment::kEnded && kind == sim::FaultKind::kStaleCopy)
     note_feature("older copy");
   if (note.moment != sim::FaultMoment::kBegan) return;
@@ -389,7 +391,8 @@ void FeatureObserver::note_answer(const ServiceMessage& message, const sim::Fram
   Request& request = entry->second;
   request.is_answered = true;
   if (message.kind == ServiceMessage::Kind::kError) {
-    // A refusal shows a revoked role if the previous append on this connection succeeded.
+    // If an append is not allowed although the previous append on this connection succeeded, the
+    // client's permission to write was revoked in between.
     const auto before = run_.requests.find({message.connection, message.id - 1});
     if (message.text.starts_with(error_name(protocol_client::ErrorKind::kNotAllowed)) &&
         request.is_append && before != run_.requests.end() && before->second.is_append &&

@@ -12,13 +12,16 @@
 namespace holdfast::tools {
 namespace {
 
-// A coverage point that fewer runs have reached says too little about the settings that reach it.
+// The guide learns which settings lead to a coverage point (a counter on a rare path of the code)
+// only if at least this many runs have reached the point.
 constexpr std::ptrdiff_t kRunsMin = 5;
-// Up to this many neighbours in the source file stand in for such a rare coverage point.
+// If too few runs have reached a wanted coverage point, the guide aims instead at up to this many
+// of the points near it in the same source file.
 constexpr std::size_t kStandIns = 2;
 // Setting up a simulated world costs about as much time as this many events.
 constexpr std::uint64_t kEventsOfSetUp = 1000;
-// An average run gets this score.  The score of any run is capped at PlanScorer::kWorthMax.
+// Runs are scored by how often they reach the wanted coverage points.  Scores are scaled to this
+// average, and then capped at PlanScorer::kWorthMax.
 constexpr std::int64_t kAverage = PlanScorer::kWorthMax / 16;
 constexpr std::uint64_t kStretchMin = 20;
 constexpr std::uint64_t kStretchMax = 10'000;
@@ -114,8 +117,8 @@ Targets Guide::within_sight() const {
   return targets;
 }
 
-// Trains the scorer on the runs so far.  Every target has the same total score to distribute, so a
-// rare target gives more to each run that reached it.
+// Trains the predictor of a seed's score on the runs so far.  Each wanted coverage point shares the
+// same total score among the runs that reached it, so a rare point gives each of them more.
 void Guide::learn() {
   const Targets targets = within_sight();
   std::vector<PlanScorer::TrainingExample> lessons;

@@ -21,7 +21,8 @@ constexpr std::string_view kCoreHeading = "## Core ";
 constexpr std::string_view kRunsHead =
     "| date | core | scenario | profile | first seed | seeds | events | simulated s | result |\n"
     "|---|---|---|---|---:|---:|---:|---:|---|\n";
-// In a row of the ledger, this text stands between the result and SoakRange::among.
+// The ledger is the Markdown table of the seeds that were run.  If only the most promising seed of
+// every N was run, this text and N follow the row's result.
 constexpr std::string_view kSteered = "; steered, one seed in ";
 constexpr std::string_view kFaultsHead = "| fault | injected |\n|---|---:|\n";
 constexpr std::string_view kPreface =

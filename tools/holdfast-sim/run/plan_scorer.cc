@@ -17,17 +17,18 @@ namespace holdfast::tools {
 namespace {
 
 constexpr std::size_t kRulesMax = 40;
-// A rule must explain at least this multiple of the variance of one training example.  Among
+// A rule adds to a run's predicted score if one feature of its plan exceeds a threshold.  A rule is
+// kept only if it reduces the sum of squared errors by more than this many times their mean.  Among
 // several hundred features, chance alone reaches that level only occasionally.
 constexpr std::int64_t kEvidence = 10;
-// Each side of a rule must have at least this many training examples.
+// A threshold on a feature must have at least this many training examples on each side.
 constexpr std::int64_t kSideMin = 10;
 constexpr std::size_t kRoles = 4;
 // This bound exceeds the number of kinds of operations, to leave room for new kinds.
 constexpr std::size_t kOperationKinds = 48;
 
-// Turns a setting's value into a number.  A name becomes its hash, whose order has no meaning but
-// still lets rules tell names apart.
+// Turns a setting's value into a number that can be compared with a threshold.  A name becomes its
+// hash, whose order has no meaning but still lets a threshold separate different names.
 std::int64_t number_in(const std::string& value) {
   if (const auto time = sim::parse_duration(value)) return time->ns();
   std::int64_t number = 0;
@@ -59,7 +60,8 @@ class Fit {
     }
   }
 
-  // Returns the split that explains most, or an empty split if none has enough evidence.
+  // Returns the feature and threshold that reduce the squared error of the predicted scores most,
+  // or an empty Split if that reduction could be chance (kEvidence).
   Split best() {
     const std::int64_t count = std::ssize(rest_);
     const std::int64_t mean = std::reduce(rest_.begin(), rest_.end()) / count;
@@ -142,7 +144,8 @@ PlanScorer::PlanScorer(std::span<const TrainingExample> lessons) {
   Fit fit(lessons);
   while (rules_.size() < kRulesMax) {
     const Split split = fit.best();
-    // A rule takes only half of the difference, to leave some for correlated features.
+    // The new rule predicts only half of the difference in mean score between the two sides of its
+    // threshold, so that later rules on correlated features can account for the rest.
     const std::int64_t adds = split.difference / 2;
     if (adds == 0) return;
     fit.explain(split, adds);

@@ -136,7 +136,8 @@ std::string Quarantine::excuse(const FailedRun& suspect) {
     row->used = true;
     return entry_text(row->entry);
   }
-  // A scenario's entry excuses only violated properties, and never a nondeterministic run.
+  // An entry of the list of known failures that names a scenario covers only violated properties.
+  // It never covers a run that differed when it was repeated.
   if (!suspect.record.divergence.empty() || suspect.record.found.empty()) return "";
   std::set<Row*> rows;
   std::string text;

@@ -51,8 +51,9 @@ tl::expected<SteeringGoal, std::string> course_toward(const RunCommand& command)
       kSeedsMin));
 }
 
-// Steers toward the coverage points in the changed files.  A file without points is no error,
-// because most changes have such files, and many have no others.
+// For --changed: returns the goal of preferring seeds that reach the coverage points (counters on
+// rare paths) in the changed source files.  A file without points is no error, because most changes
+// have such files, and many have no others.
 tl::expected<SteeringGoal, std::string> course_of_change(const RunCommand& command) {
   const auto list = read_text(command.changed, kListBytesMax);
   if (!list) return tl::unexpected("--changed: " + list.error());
@@ -120,7 +121,8 @@ std::optional<std::uint64_t> find_smaller_seed(const Campaign& campaign,
   return best;
 }
 
-// The runs of a user's protocol are so short that it pays to try other seeds as well.
+// Shrinks a failed run within `budget`.  The runs of a user's protocol are short, so for those it
+// also looks for another seed whose failure shrinks further.
 tl::expected<Shrunk, std::string> shrink_within(const RunCommand& command,
                                                 FailedSeed& failed,
                                                 Duration budget) {
@@ -129,7 +131,8 @@ tl::expected<Shrunk, std::string> shrink_within(const RunCommand& command,
   if (command.detail == Detail::kShort) options.explain.reset();
   auto shrunk = shrink_failure(failed, campaign.choice, options);
   if (!shrunk || campaign.choice.subject->runs_log()) return shrunk;
-  // One half of the time that is left is for the search, and one for shrinking what it finds.
+  // Half of the remaining time is for finding another seed that fails in the same way, and half for
+  // shrinking that seed's run.
   const Duration half = (budget - Duration::nanoseconds(shrunk->real_ns)) / 2;
   const auto other_seed = find_smaller_seed(campaign, failed, half);
   if (!other_seed) return shrunk;
@@ -187,7 +190,8 @@ class FailureReporter {
     return first != first_seeds_.end() && first->second == failed.seed;
   }
 
-  // The shrunk run has the seed's first violation, but may lack a later one that is more serious.
+  // Returns whether the details of a failure are left to the report of its shrunk run.  Shrinking
+  // preserves only the first violation, so a seed with a more serious later one is printed at once.
   bool awaits_shrinking(const FailedSeed& failed) const {
     return command_.detail == Detail::kShort && is_first_of_kind(failed) &&
            failed.record.divergence.empty() &&
@@ -261,7 +265,7 @@ class Session {
 
   int run() {
     print_seeds();
-    // A setting may have turned the bug off.
+    // The notice is left out if --set was used, because a setting may disable the planted bug.
     if (campaign_.choice.scenario->planted && campaign_.choice.settings.empty()) {
       print_text("this scenario has a bug planted in it: it is expected to fail\n");
     }
@@ -335,8 +339,9 @@ class Session {
     print_text("  replay:    {} replay {}\n", campaign_.program, shell_word(run.capsule.path));
   }
 
-  // Only a run that came to its end can say that something no longer fails.  Any other run reports
-  // just the entries that have expired, one of which may be why it stopped.
+  // Returns messages about outdated entries in the list of known failures (the quarantine).  Only a
+  // run that used all its seeds or its time can show that an entry no longer fails.  Any other run
+  // reports just the entries past their expiry date, one of which may be why it stopped.
   std::vector<std::string> find_stale(const CampaignResult& result) {
     const bool played_all = result.totals.seeds == campaign_.seeds.count;
     if (!played_all && result.end != End::kBudget) return quarantine_.stale({});

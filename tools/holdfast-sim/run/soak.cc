@@ -81,7 +81,8 @@ class Soak {
     range_.scenario = std::string(campaign_.choice.scenario->name);
     range_.profile = std::string(name_of(campaign_.choice.profile));
     range_.first = before_.next_seed(range_);
-    // A soak is treated like an endless shard that has all seeds of this source hash.
+    // A soak (a long run of new seeds) continues one sequence of seeds, whose start is derived from
+    // the hash of the sources.  The seeds that earlier soaks have run count as done.
     Seeds& seeds = campaign_.seeds;
     seeds.first = Ledger::first_seed_of(range_.core);
     seeds.done = range_.first - seeds.first;
@@ -151,8 +152,9 @@ class Soak {
            !points_to_reach({}, *campaign_.choice.scenario).empty();
   }
 
-  // Plays half of the seeds in order, and may steer the other half.  Returns the result for the
-  // ledger's last range, which covers only the steered half if there is one.
+  // Runs half of the seeds in order.  If those miss required coverage points, the other half is
+  // picked for its chance to reach them, and gets its own row in the ledger (the record of seeds
+  // run).  Returns the result for the last row.
   CampaignResult play_halves() {
     Campaign half = campaign_;
     half.guide = &guide_;
@@ -207,11 +209,12 @@ class Soak {
   }
 
   const SoakCommand& command_;
-  // `before_` holds all ranges of the ledger except the one that is being played.
+  // `before_` holds the recorded ranges of seeds, without the range that is being run now.
   Ledger before_;
   Campaign campaign_;
   Guide guide_;
-  // `first_half_` is set only if the second half of the seeds is steered.
+  // `first_half_` holds the totals of the first half of the seeds.  It is set only if the second
+  // half is picked to reach the coverage points that the first half missed.
   std::optional<Summary> first_half_;
   SoakRange range_;
   std::string problem_;

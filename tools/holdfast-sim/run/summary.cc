@@ -83,7 +83,8 @@ FailureClass class_of(const SeedRecord& record) {
   }
   FailureClass failure{.name = *name, .event_kind = ""};
   if (!died_first(record)) failure.event_kind = record.found.front().event_kind;
-  // If a process died without a failed check, the first line of the crash identifies the class.
+  // Failures are grouped by the source location of the failed check.  If the process died without
+  // one, the first line of its crash report is used instead.
   if (failure.name.check.empty()) {
     failure.name.check = record.crash.substr(0, record.crash.find('\n'));
   }
@@ -195,8 +196,9 @@ Json counts_json(const Counts& counts) {
   return json;
 }
 
-// An undecided seed tests little, and a bug can be what makes it undecided.  A few such seeds are
-// normal, and so is a greater share with a user's code or with faults beyond the budget.
+// Returns why the runs have tested too little, or "".  A seed is undecided if its run neither
+// passed nor failed, for example because no entry was chosen, and a bug can cause that.  A few such
+// seeds are normal, and more with a user's code or with more faults than the log must survive.
 std::string why_untested(const Summary& totals,
                          const scenarios::Subject& subject,
                          sim::Profile profile) {

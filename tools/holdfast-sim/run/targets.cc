@@ -19,8 +19,8 @@ constexpr Place kPlaces[] = {
 #include "point_places.h"
 };
 
-// These files make decisions whose coverage points are marked in their callers.  Each file is
-// listed with the prefix of the texts of those points.
+// The coverage points (counters on rare paths) for the decisions of these files lie in their
+// callers.  Each file is listed with the prefix that the descriptions of those points have.
 constexpr std::pair<std::string_view, std::string_view> kRules[] = {
     {"protocol/replica/acceptor.cc", "acceptor:"},
     {"protocol/replica/learner.cc", "learner:"},

@@ -86,7 +86,8 @@ class ExplorableRelease final : public Explorable {
       return tl::unexpected(
           std::string("--upgraded takes members from 1 to 3, such as 1,3, or none"));
     }
-    // A saved schedule includes the events of the start-up script, and its budget counts them.
+    // The budget limits how often each kind of event may happen.  The replay of a saved
+    // counterexample does not get the default budget, which is meant for a new search.
     ModelSettings settings = given;
     settings.values["budget"] = given.is_replay ? "crash=0" : kDefaultBudget;
     for (const std::string& item : given.list("budget")) {
@@ -107,7 +108,8 @@ class ExplorableRelease final : public Explorable {
     describe_log(given.is_replay ? from_boot(configuration) : configuration, node_factory, *model);
     model->operations.push_back(node_factory->name_of(MixedNodeFactory::kDowngrade));
     model->goal.reset();
-    // The script fails only if member 1 cannot run for coordinator.
+    // The search starts after a script has booted the members and made member 1 run for
+    // coordinator.  If the script cannot be completed, that is reported as a failure of liveness.
     model->exit_code_if_unreachable = kExitLiveness;
     if (std::string problem = apply_common_settings(settings, *model); !problem.empty()) {
       return tl::unexpected(std::move(problem));

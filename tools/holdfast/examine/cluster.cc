@@ -191,7 +191,8 @@ void examine_answers(const real::Config& config, const Survey& found, Findings& 
   }
 }
 
-// A listener without an upstream is in no tree, so the survey does not find it.
+// Asks the listener (a non-voting copy of the log) at `at` directly.  The survey of the cluster
+// finds a listener only through the machine that feeds it, and this one may have none.
 void examine_listener(real::Client& client,
                       const real::Address& at,
                       Duration patience,
