@@ -171,9 +171,10 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
   return code;
 }
 
-// While retention is far behind, a read sets no pin, because successive reads would let the log
-// grow until the disks are full.  In a small log under load, most entries are due before each
-// check, which does not count as a backlog.
+// A read normally sets a pin, a temporary claim that keeps its unread entries from being truncated.
+// It sets none while automatic truncation (retention) is far behind, or successive reads would let
+// the log fill the disks.  A backlog of up to kHarmlessBytes does not count, because in a small log
+// under load most entries are due for truncation at each check.
 bool is_retention_far_behind(Client& client) {
   constexpr std::uint64_t kHarmlessBytes = 16 << 20;
   const auto report = client.show_retention(Duration::seconds(1));
@@ -186,7 +187,8 @@ struct PagedRead {
   const Address& at;
   const Call& call;
   Printer printer;
-  // This is the end of the log when the read began.  It is unset with --local, which sets no pin.
+  // This is the end of the log when the read began.  It is unset with --local, and the read then
+  // does not protect its unread entries from truncation.
   std::optional<Position> end;
 
   int run(const real::ReadRequest& range) {
@@ -201,7 +203,8 @@ struct PagedRead {
     return code;
   }
 
-  // `keep` moves the pin to a position, and returns false if that position is already truncated.
+  // Prints `range`, and returns the exit code.  `keep` protects the entries from a position on
+  // against truncation, and returns false if that position is already truncated.
   int print(const real::ReadRequest& range, const std::function<bool(Position)>& keep) {
     const Instant deadline = real::monotonic_now() + call.patience;
     auto page = first_page(range);
@@ -214,7 +217,8 @@ struct PagedRead {
       if (end) end = client.catchup(at, call.patience).value_or(end);
       page = first_page(range);
     }
-    // Stop at a fixed position, or a reader slower than the writers would block retention forever.
+    // The read stops at a fixed position.  Otherwise a reader slower than the writers would never
+    // finish, and its unread entries would hold back automatic truncation forever.
     const std::optional<Position> to = range.to ? range.to : end;
     while (page) {
       const bool has_more = page->next && (!to || *page->next <= *to);
@@ -280,7 +284,8 @@ class Tail {
   struct Options {
     std::optional<Address> at;
     Duration poll;
-    // If true, a source that is out of touch counts as one that does not answer.
+    // If true, a machine that answers, but may be far behind or cannot tell where the log ends,
+    // counts as silent.  The command then fails when its deadline has passed.
     bool has_deadline = false;
   };
 
@@ -312,7 +317,8 @@ class Tail {
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
         if (!printer_.since_ms) return complain_of_truncation(worked.error());
-        // Nothing is printed yet, so the search is repeated.  It warns of the truncation itself.
+        // Nothing is printed yet, so the search for the first entry at or after --since is
+        // repeated.  That search prints its own warning about the truncation.
         if (const auto first = find_first()) from = *first;
       } else {
         if (awaits_quorum_ && !options_.has_deadline) answered = now;
@@ -369,8 +375,8 @@ class Tail {
     if (!upto) {
       const ErrorKind kind = upto.error().kind;
       awaits_quorum_ = kind == ErrorKind::kNoQuorum || kind == ErrorKind::kNotCaughtUp;
-      // The start is noted now, because writers may notice the quorum's return first, and their
-      // entries must not be skipped.
+      // The position at which to start printing is noted now.  When a quorum is back, writers may
+      // append before this command asks again, and their entries must not be skipped.
       if (kind == ErrorKind::kNoQuorum && !first_unseen_)
         first_unseen_ = before->learned ? before->learned->next() : before->begin;
       return tl::unexpected(upto.error());
@@ -410,7 +416,8 @@ class Tail {
   real::TailSource source_;
   std::optional<std::uint64_t> since_ms_;
   Printer printer_;
-  // If no quorum answered at the start, this is the first position that the source lacked then.
+  // If no quorum answered when the command started, this is the first position that the queried
+  // machine lacked then.  Printing begins there.
   std::optional<Position> first_unseen_;
   // This is true if the last attempt reached a machine that could not tell where the log ends.
   bool awaits_quorum_ = false;

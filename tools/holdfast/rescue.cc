@@ -83,7 +83,8 @@ std::string name_of(const Metadata& metadata) {
   return name + fmt::format(" ({}, listener)", status_name(metadata.status));
 }
 
-// The numbers of learned and of only voted positions, from the log's begin on.
+// These count the directory's untruncated positions: `learned` where the value is known to be
+// chosen, and `voted` where the member has only a vote.
 struct Known {
   std::uint64_t learned = 0;
   std::uint64_t voted = 0;

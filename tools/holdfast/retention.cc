@@ -142,8 +142,9 @@ real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
   return tl::unexpected(report.error());
 }
 
-// Returns true if more than half of the log's bytes would go.  If the log begins with entries
-// without a time, whose bytes are not counted, half of its positions is enough.
+// Returns true if the limits in `report` would truncate more than half of the log's bytes.  The
+// report does not count the bytes of entries without a timestamp, so if the log begins with such an
+// entry, truncating more than half of the positions also returns true.
 bool removes_most(const Call& call, const RetentionReport& report) {
   if (report.keep_from <= report.begin) return false;
   if (report.bytes_to_go > report.bytes / 2) return true;
@@ -228,7 +229,8 @@ int hold(const RetentionArguments& arguments, const Call& call) {
   });
 }
 
-// A missing hold is only a warning, because users repeat a release whose outcome is unknown.
+// Releases a hold, a named claim that keeps positions from being truncated.  An unknown name causes
+// only a warning, because users repeat a release whose outcome is unknown.
 int release(const RetentionArguments& arguments, const Call& call) {
   const auto before = preview(call, {});
   if (!before) return complain(before.error());

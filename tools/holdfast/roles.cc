@@ -102,7 +102,8 @@ int set_role(const RolesArguments& arguments, const Call& call) {
     return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
   const auto before = real::Client(call.client).show_retention(call.patience);
   if (!before) return complain(before.error());
-  // A first change of another role would leave all other roles empty, and so lock the caller out.
+  // Once the log stores any role, a role without stored clients is granted to no client.  So the
+  // first role must be "administer", or the caller could never change the roles again.
   if (before->access.roles.empty() && arguments.role != "administer") {
     return complain(
         "the log has no roles yet, so this would shut all other clients out; begin with `holdfast "

@@ -116,7 +116,8 @@ int main(int argc, char** argv) {
   const bool with_checker = argc == 3 && std::string_view(argv[2]) == "--with-checker";
   if (argc != 2 && argc != 4 && !with_checker)
     fail("usage: source_hash ROOT [--with-checker | HEADER DEPFILE]");
-  // Scripts and calibration models take no part in a seed or in a search of the log.
+  // The code in these folders affects neither a simulated run of a seed nor model checking of the
+  // log, so the hash leaves it out.
   Folders left_out = {"scenarios/calibration/", "scenarios/script/"};
   if (!with_checker) left_out.insert(left_out.end(), {"sim/explore/", "scenarios/explore/"});
   const Sources sources = list_sources(argv[1], left_out);

@@ -327,7 +327,8 @@ TEST_F(PlaysWithoutLines, RealFilesMayBeReadAndStayAsTheyAre) {
                {"rename", [] { std::filesystem::rename("kept", "made"); }},
                {"remove", [] { std::filesystem::remove("kept"); }}},
               "a real file");
-  // The first system call of mkstemp() may draw a random name, so either objection is right.
+  // mkstemp() may ask for random bytes before it creates the file.  Both are forbidden, so the test
+  // expects only the beginning that the two error messages share.
   expect_said({{"mkstemp", [&] { use(::mkstemp(pattern.data())); }}}, "The state machine ");
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator("."), {}), 1);
   const auto read = [] {

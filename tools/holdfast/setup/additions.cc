@@ -37,8 +37,8 @@ std::vector<unsigned> ports_used_on(const std::string& host, const ClusterFolder
   return used;
 }
 
-// Returns the ports of folder.model(), all raised by the same number until they are free on the new
-// machine's host.
+// Returns the addresses of a new machine.  Its ports are those of the existing machine whose
+// settings it copies, folder.model(), all raised by one number until they are free on its host.
 SetupResult<Addresses> addresses_for(const NewMachineArguments& given,
                                      const ClusterFolder& folder) {
   const Addresses& model = folder.model().config.self->reached;
@@ -79,15 +79,16 @@ unsigned next_number(const ClusterFolder& folder, const std::string& kind) {
 }
 
 struct Subject {
-  // The names of the subject's files begin with this stem.
+  // A Subject is a new machine or client.  The names of its files begin with this stem.
   std::string stem;
   std::string common_name;
   // The host is empty for a client.
   std::string host;
 };
 
-// Completes `text`, and returns all files of the new folder.  The subject trusts the same
-// authorities as folder.model(), of which there are several while an authority is being replaced.
+// Completes the configuration `text`, and returns all files for a new machine or client.  It trusts
+// the same certificate authorities as the existing machine folder.model(), which trusts several
+// while an authority is being replaced.
 SetupResult<std::vector<File>> files_of(const Subject& subject,
                                         ConfigText& text,
                                         const ClusterFolder& folder) {
@@ -205,8 +206,8 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
   if (kind != "member")
     return said + "It then learns the log, and serves clients at " +
            addresses->client_address.text() + ".\n";
-  // The command uses the new machine's file, which has the present members.  The administrator's
-  // file may lack them.
+  // The printed `member add` command names the new machine's configuration file, which lists the
+  // present members.  The administrator's configuration file may be out of date.
   const std::string address = addresses->address.text();
   return said + fmt::format(
                     "Then add it. To replace a member, write `replace ID` for `add`:\n\n"

@@ -162,7 +162,8 @@ int Authority::days_left() const {
   return days;
 }
 
-// The serial number stays, because a certificate may name its authority by it.
+// The renewed certificate keeps its serial number, because the certificates that this authority has
+// signed may refer to it by that number.
 tl::expected<Authority, std::string> Authority::renewed() const {
   if (X509_verify(pair_->certificate.get(), pair_->key.get()) != 1)
     return tl::unexpected<std::string>("only the authority that has signed this one can renew it");

@@ -141,8 +141,8 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;
   }
-  // Only a majority shows that this cluster still runs, because a machine that a restore has left
-  // out may still answer for it.
+  // The folder's cluster counts as running only if a majority of its members answer.  After a
+  // backup was restored into a new cluster, a leftover machine may still answer for the old one.
   const auto answering = std::ranges::count_if(folder.members(), [&](const auto& member) {
     return std::ranges::count(heard.own, member.client_address) != 0;
   });
@@ -154,8 +154,8 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     if (holder.listed_as != NodeId{}) ++found;
   }
   const bool all_have_folders = found == folder.members().size();
-  // A silent machine counts as gone only if every member has a folder.  Otherwise it may be a
-  // member that has moved.
+  // A machine that does not answer counts as gone only if every present member was matched to a
+  // configuration folder.  Otherwise it may be an unmatched member whose address has changed.
   for (Holder& holder : folder.holders)
     holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
   if (folder.present) ask_about_log(folder, patience);

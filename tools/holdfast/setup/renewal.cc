@@ -11,8 +11,8 @@
 namespace holdfast::tools {
 namespace {
 
-// Updates `authority` in the file `path`.  The file may hold both authorities, so a text that is
-// already in `files` takes precedence over the one on disk.
+// Adds to `files` the file `path` with the renewed certificate of `authority`.  One file may hold
+// the authorities of both members and clients, so a text already in `files` is edited further.
 SetupResult<void> update_copy(const std::filesystem::path& path,
                               const Authority& authority,
                               std::vector<File>& files) {

@@ -23,8 +23,8 @@ namespace fs = std::filesystem;
 // Maps the name of each folder to the member of the new cluster that it becomes.
 using Seats = std::map<std::string, real::Config::Member>;
 
-// Returns the folders of the present members.  A backup does not name the members, so if no member
-// answers, they are known only if no machine was added to the folder since.
+// Returns the names of the present members' configuration folders.  A backup does not list the
+// members.  So if none answers, this works only if no member's folder was added after the setup.
 SetupResult<std::vector<std::string>> present_folders(const ClusterFolder& folder) {
   std::vector<std::string> names;
   std::string all;

@@ -49,7 +49,7 @@ std::string MachineSteps::by_ssh(const std::string& command) const {
   return fmt::format("ssh root@{} {}", host_, for_shell(command));
 }
 
-// The files are copied with tar, which, unlike scp, can keep the files that it replaces.
+// The files are copied with tar, which, unlike scp, can keep backups of the files it overwrites.
 std::string MachineSteps::copy(const std::string& files, const std::string& then) const {
   return fmt::format(
       "(cd {} && tar -ch {}) |\n    {}", for_shell(file_.parent_path()), files, by_ssh(then));
@@ -122,7 +122,8 @@ std::string MachineSteps::start_prepared(const fs::path& cluster) const {
                      is_local_ ? "{ " + start_command() + " }" : start_command());
 }
 
-// `filling` is checked too, because a restore writes `identity` before it is complete.
+// Returns a shell test for whether the data directory belongs to this cluster.  A restore writes
+// the file `identity` early, so the file `filling`, which marks an unfinished one, must be absent.
 std::string MachineSteps::is_of_this_cluster() const {
   return fmt::format(
       "{{ grep -qsx \"cluster {1}\" {0}/identity && [ ! -e {0}/filling ]; }}", data_, cluster_);
@@ -141,9 +142,10 @@ std::string MachineSteps::initialise() const {
       by_ssh(key_.empty() ? init : fmt::format("chown holdfast {} && {{ {}; }}", key_, init))));
 }
 
-// The directory itself stays, because it may be a mount point or a link to another disk.  The lock
-// also waits for a restore that has outlived its connection.  The unit is disabled, so that no
-// reboot starts the machine before it is prepared.
+// Returns a command that moves old data into a subdirectory old.XXXXXX.  The data directory itself
+// stays, because it may be a mount point or a link.  flock also waits for a restore that has
+// outlived its ssh connection.  The systemd unit is disabled, so that a reboot cannot start the
+// member before its new data is in place.
 std::string MachineSteps::set_aside() const {
   const std::string command = fmt::format(
       "{1} || {{\n"
@@ -166,7 +168,8 @@ std::string MachineSteps::set_aside_listener() const {
   return prepare(set_aside());
 }
 
-// Exit code 6 is accepted, because a member that the others have begun without recovers from them.
+// The command accepts exit code 6 of `holdfast restore`.  It means that the other members have
+// started the cluster without this one, which then recovers the log from them.
 std::string MachineSteps::restore(const std::string& backup) const {
   const auto command = [this](const char* user, const std::string& input) {
     return fmt::format(

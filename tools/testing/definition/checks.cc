@@ -35,7 +35,7 @@ std::map<std::string_view, Calls> by_key(const History& history) {
   return keys;
 }
 
-// A Finding is an objection together with the time of the answer that caused it.
+// A Finding is a check's report of a violation, with the time of the answer that caused it.
 struct Finding {
   Instant at;
   Objection objection;
@@ -135,7 +135,8 @@ Objection explain(const Calls& calls, const Verdict& verdict) {
   if (write != nullptr) {
     text += "; " + named(*write) + fate_of(*write, wrong);
     objection.calls.push_back(write->number);
-    // The text names an earlier read only if that read proved that the open write had taken effect.
+    // The message cites an earlier read only if `write` was still unanswered when the wrong call
+    // began, and that read had already shown the write's effect.
     const bool was_open = write->outcome != Outcome::kFailed && write->returned >= wrong.called;
     if (!was_open || (read != nullptr && occurrences(*write, *read) == 0)) read = nullptr;
   }
@@ -201,7 +202,8 @@ class InputTree {
   std::vector<Node> nodes_ = std::vector<Node>(1);
 };
 
-// A Complaint returns what is wrong if `read` shows `write` `count` times, or an empty string.
+// A Complaint is given how often the input of `write` occurs in the output of `read`.  It returns a
+// text that says why this count is wrong, or an empty string if the count is allowed.
 using Complaint = std::string (*)(const Call& write, const Call& read, std::size_t count);
 
 std::optional<Finding> first_complaint(const Calls& calls,
@@ -281,7 +283,8 @@ Check linearizable(Model model) {
     if (verdict.unexplained == nullptr) return std::nullopt;
     return Finding{verdict.unexplained->returned, explain(calls, verdict)};
   };
-  // In a user's model a write may have an output, so such a model needs no reads.
+  // `needs` lists the kinds of calls that the check requires.  A model that the user wrote
+  // (kUnknown) may give writes an output to check, so it does not require reads.
   std::vector needs{Role::kWrite};
   if (shape != Shape::kUnknown) needs.push_back(Role::kRead);
   return {"linearizable",

@@ -48,8 +48,8 @@ struct State {
   std::size_t guesses = 0;
   std::string value;
   std::string open_output;
-  // If this is set, all answered calls were tried from this state, so an unknown write comes next.
-  // `guesses` already counts that write.
+  // If this is set, the search has tried every answered call as the next one from this state, so it
+  // now tries a write whose outcome is unknown.  `guesses` already counts that write.
   bool must_guess = false;
 
   std::size_t ordered() const { return next - pending.size(); }
@@ -131,7 +131,8 @@ class Search {
     }
   }
 
-  // A list only grows, so every read that is still to come shows what is appended now.
+  // Returns false if `write` cannot come next in an append-only list.  A list only grows, so every
+  // read that is not ordered yet must show the write's input right after the current value.
   bool fits_list(const State& state, const Call& write) const {
     if (question_.shape != Shape::kList) return true;
     const Call* read = shortest_from_[state.next];
@@ -142,7 +143,8 @@ class Search {
            read->output.compare(state.value.size(), write.input.size(), write.input) == 0;
   }
 
-  // An unknown write to a register can only explain a read that follows it directly.
+  // Returns false if ordering `write`, whose outcome is unknown, next is useless.  In a register,
+  // such a write matters only if a read that returns its input follows directly.
   bool fits_register(const State& state, const Call& write) const {
     if (question_.shape != Shape::kRegister) return true;
     return std::ranges::any_of(state.pending, [&](std::size_t i) {

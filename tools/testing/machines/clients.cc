@@ -67,8 +67,8 @@ void Clients::release_client(const PendingCall& wish) {
   Writer& writer = writers_.at(wish.client);
   writer.is_busy = false;
   if (wish.number == 0) return;
-  // An unacknowledged write may still take effect, or leave a gap in the sequence.  So a new client
-  // takes over.
+  // An unacknowledged write may still take effect, or leave a gap in its client's sequence numbers.
+  // So the writer forgets its writes, which gives its next write a new client id.
   if (!wish.is_acknowledged) return writer.writes.clear();
   const bool may_repeat = std::ranges::count(definition_.without, Faults::kNetwork) == 0;
   if (may_repeat && (wish.arg & kRepeatsOldWrite) != 0 && !writer.writes.empty()) {
@@ -208,8 +208,8 @@ void Clients::end(Attempt& attempt) {
     kept.output = call.output;
     kept.returned = stamp();
   }
-  // The delay of an answer depends on its text, so that two runs with different answers diverge
-  // here and get different fingerprints.
+  // The delay of an answer depends on its text, so that two runs with different answers also differ
+  // in their event times, and thus in the hash by which runs are compared.
   sim::World& world = cluster_.world();
   const auto travel = static_cast<std::int64_t>(hash_bytes(call.output) % 100'000);
   world.at(world.now() + Duration::nanoseconds(travel), [this, &attempt] {

@@ -12,19 +12,22 @@ namespace {
 constexpr const char* kFolder = "/state";
 // Host::stop() puts this prefix before the user's reason.
 constexpr std::string_view kUserStop = "the state machine stopped: ";
-// A member stays down for this time after it has crashed at a crash point.
+// A member stays down for this time after the simulator has crashed it at a crash point, a place
+// that the user's code marks with Host::moment().
 constexpr Duration kDown = Duration::milliseconds(20);
 
-// A strike is a planned crash at a crash point.  Strike 1 hits every crash point, and each higher
-// number hits a third of their names.  So a frequent crash point does not take every strike, and a
-// strike hits the same one after shrinking has removed earlier calls.
+// Returns true if the planned crash `strike` fires at the crash point named `moment`.  Strike 1
+// fires at any name, and each higher number at a third of the names, chosen by hash.  So a frequent
+// crash point does not attract every crash, and a crash still fires at the same name after earlier
+// calls were removed to minimise a failing run.
 bool is_aimed_at(std::uint32_t strike, std::string_view moment) {
   return strike == 1 || (strike > 1 && mix(hash_bytes(moment), strike) % 3 == 0);
 }
 
 }  // namespace
 
-// This judge ignores all events.  HostedRun reports violations of the user's properties through it.
+// A judge normally checks an invariant on a run's events.  This one ignores all events, and exists
+// so that HostedRun can report violations of the user's properties through it.
 class HostedRun::Voice final : public properties::Judge {
  public:
   Voice(const properties::PropertyInfo& info, const properties::JudgeContext& context)
@@ -81,7 +84,7 @@ void HostedRun::on_event(const sim::TraceEvent& event) {
 void HostedRun::on_life(const sim::LifeNote& note) {
   using Moment = sim::LifeMoment;
   story_.on_life(note);
-  // The clients' machine runs no state machine, so it has no entry in `rooms_`.
+  // `rooms_` has an entry for each member, but none for the simulated machine of the clients.
   if (!rooms_.contains(note.node)) return;
   // First boots happen before `cluster_` is set, and no disk has failed by then.
   if (note.moment == Moment::kBooted && note.life > 1)
@@ -144,13 +147,14 @@ void HostedRun::on_stop(const sim::TraceEvent& event) {
                   "error: {}",
                   event.node.value,
                   in_quotes(reason, reason.size())));
-  // Without this call, the log's own judge would report the same stop, less clearly, at every
-  // restart.
+  // This call excuses the stop as a storage fault.  Otherwise the log's own check for stopped
+  // members would report it too, less clearly, at every restart.
   cluster_->judge_set().on_storage_fault(event.node);
 }
 
-// The crash comes after the current step, because holding this fiber would show the other fibers a
-// state that production never has.  The crash drops all disk jobs that the step has submitted.
+// Crashes the member `id` at the crash point `moment`, but only after the running event handler has
+// returned.  Suspending this fiber instead would show the other fibers a state that production
+// never has.  The crash drops all disk jobs that the handler has submitted.
 void HostedRun::strike(NodeId id, std::string_view moment) {
   sim::World& world = cluster_->world();
   const auto key = sim::KeyedRandom(world.options().seed).at("strike").at(++strikes_);
@@ -166,7 +170,8 @@ void HostedRun::strike(NodeId id, std::string_view moment) {
     if (core_ || !world.up(id)) return;
     story_.add(world.now(), text);
     world.crash(id, {.commit = {}, .bulk = {}, .power = power});
-    // Healing boots the members of `core_`, and no other member may come back afterwards.
+    // When the run's faults end, the simulator sets `core_` and restarts the members in it.  No
+    // other member may restart after that.
     world.at(world.now() + kDown, [this, &world, id] {
       if (!core_ && !world.up(id)) world.boot(id);
     });

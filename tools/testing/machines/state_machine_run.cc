@@ -106,7 +106,7 @@ class StateMachineRun final : public HostedRun {
   std::optional<Clients> clients_;
   std::string why_undecided_;
   std::vector<Instance> instances_;
-  // The key is Applied::next.
+  // The key is the first log position that the state machine had not applied when it was seen.
   std::map<Position, Sighting> states_;
   std::vector<Task> tasks_;
   Instant deadline_;
@@ -174,7 +174,8 @@ void StateMachineRun::next_round() {
   if (!is_over_) world.at(world.now() + kRound, [this] { next_round(); });
 }
 
-// Returns a text that names a healed member which is down or behind another, or an empty string.
+// Among the members whose faults have ended, looks for one that is down or has applied fewer
+// entries than another.  Returns a text that names it, or an empty string.
 std::string StateMachineRun::laggard() const {
   if (!definition_.applied) return "";
   std::optional<std::pair<Position, NodeId>> least;

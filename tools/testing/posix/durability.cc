@@ -45,7 +45,8 @@ std::optional<Objection> find_loss(const History& history, const Call& reader) {
     return Objection{found + ", which no call has put there", {reader.number}};
   for (auto put = history.rbegin(); put != history.rend(); ++put) {
     if (!is_put(*put) || put->outcome != Outcome::kOk || put->returned > reader.called) continue;
-    // A value that this put has replaced is older, even if the calls overlap.
+    // The reader may see the value of another put that had not returned before `put` began, unless
+    // `put` itself read that value (its output) and so overwrote it.
     if (shown != history.end() && shown->returned > put->called && shown->input != put->output)
       continue;
     return Objection{

@@ -13,7 +13,8 @@
 namespace holdfast::posix {
 namespace {
 
-// Except for run(), this class is called by the user's threads, outside the kernel.
+// Except for run(), the methods of this class run on the threads of the program under test, not
+// inside the code that models the Linux kernel.
 class MachineProcess final : public testing::ProgramContext {
  public:
   MachineProcess(int socket, const std::vector<testing::Program>& programs)
@@ -94,8 +95,8 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   Simulator simulator_;
-  // This is a copy, because exit() destroys a static description while other threads still take
-  // calls.
+  // This is a copy, because exit() destroys the user's Program if it is static, while other threads
+  // still use it to serve calls.
   const testing::Program program_;
   Kernel kernel_;
   int free_threads_ = 1;

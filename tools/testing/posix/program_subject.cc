@@ -1,4 +1,5 @@
-// A Program as a subject of the simulator: a protocol whose processes are RemoteProcess objects.
+// Lets the simulator test a user's Program, which is code that makes ordinary system calls.  The
+// Program is wrapped as a Protocol whose processes are RemoteProcess objects.
 
 #include <algorithm>
 #include <deque>
@@ -24,7 +25,8 @@ namespace {
 
 namespace user = testing::user;
 
-// TCP needs up to 200 timeouts to give a connection up.
+// A run gets this multiple of Program::timeout to recover after its faults have ended.  The
+// modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
 constexpr int kSettleTimeouts = 600;
 constexpr Duration kWallClockAtStart = Duration::seconds(1'700'000'000);
 

@@ -99,7 +99,8 @@ void RemoteProcess::perform(Message output) {
     const auto* const address = reinterpret_cast<const void*>(numbers[0]);
     context_.note(text + (address != nullptr ? " at " + tools::place_of(address) : "") + data);
   } else if (kind == kCrashed || kind == kRefused) {
-    // Both processes are copies of one program, so addresses mean the same here.
+    // The simulator and the child process that sent this stack are forks of one program, so the
+    // stack's addresses can be resolved here.
     const std::string_view stack =
         prints_stack_ ? tools::stack_text(from_bytes<tools::Stack>(data)) : "";
     throw ProcessFailure(kind == kCrashed ? kNoCrash : kNoEscape,
@@ -130,8 +131,9 @@ void RemoteProcess::submit_job(const Message& request) {
       });
 }
 
-// Files does not say how much of a failed write took effect.  So the file's end is read, with
-// several attempts because reads may fail too.  If all do, the process cannot go on.
+// The simulated file system does not report how much of a failed write took effect.  So this
+// function reads the range back to see how far the file has grown.  It retries, because reads may
+// fail too, and stops the process if they all do.
 int RemoteProcess::write(const Message& request, Message& result) {
   constexpr int kAttempts = 1000;
   const auto [handle, at, size] = request.numbers;

@@ -89,7 +89,8 @@ void Callers::retry(OpenCall& open, NodeId hint) {
     open.is_in_doubt = true;
   if (world_.now() >= open.deadline || (open.is_in_doubt && !open.kind->repeats))
     return end(open, Outcome::kFailed);
-  // Two nodes may point at each other, so only the first hint is followed without a pause.
+  // `hint` is the node to which the call was redirected.  Two nodes may redirect to each other, so
+  // only a redirection of the first attempt is followed without a pause.
   const bool is_prompt = hint != NodeId{} && open.attempt == 1;
   const std::vector<NodeId> nodes = nodes_of(protocol_, open.kind->nodes);
   const auto last =
@@ -115,8 +116,8 @@ void Callers::on_reply(NodeId node, const Call& call, std::optional<NodeId> else
         open.call.output = output;
         end(open, outcome);
       };
-  // The run's fingerprint covers the times of events, so a delay that depends on the output makes
-  // it cover the answers too.
+  // Runs are compared by a hash that covers the times of their events.  A delay that depends on the
+  // output makes that hash cover the answers too.
   const auto mark =
       Duration::nanoseconds(static_cast<std::int64_t>(hash_bytes(call.output) % 1000));
   world_.at(world_.now() + latency(found->second) + mark, during_attempt(found->second, arrive));
@@ -125,7 +126,8 @@ void Callers::on_reply(NodeId node, const Call& call, std::optional<NodeId> else
 void Callers::on_boot(NodeId node) {
   for (const auto& [number, open] : open_) {
     if (open.call.member != node) continue;
-    // An answer of the earlier process may still be on its way.
+    // The node has restarted, so the call is retried.  The retry waits for one network delay,
+    // because an answer from before the restart may still be on its way.
     world_.at(world_.now() + latency(open) + Duration::microseconds(1),
               during_attempt(open, [this, was_delivered = open.is_delivered](OpenCall& same) {
                 if (was_delivered || !same.is_delivered) retry(same);

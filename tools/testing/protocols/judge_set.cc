@@ -45,7 +45,8 @@ Observation observation_of(NodeId node, std::string_view text) {
   return observation;
 }
 
-// This is one judge's part of the memory, for the time in which the judge checks one observation.
+// A judge is a user's invariant check, and remembers named numbers between events.  This class
+// gives one judge access to its own numbers while it checks one event.
 class JudgeSet::Memory final : public JudgeMemory {
  public:
   Memory(JudgeSet& judge_set, const ProtocolJudge& judge, std::uint64_t event)
@@ -67,8 +68,8 @@ class JudgeSet::Memory final : public JudgeMemory {
     if (value == 0) entries_.erase(key);
   }
 
-  // Returns a text such as " ('acknowledged' was set at #12)" for the numbers that the judge has
-  // read.
+  // Returns a suffix for a violation's message, such as " ('acknowledged' was set at #12)".  It
+  // names the earlier event that set each remembered number which the check has read.
   std::string claims() const {
     std::string text;
     for (const auto& [name, event] : read_)

@@ -10,7 +10,8 @@
 namespace holdfast::testing::user {
 namespace {
 
-// The times that sim/plan draws suit a protocol with this timeout.
+// The random durations of a run (sim/plan) are tuned for a protocol with this timeout.  scaled()
+// stretches them in proportion to the actual protocol's timeout.
 constexpr Duration kUnscaledTimeout = Duration::milliseconds(100);
 
 std::int64_t scaled(const Protocol& protocol, std::int64_t ns) {
@@ -91,7 +92,8 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
       field = Duration::nanoseconds(scaled(protocol, field.ns()));
   });
   world.clock = clock;
-  // These delays outlast the faults, and must then leave room for a few round trips per timeout.
+  // These network and disk delays still apply after the faults have ended.  They are shortened, so
+  // that a few round trips fit into one of the protocol's timeouts.
   for (Duration* delay : {&world.network.delay_base,
                           &world.network.delay_spread,
                           &world.disk.commit.base,
@@ -133,7 +135,8 @@ sim::WorldOptions world_of(const Protocol& protocol, const scenarios::RunPlan& p
   world.network.in_order = 1;
   world.network.duplicate_ppm = 0;
   world.network.release_shuffled = 0;
-  // Frames in flight would otherwise overtake those that a frozen link releases.
+  // A link that a fault has stalled delivers its held messages at once when the fault ends.
+  // Otherwise later messages could overtake them.
   world.network.release_spread = Duration();
   return world;
 }

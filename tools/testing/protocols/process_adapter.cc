@@ -84,7 +84,8 @@ void ProcessAdapter::on_alarm() {
   input('a', "", [this] { fire_earliest_timer(); });
 }
 
-// Each timer has a step of its own.  After a blocking save, none may be due any more.
+// Fires at most one timer, so that each timer is an event of its own.  The alarm may have been
+// deferred during save_and_wait(), so by now no timer may be due.
 void ProcessAdapter::fire_earliest_timer() {
   const auto timer =
       std::ranges::min_element(timers_, {}, [](const auto& each) { return each.second; });
@@ -161,7 +162,8 @@ void ProcessAdapter::save(std::string bytes) {
 }
 
 void ProcessAdapter::save_and_wait(const std::string& bytes) {
-  // An empty entry marks the end of the output that waits only for the earlier saves.
+  // `outputs_` queues the process's output until a blocking save completes.  An empty entry
+  // separates the output that waits for earlier saves from the output that waits for this one.
   if (blocking_saves_++ > 0) outputs_.emplace_back();
   begin_save({.bytes = bytes, .blocks = true});
 }

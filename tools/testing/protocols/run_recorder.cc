@@ -38,7 +38,8 @@ std::string observation_text(const Protocol& protocol, const Observation& observ
   return text;
 }
 
-// Plan files know the roles of a protocol by the names of the log's roles.
+// Describes a fault.  A fault aimed at a role stores it as one of the replicated log's roles, so
+// that name is replaced by the name of the user's role with the same index.
 std::string fault_text(const Protocol& protocol, const sim::Fault& fault) {
   std::string text = to_string(fault);
   const auto* role = std::get_if<sim::Role>(&fault.target);

@@ -16,7 +16,8 @@ using explore::Kind;
 // The audit checks that two histories with the same digest behave alike afterwards.
 constexpr explore::ExecutionOptions kTerms{
     .disks = explore::Disks::kSlow, .identity = explore::Identity::kState, .audit = true};
-// Dead frames are kept, because a process does not say which frames it will never need.
+// The model checker can drop messages that will never have an effect (`dead_frames`).  That is off
+// here, because a user's process does not say which messages those are.
 constexpr explore::Reductions kReductions{.dead_frames = false, .idle_deliveries = true};
 
 // A Player is one boot of a node in the checker.  Its disk holds the bytes that were saved last.
@@ -97,7 +98,8 @@ class Player final : public explore::Actor, private ProcessHost {
 
   Files* files() override { return nullptr; }
 
-  // A call has one attempt, since the search makes it at every node anyway.
+  // A call that is redirected to another node fails and is not retried, because the model checker
+  // tries the call at every node anyway.
   void reply(const Call& call, std::optional<NodeId> elsewhere) override {
     Call ended = call;
     if (elsewhere) ended.outcome = Outcome::kFailed;
@@ -146,7 +148,8 @@ class ProtocolNodeFactory final : public explore::NodeFactory, public explore::O
                              const explore::Observed& observed) const override {
     using What = explore::Observed::What;
     const NodeId id = explore::id_of(observed.node);
-    // The memory is the history of calls, if there is one, a zero byte, and the judges' memory.
+    // `memory` holds the history of calls, if any, then a zero byte, and then the numbers that the
+    // user's invariant checks remember.
     const std::size_t split = memory.find('\0');
     std::string history = memory.substr(0, split);
     JudgeSet judge_set(variant_.protocol, std::string_view(memory).substr(split + 1));
@@ -215,7 +218,8 @@ RunSummary summary_of(const Protocol& protocol,
   using explore::id_of;
   RunRecorder recorder(protocol, Telling::kStory, watcher, sink);
   Instant at;
-  // A page pairs a frame with its delivery by the frame's address.
+  // The HTML report matches a message's sending to its delivery by the address of the Frame, so
+  // equal bytes must share one Frame object.
   std::map<std::string, Frame> frames;
   const auto show_frame = [&](sim::FrameMoment moment, const explore::PlayedEvent::Post& post) {
     Frame& frame = frames[post.frame];

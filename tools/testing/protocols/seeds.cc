@@ -53,8 +53,8 @@ int write_saved(Files& files, const std::string& bytes) {
   return files.sync_directory(kFolder);
 }
 
-// Links that keep the order still mix up frames that two faults release at the same instant.  So
-// frames carry their number beside their bytes, and one that was overtaken counts as lost.
+// Even an ordered link can reorder messages that two faults held back and release at the same
+// instant.  So each message gets a sequence number, and one that was overtaken counts as lost.
 class FrameOrder {
  public:
   Frame numbered(NodeId from, const Frame& frame) {

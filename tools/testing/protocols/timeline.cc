@@ -14,7 +14,8 @@ namespace holdfast::testing::user {
 namespace {
 
 constexpr std::size_t kLinesMax = 40;
-// The timeline follows the causes of a named event back by this number of steps.
+// For each event that a violation's message cites, the timeline also shows a chain of at most this
+// number of causes, such as the message whose delivery led to the event.
 constexpr std::size_t kCauseSteps = 3;
 
 enum class Topic : std::uint8_t {
@@ -28,19 +29,21 @@ enum class Topic : std::uint8_t {
   kHidden
 };
 
-// A line's cost is this factor times its distance from a named line, in lines of the same topic.
+// A timeline that is too long keeps the lines of lowest cost.  A line's cost is its Topic's factor
+// times its distance from a line that the violation cites, counted in lines of that Topic.
 constexpr std::array<std::size_t, 7> kCostFactors{3, 8, 3, 3, 12, 12, 20};
 
 Topic topic_of(const StoryLine& line) {
   if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail))
     return frame->moment == sim::FrameMoment::kSent ? Topic::kHidden : Topic::kRoutine;
   if (const auto* fault = std::get_if<StoryLine::FaultAt>(&line.detail)) {
-    // The first line of a fault gives its length.
+    // The end of a fault is hidden, because the line for its beginning already gives its duration.
     if (fault->moment != sim::FaultMoment::kBegan) return Topic::kHidden;
     return info(fault->fault.kind).fault_class == sim::FaultClass::kCrashes ? Topic::kCrash
                                                                             : Topic::kFault;
   }
-  // The lines `starts`, `crashed`, `wiped` and `fault begins` say the same as a LifeNote.
+  // Lines about a process's start or end (LifeNote) are hidden, because the lines `starts`,
+  // `crashed`, `wiped` and `fault begins` say the same.
   const auto* event = std::get_if<StoryLine::Event>(&line.detail);
   if (event == nullptr) return Topic::kHidden;
   if (event->call != 0) return Topic::kCall;
@@ -113,7 +116,8 @@ class Selection {
       if (!events.contains(std::to_string(event->number)) &&
           std::ranges::count(violation.calls, event->call) == 0)
         continue;
-      // The last seconds of a run without progress only repeat what went before.
+      // The line that ends a cited call does not draw its neighbours into the timeline
+      // (`is_anchor`), because the last seconds of a stuck run only repeat what went before.
       rows_[i] = {.topic = rows_[i].topic,
                   .mark = '*',
                   .cost = 0,
@@ -122,7 +126,8 @@ class Selection {
     }
   }
 
-  // Marks the input of the step that has line `at`, and then that of the step which produced it.
+  // Marks as a cause the input that began the event handler which produced line `at`.  Then does
+  // the same for the handler that produced that input, up to a depth of kCauseSteps.
   void mark_causes(std::size_t at, std::size_t depth) {
     while (at > 0 && story_[at - 1].step == story_[at].step)
       --at;

@@ -53,7 +53,8 @@ bool declines(const Definition& definition, Faults faults) {
   return std::ranges::count(definition.without, faults) > 0;
 }
 
-// A call whose name is a word of the budget gets a prefix, as in "call:crash".
+// Returns the name of a user's call in --budget.  A name that --budget already uses for a built-in
+// event gets a prefix, as in "call:crash".
 std::string budget_name(const std::string& call) {
   return is_ours(call) ? "call:" + call : call;
 }
@@ -65,8 +66,8 @@ std::string call_names(const Definition& definition) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-// The default budget has two calls of the first kind of write, one of the first kind of read, and a
-// crash.
+// Returns the default for --budget, which limits the events in a search: two calls of the user's
+// first kind of write, one of the first kind of read, and one crash.
 std::string default_budget(const Definition& definition) {
   std::vector<std::string> parts;
   for (const Role role : {Role::kWrite, Role::kRead, Role::kOther}) {

@@ -65,7 +65,8 @@ struct ProtocolModel final : ExploreModel {
     return page_of(picture);
   }
 
-  // The oracle's violation is the name of the judge that objects, unless a check cannot decide.
+  // `violation` is the name of the invariant that failed.  It begins with kUndecidedPrefix instead
+  // if a check gave up without a result.
   int exit_code_of(const std::string& violation) const override {
     if (violation.starts_with(user::kUndecidedPrefix)) return kExitUnfinished;
     return violation == user::kNoException ? kExitCrash : kExitSafety;

@@ -82,7 +82,7 @@ struct List final : StateMachine {
   std::string text;
   std::set<std::string> flags;
   bool has_led = false;
-  // The digest leaves this field out on purpose.
+  // The digest by which the model checker tells states apart leaves this field out on purpose.
   std::string hidden;
 };
 
@@ -237,8 +237,9 @@ TEST_F(ExploreOwn, EndsWithACertificate) {
   EXPECT_FALSE(is_schedule(file_));
 }
 
-// A resent write tells a restarted member which member coordinates, and changes nothing else.  So
-// the audit fails unless the state's hash includes the coordinator.
+// A resent write tells a restarted member which member coordinates, and changes nothing else.
+// --audit checks that states with equal hashes behave alike, so it fails unless the hash includes
+// the coordinator.
 TEST_F(ExploreOwn, NamesWhomAMemberTakesForTheCoordinator) {
   const Simulation reads =
       list_simulation([](List& l) { maybe(l.host.files().read("f").has_value()); });
@@ -340,7 +341,8 @@ TEST_F(ExploreOwn, CrashesWithinAJobAndSavesTheSchedule) {
   EXPECT_THAT(said_, HasSubstr("starts again; 'f.new' holds"));
 }
 
-// The first crash keeps the file, so that only the second one can lose it.
+// The first crash only kills the process, so the file is still there but unsynced.  A second crash,
+// a loss of power, must then be able to lose it.
 TEST_F(ExploreOwn, AKilledProcessLeavesFilesUnsynced) {
   const Simulation trusting =
       acting([](List& l) { maybe(l.host.files().write("f", "abcd").has_value()); },
@@ -499,7 +501,8 @@ struct Commands {
   std::string all;
 };
 
-// The clients `a` and `b` submit their names, and then the capitals; `w` submits its number.
+// Client `a` submits "a" and then "A", client `b` submits "b" and then "B", and client `w` submits
+// its session's number.  `condition` must always hold.
 testing::Simulation<Commands> commands_with(std::function<bool(const Commands&)> condition) {
   testing::Simulation<Commands> simulation("commands");
   for (const std::string letters : {"aA", "bB"}) {

@@ -53,7 +53,8 @@ constexpr int kStopSignal = SIGSYS;
 constexpr std::array kHandledSignals{
     kStopSignal, SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
 
-// A service has no Host, so the advice for state machines would not work.
+// Returns the error message for a service that attempts the nondeterministic action `escape`.  The
+// messages for state machines recommend methods of Host, which a service does not have.
 const char* objection_to_service(Escape escape) {
   if (escape == Escape::kClock) {
     return "The service or a client reads the real clock, which differs between machines.  Use "
@@ -67,7 +68,8 @@ const char* objection_to_service(Escape escape) {
          "or a file.\nA service may only compute; a client waits with Session::sleep_for().\n";
 }
 
-// Returns why the code may not do that, or null if it may.
+// Returns the error message for user code that attempts `escape`, a nondeterministic action such as
+// reading the real clock.  Returns null if `options` allow it.
 const char* objection_to(Escape escape, const GuardOptions& options) {
   const auto either = [&](const char* to_machine, const char* to_protocol) {
     return options.is_protocol ? to_protocol : to_machine;
@@ -356,8 +358,8 @@ void Guard::watch(const std::function<void()>& run) {
     ::sigaction(kHandledSignals[i], &before[i], nullptr);
 }
 
-// Checks and protocols run on the thread's own stack, so it gets the size and the guard of a
-// fiber's stack.
+// The user's checks and protocols run on this thread's own stack, not on a fiber.  So the thread
+// gets the same stack size and guard pages as a fiber.
 void Guard::start_thread() {
   pthread_attr_t attributes;
   ::pthread_attr_init(&attributes);
@@ -400,7 +402,8 @@ void Guard::answer_call() {
     return allow_call(listener_, *call);
   if (objection_ == nullptr) refused_call_ = system_call_name(call->number);
   object(text);
-  // The C library blocks signals while it starts a thread, so the call has to return.
+  // The system call is made to fail, not left blocked.  The C library blocks signals while it
+  // starts a thread, so the signal that stops the caller may arrive only after the call returns.
   deny_call(listener_, *call);
 }
 
@@ -430,7 +433,8 @@ void Guard::report(std::string_view text) const {
   if (state_ != State::kStopped) ::_exit(kExitCrash);
   say(last_words_);
   if (options_.prints_stack) say(stack_text(stopped_at_));
-  // fork() holds all locks of the allocator.
+  // crash_text() allocates memory.  It is skipped if the thread was stopped in fork() (the system
+  // call clone), which holds all locks of the allocator.
   if (options_.crash_text && refused_call_ != "clone") {
     // The text needs memory, and the stopped thread may hold a lock of the allocator.
     ::alarm(10);

@@ -13,7 +13,8 @@ namespace holdfast::tools {
 namespace {
 
 constexpr const char* kNumbering = "numbering";
-// More calls of one kind have thousands of orders.
+// The calls of one kind are numbered in every possible order only up to this count, because 7 calls
+// already have 5040 orders.
 constexpr unsigned kRenumberedMax = 6;
 
 // The key of an order is its text, such as "append=2+1".
@@ -49,7 +50,8 @@ std::vector<ModelSettings> searches_by_numbering(const Explorable& subject,
   for (std::size_t kind = first_call; model && kind < (*model)->operations.size(); ++kind) {
     if ((*model)->bounds.budget.operations[kind] < 2) continue;
     const CallOrders orders = call_orders(**model, kind);
-    // apply_numbering() refuses these settings.
+    // With too many orders, the settings are returned unchanged, and apply_numbering() then reports
+    // the error.
     if (orders.empty() || searches.size() * orders.size() > 1000) return {given};
     for (const ModelSettings& settings : std::exchange(searches, {})) {
       for (const auto& [text, order] : orders)
@@ -67,7 +69,8 @@ tl::expected<Renumbering, std::string> apply_numbering(const ModelSettings& sett
         std::string("--numbering all: these calls have over 1000 orders; lower the budget"));
   }
   std::vector<std::string> unread = settings.list(kNumbering);
-  // The calls of the script come first, and keep their numbers.
+  // The calls that run before the search (--after) keep their serial numbers.  `serials` gives the
+  // new number of each later call.
   std::map<explore::Operation, std::uint8_t> serials;
   bool has_orders = false;
   for (std::size_t kind = first_call; kind < model.operations.size(); ++kind) {

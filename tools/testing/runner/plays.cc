@@ -41,7 +41,8 @@ unsigned cores() {
   return std::max(1u, std::thread::hardware_concurrency());
 }
 
-// Calls `body` with the simulation as a subject, and as a list of one subject.
+// Wraps `simulation` in a Subject, the simulator's interface to a system under test.  Calls `body`
+// with that Subject, and with an array that holds only it.
 template <typename Body>
 Result with(const Definition& simulation, const Body& body) {
   const Definition* const all[] = {&simulation};
@@ -73,7 +74,7 @@ Result play_plan(const RunPlan& plan, const std::optional<scenarios::Recording>&
   return {.passed = true, .text = "passed\n" + compared};
 }
 
-// Shrinks the run of a failed seed, and writes its plan file and its page.
+// Minimises the failing run of a seed.  Writes a plan file that replays it, and an HTML report.
 Result explain(const tools::Choice& choice, const SeedRecord& record) {
   const std::string_view name = choice.scenario->name;
   const RunPlan plan = *tools::plan_of(choice, record.seed);

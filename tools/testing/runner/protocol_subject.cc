@@ -41,7 +41,8 @@ class GuardedEvents final : public sim::EventSink {
 };
 
 std::string timeline_text(const user::RunSummary& summary) {
-  // Long lines are cut, because a Pool keeps only the end of what a dying process prints.
+  // Long lines are cut, because the parent process keeps only the end of what a crashing worker
+  // process prints.
   constexpr std::size_t kColumnsMax = 280;
   std::string text;
   for (const std::string& line : timeline_of(summary))
@@ -61,7 +62,8 @@ std::string crash_text(const user::RunRecorder& recorder, const std::string& pla
 
 std::vector<scenarios::ObservationCount> observations_of(
     const testing::Protocol& protocol, std::map<std::string, std::uint64_t> reported) {
-  // Faults that aim at a role which no node takes never strike.
+  // Each declared role must be taken by a node in some run, because otherwise the faults aimed at
+  // that role would never happen.
   std::set<std::string> required(protocol.roles.begin(), protocol.roles.end());
   required.insert(protocol.must_occur.begin(), protocol.must_occur.end());
   for (const std::string& name : required)
@@ -216,7 +218,8 @@ user::RunSummary ProtocolSubject::play(const RunPlan& plan,
   const auto guard = make_guard(
       {.allows_clock = protocol_.may_read_real_clock,
        .is_protocol = true,
-       // Release 0.2.0 had neither field, and let protocols use the real machine.
+       // A protocol with neither `timeout` nor `calls` may use real files, sockets and sleeps.  It
+       // may be written for release 0.2.0, which lacked both fields and allowed that.
        .allows_machine = !protocol_.timeout && protocol_.calls.empty(),
        .prints_stack = !hooks.until_violation,
        .crash_text = [&](const std::string& place) { return crash_text(*recorder, place); }});

@@ -12,7 +12,8 @@
 namespace holdfast::tools {
 namespace {
 
-// Release 0.2.0 accepted checks without the calls that they examine, so this is only a warning.
+// Warns if a check needs a kind of call, such as a read, that the simulation does not define.  This
+// is no error, because tests written for release 0.2.0 may do that and must still run.
 void warn_of_unmet_needs(const testing::Definition& definition) {
   static std::set<std::string> printed;
   for (const testing::Check& check : definition.checks) {

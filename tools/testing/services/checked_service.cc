@@ -56,8 +56,9 @@ CheckedService::CheckedService(const ServiceDefinition& service, const Observer&
       served_(service.type.make()),
       model_(service.type.make()) {}
 
-// Returns a new object that is restored from the model.  Reports a violation and returns null if
-// restore() throws, or if the copy saves another state.
+// Returns a new object restored from a snapshot of `model_`, the reference object that has applied
+// every command.  Reports a violation and returns null if restore() throws, or if the copy saves
+// another state.
 std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
   const SavedValues saved = saved_of(*model_);
   std::unique_ptr<ServiceObject> copy = service_.type.make();
@@ -98,9 +99,10 @@ std::uint64_t CheckedService::last_time() const {
   return commands_.empty() ? kInventedStartMs - 1 : commands_.back().time_ms;
 }
 
-// A tick one day after the last command finds everything due.  But a command in flight may renew a
-// lease, and wins that race only against a tick at the very end of the lease.  In that case the
-// tick gets the earliest time at which it submits as many commands as a day later.
+// Chooses the time to pass to the service's tick() where no clock runs.  Normally that is one day
+// after the last command, when all of the service's deadlines should have passed.  But a command in
+// flight may renew a lease, and wins that race only against a tick at the very end of the lease.
+// So it is then the earliest time at which tick() submits as many commands as a day later.
 std::uint64_t CheckedService::invented_time_of_tick() const {
   std::uint64_t early = last_time();
   std::uint64_t due = early + kDayMs;
@@ -115,8 +117,8 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
   return due;
 }
 
-// The conditions also run on a restored copy, because no answer shows that save() leaves out a
-// field which only they read.
+// Checks the user's invariants, also on `restored`, a copy restored from a snapshot.  If save()
+// omits a field that only the invariants read, no command's answer would reveal that.
 void CheckedService::check_conditions(const ServiceObject* restored) const {
   const AppliedCommand& last = commands_.back();
   for (const ServiceDefinition::Condition& condition : service_.conditions) {
@@ -186,8 +188,8 @@ std::string CheckedService::apply(const Command& command) {
              served);
   applied.answer = served.answer;
   commands_.push_back(std::move(applied));
-  // A fresh copy reveals a mistake in restore() at the command that causes it, not only at the
-  // next.
+  // The invariants are checked on a copy restored just now, so that a mistake in restore() shows at
+  // the command that exposes it, not at the next one.
   check_conditions(is_wrong ? nullptr : copy_of_model().get());
   if (observer_.applied) observer_.applied(commands_);
   return Tagged{commands_.size(), 0, served.answer}.encode();

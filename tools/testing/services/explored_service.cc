@@ -57,7 +57,8 @@ class ExploredService final : public StateMachine {
 
   const std::string& violation() const { return violation_; }
 
-  // The commands determine the state of the user's object, which CheckedService has checked.
+  // Returns the applied commands and their answers in place of the state of the user's object.
+  // That suffices, because CheckedService verifies that the commands determine the state.
   Applied applied() const {
     const ServiceObject* const object = replicator_.worker().workspace().state.object();
     Applied applied;
@@ -82,7 +83,8 @@ class ExploredService final : public StateMachine {
   const std::shared_ptr<const ServiceDefinition> service_;
   const CheckedService::Observer observer_;
   std::string violation_;
-  // Replicator::digest() covers this number.
+  // This counts the running calls of submit().  digest() need not hash it, because
+  // Replicator::digest() already reflects those calls.
   std::size_t open_commands_ = 0;
   Replicator replicator_;
 };
@@ -106,8 +108,8 @@ class ExploredSession final : public Session {
     saw(answer.first - 1);
     saw(answer.first);
     note("submit", command, answer);
-    // A retry ends after its first command, because two attempts that went on side by side would
-    // not behave like one client.
+    // When the model checker retries a call, the new attempt ends after its first command.  The
+    // original attempt may still run, and two side by side would not behave like one client.
     if (!call_.is_retry) return answer.bytes;
     finish();
     throw ClientEnd{};

@@ -144,7 +144,8 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     object(property, {}, std::move(text), site);
   };
   records_.emplace(ClientRecords{cluster, story_, object_to});
-  // The service may truncate any command.
+  // A service truncates its log by itself, so the check for unrequested truncations is told to
+  // allow any position.
   cluster.judge_set().times()->asked_to_truncate(Position::max());
 }
 
@@ -192,7 +193,7 @@ void ServiceRun::perform(const scenarios::Operation& operation) {
                fmt::format("member {} is restarted", operation.node.value));
   if (operation.kind != OperationKind::kAsk) return clients.perform(operation);
   if (operation.call == kSnapshotCall) return compact();
-  // In a simulated run, time drives the ticks.
+  // An explicit request to call the service's tick() is ignored, because here a timer calls it.
   if (operation.call == kTickCall) return;
   if (operation.call == kBarrierCall) {
     return start_client(operation.call, operation, [=](ClientSession& session) {
@@ -202,8 +203,8 @@ void ServiceRun::perform(const scenarios::Operation& operation) {
   const auto kind =
       std::ranges::find(service_.clients, operation.call, &ServiceDefinition::Client::name);
   start_client(kind->name, operation, [this, kind](ClientSession& session) {
-    // A client counts as unknown until its function returns, so a client that is ended early stays
-    // so.
+    // The client's outcome is counted as unknown now, and corrected when its function returns.  So
+    // a client that is cut short stays counted as unknown.
     records_->count(kind->name, Outcome::kUnknown);
     const std::optional<std::string> error = run_client([&] {
       kind->body(session);

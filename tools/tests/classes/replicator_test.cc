@@ -85,7 +85,7 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     return submitted.result ? *submitted.result->answer : "";
   }
 
-  // While the thread is held, no job runs.
+  // Between hold() and release(), the stand-in for the service's thread runs no jobs.
   void hold() { is_held_ = true; }
 
   void release() {
@@ -119,7 +119,7 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     });
   }
 
-  // The function returns the free space above the reserve.
+  // This tells the service how many bytes it may still write before the disk is nearly full.
   std::function<std::int64_t()> room = [] { return 3000; };
   // The log events are collected here, with their fields.
   std::string said;
@@ -232,7 +232,8 @@ TEST(Replicator, GivesUpASnapshotWhenItsRoomIsTaken) {
   play_script([](Bench& bench) {
     bench.submit("a");
     const Position before = *bench.host().log().reader().learned();
-    // The command, the mark and one piece fit.
+    // The disk has room for three more entries: the command, the record that starts a snapshot, and
+    // the snapshot's first piece.
     bench.room = [&bench, before] {
       return *bench.host().log().reader().learned() < before + 3 ? 5000 : 100;
     };

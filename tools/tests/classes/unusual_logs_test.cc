@@ -47,7 +47,8 @@ class Forger : public StateMachine {
 
   void truncate(Position to) { maybe(host_.log().current_writer().truncate(to).ok()); }
 
-  // Appends a snapshot of `text` that does not match the commands in the log.  Returns its mark.
+  // Appends a snapshot of `text` that does not match the commands in the log, without its first
+  // `lost_pieces` pieces.  Returns the position of the record that starts the snapshot.
   Position snapshot(const std::string& text, std::size_t lost_pieces = 0) {
     protocol_service::ServiceState state(service_type<Text>(), {});
     protocol_service::Spool spool;
@@ -76,7 +77,8 @@ class Forger : public StateMachine {
   protocol_service::Replicator service_;
 };
 
-// As after a rescue, no member replaces a snapshot from its memory.
+// This Forger takes no automatic snapshots.  So a member cannot replace a forged snapshot with one
+// of its in-memory state, just as in a cluster rebuilt by `holdfast rescue`.
 struct ForgerWithoutSnapshots final : Forger {
   explicit ForgerWithoutSnapshots(Host& host) : Forger(host, {.is_automatic = false}) {}
 };

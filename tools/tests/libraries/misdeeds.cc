@@ -190,7 +190,8 @@ const Deeds kOthers{
 
 // clang-format on
 
-// The deed happens only from the third call on, so that there is something to shrink and to report.
+// Runs the misbehaviour that $DEED names, but only from the third call on, so that a failing run
+// has earlier calls to minimise and to report.
 void act(Call& call) {
   const std::string deed = variable("DEED");
   if (call.number >= 3) (kRefused.contains(deed) ? kRefused : kOthers).at(deed)();

@@ -219,7 +219,8 @@ int run_protocol(int argc, char** argv) {
       .judges = {{.name = "disks", .check = judge_disks}}};
   protocol.wipes = makes("wiped") ? 1 : 0;
   protocol.may_read_real_clock = makes("allowed_clock");
-  // A description with neither `timeout` nor `calls` may sleep for a short time.
+  // A Protocol with neither `timeout` nor `calls` is allowed short real sleeps.  The mistake
+  // "long_sleep" sets neither, to test that a long sleep is still reported.
   if (!makes("long_sleep")) protocol.timeout = Duration::milliseconds(100);
   if (makes("long_sleep") || makes("silent")) {
     protocol.requests = {{.name = "act"}};

@@ -124,7 +124,8 @@ void Folder::sync(File file) {
   files_[file].erase(files_[file].begin(), files_[file].end() - 1);
 }
 
-// Adds a folder for each combination of the files' possible contents, beginning with the newest.
+// Adds to `all` the states in which a crash can leave the files `names`: one for each combination
+// of their synced and unsynced contents, beginning with the newest.
 void Folder::add_survivors(const Names& names,
                            std::size_t most,
                            std::vector<std::string>& all) const {

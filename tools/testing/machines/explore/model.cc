@@ -51,7 +51,8 @@ std::string play_script(const Setup& setup, ClusterSpace& space) {
     }
     rests = rests && come_to_rest(space, setup);
   }
-  // An impossible command leaves the script open, so an empty list of commands has to end it.
+  // start_after() does not finish setting up the search's initial state if a command is impossible,
+  // as the last one in come_to_rest() is.  A call without commands finishes it.
   space.start_after({});
   return rests ? "" : "the machine starts disk jobs without end, and never becomes idle";
 }
@@ -64,7 +65,8 @@ explore::Model model_of(const Setup& setup) {
     const std::string problem = play_script(setup, space);
     explore::Transitions first;
     space.initial(first);
-    // If a violation has stopped the script, the search reports the violation instead of `problem`.
+    // If the commands that run before the search have violated a property, the search reports that
+    // violation, so `problem` is dropped.
     return space.violation(first.next(0)).empty() ? problem : "";
   };
   Setup only_script = setup;

@@ -63,9 +63,11 @@ NodeOptions options_of(const Setup& setup, explore::Node node) {
   options.address = sim::SimNonVoterNetwork::address_of(options.self);
   options.membership = Membership(std::move(members));
   options.window = 4;
-  // Time passes only if the budget has alarms, so a member must not pause between two fetches.
+  // In the model checker, time passes only if the search may fire timers.  So a member must not
+  // pause between two requests for missing entries.
   options.fetch_pause = Duration{};
-  // The table of keys is small, because allocating it is the most expensive part of a boot.
+  // The table of idempotency keys is kept small, because allocating it is the most expensive part
+  // of starting a member.
   options.key_positions = 64;
   return options;
 }
@@ -119,7 +121,8 @@ class NodeFactory::Member final : public explore::Actor,
     report(Report::kFound,
            contents_text(files_.folder()) +
                (is_cut ? "; the crash came in a job that " + cut_short->second : ""));
-    // The names of disk jobs need the trails, also in a search that does not merge states.
+    // A disk job is identified by a hash of the history of the fiber that submits it (trails.h).
+    // So state hashing is turned on even in a search that does not merge equal states.
     if (!node_.scheduler().watched()) watch_states();
     trails_.start(node_.scheduler());
     step([&] { node_.start(); });
@@ -167,8 +170,8 @@ class NodeFactory::Member final : public explore::Actor,
       hash.add(std::uint64_t{is_electing_});
       for (const auto& [number, turn] : paused_)
         hash.add(number);
-      // Without an elector, the node's hash leaves out the coordinator, but a state machine may
-      // read it.
+      // The node's own hash omits which member it takes for the coordinator, because it runs no
+      // automatic elections here.  The user's state machine may read that value, so it is added.
       hash.add(node_.coordinator());
       trails_.on_surroundings([&] { return view(object); });
     });
@@ -193,8 +196,8 @@ class NodeFactory::Member final : public explore::Actor,
 
   bool hears() const override { return node_.is_open(); }
 
-  // A former coordinator still gets calls for the coordinator, because a client may not know that
-  // it has stepped down.
+  // Returns the kinds of operations that the model checker may start at this member now.  A former
+  // coordinator still gets calls for the coordinator, as a client may not know it stepped down.
   explore::Kinds asks() const override {
     unsigned kinds = port_gate_.oldest() != nullptr ? explore::kinds_of(kJob) : 0;
     if (!node_.is_ready()) return static_cast<explore::Kinds>(kinds);
@@ -212,7 +215,8 @@ class NodeFactory::Member final : public explore::Actor,
 
   bool ended() const override { return has_stopped_ && !port_gate_.is_busy(); }
 
-  // A crash may interrupt the oldest bulk job after any of its changes.
+  // Returns every disk state that a crash could leave now.  The crash may interrupt the state
+  // machine's oldest pending file job after any of that job's changes.
   std::vector<Image> survivors() const override {
     std::vector<Image> all;
     add_survivors(files_.folder(), {}, all);
@@ -226,13 +230,13 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
  private:
-  // The checker cannot crash a member within a boot or an alarm, so the bulk jobs of these steps
-  // are always held for later events.
+  // The model checker cannot crash a member in the middle of its startup or of a timer's handler.
+  // So file jobs submitted there are always postponed to later events, which a crash can hit.
   static constexpr bool kNoCrashWithin = true;
 
   struct OpenCall {
     testing::Call call;
-    // This is the call's input as it was last reported to the oracle.
+    // This is the call's input as it was last reported to the code that checks the history.
     std::string told;
   };
 
@@ -319,8 +323,8 @@ class NodeFactory::Member final : public explore::Actor,
     calls_.erase(open);
   }
 
-  // Suspends a client between two requests.  In the state's hash, the fiber's trail (trails.h)
-  // replaces the client's local variables.
+  // Suspends a client's fiber between two requests, until the model checker resumes it.  The
+  // state's hash cannot read the fiber's local variables, and covers its history (trails.h).
   void pause(std::uint64_t number) {
     if (!setup_.slow_clients) return;
     Event turn(node_.scheduler());
@@ -451,7 +455,8 @@ class NodeFactory::Member final : public explore::Actor,
   void add_survivors(const Folder& folder, const std::string& job, std::vector<Image>& all) const {
     std::vector<std::string> folders = folder.survivors(kSurvivorsMax);
     // A process that is killed or stops loses no unsynced change, but a later loss of power still
-    // can.  So the unsynced folder is a result too, if the budget allows a second fault.
+    // can.  So if the search allows a second fault, the folder may also survive with its unsynced
+    // changes still pending.
     const explore::Budget& budget = setup_.bounds.budget;
     if (budget.crashes + budget.disk_errors > 1) folders.insert(folders.begin(), folder.bytes());
     for (const Image& log : store_->survivors()) {
@@ -490,7 +495,8 @@ class NodeFactory::Member final : public explore::Actor,
   bool is_electing_ = false;
   // This counts the elections that the member has won since its boot.
   std::uint64_t terms_ = 0;
-  // While the callback of a bulk job runs, this is a hash of the results of the job's file calls.
+  // While the callback of a state machine's disk job runs, this is a hash of the results of that
+  // job's file calls.
   StateName answers_;
   std::optional<testing::Applied> told_applied_;
   StateName told_instance_;
@@ -501,8 +507,8 @@ class NodeFactory::Member final : public explore::Actor,
   PortGate port_gate_;
   sim::SimNonVoterNetwork lines_;
   std::shared_ptr<scenarios::CheckedStore> store_;
-  // The const survivors() runs a job on `files_`.  That is safe, because the checker calls nothing
-  // else on this object afterwards.
+  // `files_` is mutable because the const method survivors() runs a pending disk job on it.  That
+  // is safe, because the model checker calls nothing else on this object afterwards.
   mutable FolderPort files_;
   mutable Trails trails_;
   Node node_;

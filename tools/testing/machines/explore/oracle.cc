@@ -131,9 +131,9 @@ class Ledger {
   std::vector<Mark> order_;
 };
 
-// The log's oracle assumes that every value is unique, and may be chosen only once.  A state
-// machine may append the same bytes again, so this function mixes the position into each value's
-// digest.
+// Adapts an event for the checks of the log's own invariants, which assume that every value is
+// unique and is chosen only once.  A state machine may append the same bytes again, so this
+// function mixes the position into each value's digest.
 std::optional<Seen> for_the_log(const Seen& seen) {
   const auto placed = [&](std::size_t position, std::size_t digest) {
     Seen copy = seen;
@@ -178,7 +178,7 @@ struct Oracle::Memory {
   std::string log;
   // This is the result of Ledger::bytes().
   std::string calls;
-  // This maps Applied::next to Applied::state.
+  // This maps a log position to the state of a state machine that has applied all entries below it.
   std::map<std::uint64_t, std::string> states = {};
   // This maps each running member to the hash of its state machine.
   std::map<std::uint64_t, StateName> instances = {};

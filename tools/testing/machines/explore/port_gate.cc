@@ -90,7 +90,8 @@ void PortGate::moment(std::string_view name) {
   });
 }
 
-// The held job and its callback run in one step, so the checker places no crash between the two.
+// Starts the oldest postponed disk job.  The job and its callback run in one event handler, so the
+// model checker places no crash between the two.
 void PortGate::release() {
   if (is_released_ || held_.empty()) return;
   is_released_ = true;

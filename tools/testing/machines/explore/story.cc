@@ -129,7 +129,8 @@ class Teller {
   // These are the member and the boot of the event that take() is describing.
   std::uint32_t member_ = 0;
   std::uint32_t life_ = 0;
-  // This is the latest crash point, unless a line was added after it.
+  // This is the name of the crash point (a call of Host::moment()) that the member passed last.  It
+  // is cleared when a line is added to the report.
   std::optional<std::string> moment_;
 };
 

@@ -12,7 +12,8 @@ namespace {
 
 using internal::FiberState;
 
-// A Mirror gives the running fiber access to its own FiberState, which only a stack note can reach.
+// A Mirror lets the running fiber get its own FiberState.  It derives from StackNoteBase only for
+// the accessor fiber(), and adds nothing to the state's hash.
 class Mirror final : private internal::StackNoteBase {
  public:
   explicit Mirror(Scheduler& scheduler) : StackNoteBase(scheduler, "mirror") {}
@@ -23,7 +24,8 @@ class Mirror final : private internal::StackNoteBase {
   void add_values(StateHash&) const override {}
 };
 
-// Compares the owners, which still works after a fiber has ended.
+// Returns true if both pointers refer to the same fiber.  owner_before() still works after that
+// fiber has ended and the pointers have expired.
 bool are_same(const std::weak_ptr<FiberState>& a, const std::weak_ptr<FiberState>& b) {
   return !a.owner_before(b) && !b.owner_before(a);
 }

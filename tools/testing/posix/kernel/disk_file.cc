@@ -135,8 +135,8 @@ long DiskFile::truncate(off_t size) {
 long DiskFile::sync() {
   const auto kind = inode_->is_directory ? Message::Kind::kSyncDirectory : Message::Kind::kSync;
   const long error = disk_.await({kind, {0, handle_}, inode_->path});
-  // Half of all syncs return late, because data that other threads write before the call returns
-  // need not be durable.
+  // The argument 2 delays the return of one sync in two.  Other threads can then write before
+  // fsync() returns, and as on Linux, their data need not be durable.
   return disk_.changed(error, "fsync", inode_->path, 2);
 }
 

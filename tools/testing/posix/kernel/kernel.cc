@@ -104,7 +104,8 @@ long Kernel::on_system_call(const SystemCall& call) {
   const long result = answer(call);
   if (result != kNotModelled) return result;
   std::string arguments;
-  // Addresses say nothing, and some differ from run to run.
+  // The message prints "address" for pointer arguments, whose values would not help the reader and
+  // may differ from run to run.
   for (const Argument& each : std::span(call.arguments).first(3))
     arguments += each.value >> 32 > 0 ? "address, " : fmt::format("{}, ", int{each});
   simulator_.refuse(fmt::format("The system call {}({}...) is not modelled, and was refused.\n{}",

@@ -37,7 +37,8 @@ void* library_function(const char* name) {
 #define HOLDFAST_HOOK_UNLOCK(name) \
   HOLDFAST_LOCK_HOOK(name, , at_lock("after an unlock", __builtin_return_address(0)))
 
-// pthread_mutex_lock() is defined in sim/disk/condition_variable_hook.cc, and begins with this one.
+// pthread_mutex_lock() needs no hook here.  Its replacement in sim/disk/condition_variable_hook.cc
+// first calls pthread_mutex_trylock().
 HOLDFAST_HOOK_BEFORE(pthread_mutex_trylock, "a lock")
 HOLDFAST_HOOK_BEFORE(pthread_rwlock_rdlock, "a lock")
 HOLDFAST_HOOK_BEFORE(pthread_rwlock_wrlock, "a lock")

@@ -18,7 +18,7 @@ struct Tcp::Segment {
   std::uint64_t flags = 0;
   std::uint64_t position = 0;
   std::uint64_t received = 0;
-  // The sender of this segment has room up to this position.
+  // For flow control, the segment's sender can receive bytes up to this offset in the stream.
   std::uint64_t limit = 0;
   std::uint64_t key = 0;
 };
@@ -206,7 +206,8 @@ void Tcp::on_frame(std::string_view frame) {
   if (c.is_broken || (c.peer_token != 0 && c.peer_token != segment->from_token))
     return refuse(*segment);
   if (segment->flags == kRst) {
-    // The other end forgets a connection that both have ended, and refuses late segments.
+    // A peer forgets a connection that both sides have closed, and answers late segments with a
+    // reset.  Such a reset is no error.
     if (c.has_peer_ended) return mark_broken(c, c.is_shut_down ? 0 : EPIPE);
     return mark_broken(c, c.is_established() ? ECONNRESET : ECONNREFUSED);
   }

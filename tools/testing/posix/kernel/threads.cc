@@ -22,8 +22,8 @@ namespace fiber = boost::context::detail;
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::size_t kThreadsMax = 2000;
-// Work beyond this cost in one step takes simulated time, so that a thread which polls cannot stop
-// the clock.
+// Each system call and lock operation has a cost.  Once the costs within one simulator event exceed
+// this sum, the running thread must sleep, so that polling cannot stop the simulated clock.
 constexpr std::int64_t kCostPerStep = 10'000;
 // Each machine draws one of these probabilities that a thread is delayed at a system call or a
 // lock.
@@ -199,7 +199,8 @@ Instant Threads::run() {
       earliest = std::min(earliest, thread.deadline);
       const bool can_run =
           thread.deadline <= now_ || (thread.is_ready != nullptr && (*thread.is_ready)());
-      // A thread's key is a random number that changes at each of its calls.
+      // The runnable thread with the lowest key runs next.  A key is a random number that changes
+      // at each of the thread's calls.
       if (can_run && (next == nullptr || thread.key < next->key)) next = &thread;
     }
     // The simulated clock cannot convert an alarm that is years away, so such an alarm is not set.

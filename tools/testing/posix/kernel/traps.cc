@@ -115,7 +115,8 @@ std::string why_traps_cannot_work() {
     return "this machine cannot pass system calls to the simulator; use Linux 5.11 or later with "
            "/proc, outside of an emulator or valgrind";
   }
-  // Only the C library's allocator counts this block.
+  // This detects a replaced malloc: mallinfo2() counts the block only if it came from the C
+  // library's allocator.
   const std::size_t before = ::mallinfo2().uordblks;
   void* volatile const block = std::malloc(10'000);
   const bool is_counted = ::mallinfo2().uordblks != before;
@@ -167,7 +168,8 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   HOLDFAST_CHECK(::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) == 0, errno);
   const itimerval second{{1, 0}, {1, 0}};
   ::setitimer(ITIMER_PROF, &second, nullptr);
-  // fork() would make its call with all locks of malloc held, also that of the kernel's arena.
+  // fork() takes all locks of malloc before its system call, so the modelled kernel could not
+  // allocate while it handles that call.  This handler makes the call before the locks are taken.
   ::pthread_atfork([] { ::syscall(SYS_fork); }, nullptr, nullptr);
   pthread_t thread{};
   selector = SYSCALL_DISPATCH_FILTER_BLOCK;
