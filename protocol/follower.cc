@@ -72,7 +72,8 @@ Follower::Batch Follower::next_until(Instant deadline) {
     return {.kind = Kind::kEntries, .entries = std::move(page->entries), .next = position_};
   }
   if (position_ < image.begin().position) return truncated();
-  // The read met a truncation that is already on the disk, but has not yet moved `begin` in memory.
+  // The read failed on a truncation that is already on the disk, but has not yet moved the log's
+  // first position in memory.  The follower pauses, and a later call reports the truncation.
   pause_until(scheduler.now() + kShortestWait);
   return {.kind = Kind::kNothingYet, .next = position_};
 }

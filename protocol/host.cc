@@ -31,7 +31,8 @@ void Host::lost() {
 void Host::stop(std::string reason) {
   node_.fail(
       {.kind = StoreError::Kind::kIo, .text = "the state machine stopped: " + std::move(reason)});
-  // The node stops at the end of this step, which unwinds this fiber.
+  // This function must not return, so it sleeps forever.  The node stops when the current event
+  // handler ends, and that unwinds this fiber.
   while (true)
     node_.scheduler().sleep_until(Instant::never());
 }

@@ -15,7 +15,8 @@ std::uint64_t word(Outcome outcome) {
   return static_cast<std::uint64_t>(outcome);
 }
 
-// Records the reason if a call failed, and returns the call's outcome as a word of an event.
+// Records the reason if a call failed, and returns the call's Outcome as a number for a trace
+// event.
 template <typename T>
 std::uint64_t record_refusal(Tracer& tracer, std::uint64_t op, const ReadResult<T>& result) {
   if (result) return word(Outcome::kOk);
@@ -99,8 +100,8 @@ ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
     HOLDFAST_CHECK(range.actions.size() == range.upto.value - at.value + 1, at, range.upto);
     if (entries.empty()) entries.reserve(range.actions.size());
     for (Action& action : range.actions) {
-      // The disk can return a tombstone that is already durable, but has not yet moved `begin` in
-      // memory.
+      // A tombstone marks a truncation that is already on the disk, but has not yet moved the log's
+      // first position in memory.  The read fails as truncated in that case too.
       if (action.value->tombstone) {
         w_.ports.tracer.reach(Point::kReadRaced);
         return tl::unexpected(ReadError{ReadError::Kind::kTruncated, from});
@@ -160,8 +161,9 @@ std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Un
   // The missing entries are usually in transit, so the reader waits before it fetches them.
   wait_for("on its way", w_.options.fetch_delay);
   while (image.first_missing(Position{}) <= to) {
-    // CatchUp::follow() already fetches the positions that are known to be chosen, and a listener
-    // gets its entries from its upstream.
+    // The reader only waits, and fetches nothing itself, if the entries arrive anyway: a background
+    // fiber fetches the positions known to be chosen, and a machine without a vote copies the log
+    // continuously.
     const ChosenUpto& chosen = w_.peers.chosen();
     followed = (chosen.ballot != Ballot{} && to <= chosen.upto) || !w_.replica.has_membership();
     if (!followed && catchup_.complete(to, CatchUp::Means::kFetch, {deadline, nullptr})) break;
@@ -221,8 +223,8 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
     w_.ports.tracer.reach(Point::kBarrierFails);
     return tl::unexpected(ReadError{ReadError::Kind::kNoQuorum, begin});
   }
-  // An empty log also reports the end 0.  Position 0 never holds a client's entry, so there is
-  // nothing to wait for.
+  // The end 0 may mean that the log is empty.  Position 0 never holds a client's entry, so the
+  // barrier does not wait for it, and returns no position.
   if (bounds->end == Position{} && image.missing(Position{})) return std::optional<Position>();
   if (image.first_missing(Position{}) <= bounds->end) {
     w_.ports.tracer.reach(Point::kBarrierWaits);

@@ -20,8 +20,8 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
-  // From format 3 on, a coordinator attaches the member list to this request for a machine's state.
-  // A request without the list comes from a machine that is only searching for the list.
+  // A StandingRequest asks for a machine's state.  From storage format 3 on (`founding` is set), a
+  // coordinator attaches its member list, so a request without one is not known to be a member's.
   if (std::holds_alternative<StandingRequest>(body))
     return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
@@ -143,8 +143,8 @@ void Node::receive(const Frame& frame, bool may_hold) {
     if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
     return;
   }
-  // A directory that may be an older copy must not learn from other members, because the new
-  // entries would hide that it is old.
+  // The message is dropped if another member has shown that this data directory is an older copy,
+  // because new entries would hide that the directory is old.
   if (!is_ready() || witness_.has_objection()) return;
   replica_.hear_founders(envelope->config);
   dispatch(*envelope, may_hold ? frame : nullptr);
@@ -209,8 +209,9 @@ void Node::on_line_end(ConnectionId line, std::string_view why) {
   end_step();
 }
 
-// If the application starts elections, a log may have no coordinator for a long time, so a voting
-// member does not take silence as a sign of an old list.
+// Returns true if this member may have missed a change of the member list, normally because it has
+// heard no coordinator for too long.  Without automatic elections such silence is normal, so then
+// only a member that does not vote suspects its list.
 bool Node::may_have_an_old_list() const {
   if (!is_ready() || !replica_.has_membership() || coordinator_.claims()) return false;
   if (options_.elections == Elections::kByApplication)
@@ -218,8 +219,8 @@ bool Node::may_have_an_old_list() const {
   return scheduler_.now() - freshness_.heard_at() > age_limit(options_);
 }
 
-// The search for the member list needs no timer of its own, because the elector or the recovery
-// sets alarms often enough.
+// The search for a newer member list runs on every alarm.  It needs no timer of its own, because
+// the election timeouts or the recovery set alarms often enough.
 void Node::on_alarm() {
   if (may_have_an_old_list()) list_search_.ask(scheduler_.now());
   end_step();
@@ -336,7 +337,8 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
                  [&](Heartbeat& heartbeat) { elector_.on_heartbeat(asker, heartbeat); },
                  [&](CanvassRequest&) { elector_.on_canvass(asker); },
                  [&](HandOver& message) { elector_.on_hand_over(message); },
-                 // Witness::hear() has already handled these three messages.
+                 // Witness::hear() has already handled these three messages, by which members
+                 // detect that a data directory is an outdated copy.
                  [](WatermarkNotice&) {},
                  [](RecallRequest&) {},
                  [](RecallReply&) {},
@@ -382,8 +384,9 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
       message.body);
 }
 
-// The reply states this machine's version of the member list, which tells the coordinator that no
-// older list can make the machine vote.  So the reply leaves only when that list is durable.
+// Reports this machine's state to a coordinator that wants to add it.  The reply states the
+// machine's version of the member list, and the coordinator relies on the machine never voting
+// under an older one.  So the reply leaves only when that list is durable.
 void Node::reply_with_status(ConnectionId line,
                              std::uint64_t version,
                              const StandingRequest& request) {

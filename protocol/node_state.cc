@@ -287,8 +287,8 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   }
 
   if (envelope.echo != BootNonce{}) {
-    // If the sender can lose its disk, a late reply may make this member send it a notice of its
-    // newer incarnation.
+    // If disks can be lost, even a late reply can have an effect: this member may answer it by
+    // telling the sender that the sender's disk has since been replaced.
     if (losses == Losses::kDisks) return false;
     const auto* votes = std::get_if<WriteReply>(&envelope.body);
     return !requests_.is_open(envelope.request) ||

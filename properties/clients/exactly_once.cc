@@ -38,11 +38,12 @@ void ExactlyOnce::on_event(const Event& e) {
 void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
   if (decision.value.type() == ValueType::kNop) return;
   Appended* appended = appended_.find(decision.value.digest);
-  // No client of this run appended the value.  The judge `validity` checks whether it is older than
-  // the run, or invented.
+  // A value that no client of this simulated run appended is not counted.  A separate check,
+  // `validity`, reports it unless it was on a disk before the run began.
   if (appended == nullptr) return;
-  // A member that runs on an older copy of its disk can cause a second value to be chosen at a
-  // position.  That value is reported as chosen again at each ballot, but counts only once.
+  // A value is counted only once per position.  The same value can be reported as chosen there
+  // again, at each ballot, if a member on an older copy of its disk caused it to be chosen as a
+  // second value.
   if (appended->chosen > 0 && appended->latest.position == decision.position) return;
   if (++appended->chosen == 1) appended->first = {decision.position, e.seq};
   appended->latest = {decision.position, e.seq};

@@ -102,7 +102,8 @@ void History::append_returned(const Event& e) {
   if (result.outcome != Outcome::kOk) return;
   check_floor(e, result, *op);
   Slot& slot = place(e, result.position, op->digest);
-  // An append that repeats a known key gets the position of the first append with that key.
+  // Two appends may be acknowledged at the same position only if the second has an idempotency key,
+  // because a repeated key gets the position of the first append with that key.
   if (slot.op != 0 && !op->keyed) {
     violated(e,
              fmt::format("operations {} and {} were both acknowledged at position {}, the first{}",
@@ -143,8 +144,8 @@ History::Slot& History::place(const Event& e, Position p, std::uint64_t digest) 
     return slot;
   }
   slot = {.known = Known::kAppend, .op = 0, .digest = digest, .seq = e.seq};
-  // An `inherited` entry was already in a member's data directory when the simulated run began, so
-  // no client of this run appended it.
+  // The entry is not compared with the clients' calls if it is `inherited`: it was already in a
+  // member's data directory when the simulated run began, so no client of this run appended it.
   const ChosenSlot* chosen = facts().chosen().find(p);
   if (chosen != nullptr && chosen->inherited) return slot;
   Appended& appended = appended_.at(digest);
@@ -226,7 +227,8 @@ void History::check_read(const Event& e, const Read& read, Position from, Positi
 
 void History::pass_over(const Event& e, Position first, Position last) {
   if (last.value - first.value > kGapMax) return;
-  // Below a requested truncation, a read may or may not still find the entries.
+  // A read has skipped these positions, so they must hold no append.  Positions below a requested
+  // truncation are exempt, because their entries may have been removed.
   for (Position p = std::max(first, truncate_called_); p <= last; p = p.next())
     no_append(e, p);
 }

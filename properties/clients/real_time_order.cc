@@ -33,7 +33,8 @@ void RealTimeOrder::called(const Event& e) {
   if (first == nullptr) {
     floors_.at(e.word(1)) = acknowledged_;
   } else if (e.word(2) != 0 || e.word(3) != 0) {
-    // An append that repeats a known key gets the position of the first append with that key.
+    // A repeated append with the same idempotency key gets the position of the first append.  So
+    // its position need only lie above what was acknowledged before the first call (`floor`).
     call.floor = *first;
     call.again = true;
   }

@@ -87,7 +87,8 @@ void Refusals::returned(const Event& e) {
   const Call* call = calls_.find(e.word(0));
   if (call == nullptr) return;
   const bool failed = static_cast<Outcome>(e.word(1)) != Outcome::kOk;
-  // A catch-up of an empty log has no position to return, and ends without giving a reason.
+  // A failed operation must have reported its reason.  A catch-up is exempt, because on an empty
+  // log it has no position to return, and ends as failed without a reason.
   if (failed && !call->reason_given && call->called != EventKind::kCatchupCalled) {
     violated(e, fmt::format("operation {} failed without a reason", e.word(0)));
   }
@@ -123,8 +124,9 @@ std::string Refusals::objection_to_read(const Event& e, const Call& call) const 
     case Kind::kBadRange:
       return call.range.last < call.range.first ? "" : "but the range is valid";
     case Kind::kTruncated:
-      // Any chosen truncation justifies the error, because a read may find the truncation's marker
-      // (a tombstone) on the disk before the node has moved `begin`, its first position.
+      // The error "truncated" is justified (an empty text) below the node's first position, and
+      // also below any chosen truncation, because a read may find the truncation on the disk before
+      // the node has moved its first position.
       return at < view.begin || at < facts().chosen().truncated() ? "" : "but it is not truncated";
     case Kind::kPastEnd:
       return view.learned.contains(at) ? learned_text(e.node, at) : "";

@@ -119,7 +119,8 @@ void SettingsJudge::check_success(std::uint64_t op) {
   check_holds(facts().members().clients);
 }
 
-// A coordinator adopts each list before it proposes the next, so new versions arrive in order.
+// Checks and records a member list that `node` has begun to use.  A version that is not the newest
+// is skipped as already seen, because a coordinator uses each list before it proposes the next.
 void SettingsJudge::adopted(NodeId node, const MemberList& list) {
   if (list.version <= latest_.version) return;
   const Values values = settings_of(list.members, list);

@@ -30,8 +30,8 @@ void Times::on_event(const Event& e) {
   if (e.kind == EventKind::kBegin) return check_age(e, Position{e.word(0)});
   if (e.kind == EventKind::kAppendCalled) {
     IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
-    // An append without a key is called only once, so its operation id serves as the key.  The
-    // judge checks the age of its entry, but not the timestamp that a read returns.
+    // The time of each call is stored by idempotency key, to check later that the entry is not
+    // truncated too early.  An append without a key is never repeated, so its operation id is used.
     if (key == IdempotencyKey{}) key.sequence = e.word(0);
     called_ns_.try_emplace(key, e.time_ns);
     pending_[e.word(0)] = key;

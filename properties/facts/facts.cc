@@ -230,8 +230,9 @@ void Facts::apply_restored(const Event& e, ReplicaView& view) {
     ++view.restores;
     view.may_be_copy = view.may_be_copy && restored.status == Status::kVoting;
     view.status = view.may_be_copy ? Status::kRecovering : restored.status;
-    // The process may have been killed after it stored a new incarnation, but before it reported
-    // it.
+    // The incarnation (the generation of the member's disk) is taken from what the member found on
+    // its disk, because it may have been killed after it stored a new one but before it emitted an
+    // event.
     view.incarnation = restored.incarnation;
     if (inherits(view)) chosen_.inherit_begin(restored.begin);
     view.begin_moved(restored.begin);

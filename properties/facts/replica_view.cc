@@ -30,8 +30,8 @@ bool PositionSet::contains(Position p) const {
 bool PositionSet::contains_all(Position first, Position last) const {
   HOLDFAST_REQUIRE(first <= last, first, last);
   if (first <= frontier_ && last < frontier_) {
-    // `frontier_` is the lowest position that the set lacks, apart from the old positions that
-    // raise_floor() has dropped.  No caller asks about those.
+    // The set has every position below `frontier_`, so no search is needed.  The exception is the
+    // old positions that raise_floor() has dropped, but no caller asks about those.
     return true;
   }
   for (Position p = first; p <= last; p = p.next())

@@ -41,7 +41,8 @@ void WholeLog::on_event(const Event& e) {
 
 void WholeLog::returned(const Event& e) {
   if (static_cast<Outcome>(e.word(1)) != Outcome::kOk) return;
-  // The chosen truncations decide where the read must begin, whatever the node says about it.
+  // The node has read the whole log if its read (words 2 and 3 are the first and last position)
+  // spans from the highest chosen truncation to `end_`.  The node's own first position is ignored.
   if (Position{e.word(2)} <= facts().chosen().truncated() && Position{e.word(3)} >= end_)
     unread_.erase(e.node);
 }

@@ -81,9 +81,8 @@ void Durability::forget_below(Position p) {
   acks_.drop_below(p);
 }
 
-// An entry survives on a member that has learned it, or that voted for it and has lost no disk
-// since.  (A member that lost a disk learned the entry again before it voted again, but a crash may
-// have erased the judge's record of that.)
+// Returns true if some member still holds the acknowledged entry at `p`: the member has learned it,
+// or has voted for it and has lost no disk since.
 bool Durability::survives(Position p, const Acknowledged& ack) const {
   const ChosenLog& log = facts().chosen();
   const ChosenSlot* slot = log.find(p);

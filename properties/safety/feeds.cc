@@ -26,10 +26,11 @@ void Feeds::learned(const Event& e) {
   const ReplicaView& view = facts().replica(e.node);
   const auto listener = listeners_.find(e.node);
   if (view.status != Status::kEmpty || listener == listeners_.end()) return;
-  // An empty machine that is to become a voter has no upstream: it recovers from several members.
+  // The order of learning is checked only while the machine copies the log from one other machine.
+  // An empty machine that is to become a voter recovers from several members, in any order.
   if (!listener->second.is_fed) return;
-  // Members send what they learn to all other members.  So a machine that joins, or was a member
-  // before, may learn entries in any order.
+  // The order of learning is not checked for a machine that any member list names, because members
+  // send what they learn to all listed machines, and those messages may arrive in any order.
   const Learning learning = Learning::of(e);
   const auto member = facts().member(e.node);
   const bool is_named = member && std::ranges::any_of(facts().chosen().lists(), [&](const auto& l) {
@@ -79,8 +80,8 @@ void Feeds::look_at_circles() {
     violated(
         node,
         fmt::format("this listener has been in a cycle of upstreams for {} ms", lasts / 1'000'000));
-    // The recorded start of this cycle of listeners that copy from each other moves far into the
-    // future, so that the cycle is reported only once.
+    // `since` is when the listener began to copy the log in a cycle of listeners.  It is moved far
+    // into the future, so that the same cycle is not reported again.
     since = facts().time_ns() + longest_ns_ * 1000;
   }
 }

@@ -9,9 +9,9 @@
 namespace holdfast::properties {
 namespace {
 
-// Returns true if every founder has lost its disk, and one of them votes as if it had not.  They
-// have then begun a new log, which uses the ballots of the old one again.  So a notice of a chosen
-// ballot that a founder heard earlier may refer to a different vote.
+// Returns true if every initial member has lost its disk, and one of them votes as if it had not.
+// They have then begun a new log that reuses the old log's ballots, so a member may learn a wrong
+// value from an old message which says that a ballot is chosen.
 bool is_founded_again(const Facts& facts) {
   const Members& members = facts.members();
   const auto founders =
@@ -57,8 +57,9 @@ void LearnedIsChosen::learned(const Event& e, const Learning& learning) {
   if (log.chosen(p, learning.value.digest)) [[likely]]
     return;
   if (p < log.forgotten()) return;
-  // A member that runs on an older copy of its disk uses ballots again, so a notice of a chosen
-  // ballot may refer to a different vote.
+  // No violation is reported if a member may run on an older copy of its disk.  Such a member
+  // reuses ballots, so a message which says that a ballot is chosen can make another member learn a
+  // different value that it accepted at the same ballot.
   const auto is_copy = [this](NodeId id) {
     return facts().replica(id).may_be_copy && facts().replica(id).status.has_value();
   };
@@ -92,8 +93,8 @@ void LearnedIsChosen::said_chosen(const Event& e, const Vote& chosen) {
 // A position that a disk records as learned also needs a quorum that has accepted a value there.
 void LearnedIsChosen::restored(const Event& e, Position first, Position last) {
   const ChosenLog& log = facts().chosen();
-  // A position below a chosen TRUNCATE may hold a tombstone, a marker of the truncation for which
-  // no member has voted.
+  // The check skips the positions below a chosen truncation, because they may hold a tombstone, a
+  // marker of the truncation for which no member has voted.
   Position p = std::max({first, log.truncated(), log.forgotten()});
   for (; p <= last; p = p.next()) {
     if (p < log.frontier()) p = std::min(last, log.frontier().previous());

@@ -47,7 +47,8 @@ void Lists::add(Ballot ballot, Position upto, NodeId node) {
   if (!facts().member(node)) return;
   const Voter voter = facts().voter(node);
   // Before a coordinator writes a new member list, members confirm that they have learned the log
-  // up to `upto`.  A later request of the same coordinator replaces its earlier ones.
+  // up to `upto`.  Confirmations of the same coordinator's earlier requests are obsolete, and
+  // dropped.
   std::erase_if(confirmations_, [&](const Confirmation& old) {
     return old.ballot == ballot && old.upto <= upto && old.version <= voter.version &&
            !(old.upto == upto && old.version == voter.version);
@@ -102,8 +103,9 @@ void Lists::changed(const Event& e) {
 
 void Lists::written(const Event& e) {
   const Vote vote = Vote::of(e);
-  // A proposer that was not elected at this ballot only repeats a member list that a coordinator
-  // wrote.  It need not have a quorum confirm that it has learned the earlier positions.
+  // Before a coordinator writes a member list, a quorum must confirm that it has learned all
+  // earlier positions.  A proposer that was not elected at this ballot is exempt from this check,
+  // because it only repeats a list that a coordinator wrote.
   if (facts().replica(e.node).elected != vote.ballot) return;
   const std::uint64_t version = facts().replica(e.node).version;
   const Electorate& list = facts().chosen().lists().at(version);

@@ -107,9 +107,10 @@ void Monotonic::live(const Event& e, NodeDisk& d) {
   } else if (e.kind == EventKind::kProposed) {
     proposed(e, d);
   } else if (e.kind == EventKind::kOlderCopy) {
-    // The event says that the member's directory is an outdated copy.  It is checked only if it
-    // names the member's own incarnation (disk generation), because a higher one may belong to a
-    // former machine with the same id.
+    // The member has concluded that its data directory is an outdated copy, which is a violation if
+    // the disk has lost nothing.  The check applies only if the event names the member's own
+    // incarnation (disk generation), because a higher one may belong to a former machine with its
+    // id.
     const ReplicaView& view = facts().replica(e.node);
     if (!view.may_be_copy && view.incarnation.value == e.word(1)) {
       violated(e, "the member treats its directory as an old copy, but its disk has lost nothing");
@@ -300,7 +301,8 @@ void Monotonic::promised(const Event& e, NodeDisk& d) {
 }
 
 void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballot ballot) {
-  // A learned position is final, so the answer about it promises nothing and is not stored.
+  // A promise for a learned or truncated position is not checked, because the position is final and
+  // the member answers without storing a promise.
   if (facts().replica(e.node).truncated_or_learned(p)) return;
   Record& record = d.records.at(p);
   if (ballot < record.promised) {
@@ -312,8 +314,9 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
                          at_event(record.promised_seq)));
     return;
   }
-  // A position without a record is covered by the promise for all positions.  The times are
-  // compared because the events of one step may come in any order.
+  // If the member has stored nothing for this position, the ballot must not be below its earlier
+  // promise for all positions.  A promise with the same time does not count as earlier, because one
+  // event handler may emit its events in any order.
   if (record.empty() && ballot < d.promised && d.promised_ns < e.time_ns) {
     violated(e,
              fmt::format("position {}: promise {} is sent, below the implicit promise {} made{}",
@@ -330,7 +333,8 @@ void Monotonic::promised_position(const Event& e, NodeDisk& d, Position p, Ballo
 void Monotonic::accepted(const Event& e, NodeDisk& d) {
   note_voted(e, d);
   const Vote vote = Vote::of(e);
-  // A member answers a repeated write for a learned or truncated position without storing a vote.
+  // A vote at a learned or truncated position is not checked, because the member answers a repeated
+  // write there without storing a vote.
   if (facts().replica(e.node).truncated_or_learned(vote.position)) return;
   Record& record = d.records.at(vote.position);
   const Ballot promised = record.empty() ? d.promised : record.promised;

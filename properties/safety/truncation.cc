@@ -79,9 +79,11 @@ void Truncation::check_kept(const Event& e, Position p, ValueName value) {
   const Said& said = said_[e.node.value];
   if (p >= said.begin) [[likely]]
     return;
-  // The tombstone that records where the log begins lies just below `begin`.
+  // One record is allowed below the log's first position: the marker of the truncation (a
+  // tombstone), which lies directly below it.
   if (value.tombstone() && p.next() == said.begin) return;
-  // The events of the step that moves `begin` may come in any order.
+  // An event at the same instant as the truncation is no violation, because one event handler may
+  // emit its events in any order.
   if (e.time_ns <= said.time_ns) return;
   violated(e,
            fmt::format("position {}: {} of {} after begin moved to {}{}",

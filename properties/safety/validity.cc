@@ -45,7 +45,8 @@ void Validity::check_learned(const Event& e) {
                          show(learning.value),
                          learning.truncate_to.value));
   }
-  // Chosen values were checked when they were chosen.
+  // A learned value that equals the chosen one is skipped, because it was checked when it was
+  // chosen.
   const ChosenSlot* slot = facts().chosen().find(learning.position);
   if (slot != nullptr && slot->decided && slot->value.digest == learning.value.digest) return;
   check(e, learning.position, learning.value);
@@ -67,7 +68,8 @@ bool Validity::asked(ValueName value) {
 void Validity::check(const Event& e, Position p, ValueName value) {
   if (asked(value)) [[likely]]
     return;
-  // A value that a directory held before the run was requested by a client of an earlier run.
+  // A value that was on a disk before this simulated run began (`inherited`) is no violation,
+  // because a client of an earlier run requested it.
   const ChosenSlot* slot = facts().chosen().find(p);
   if (slot != nullptr && slot->inherited) return;
   violated(e,

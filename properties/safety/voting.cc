@@ -89,7 +89,8 @@ void Voting::note_first(const Event& e, const Vote& vote) {
     votes.first = first;
     return;
   }
-  // A member answers a resent write with the same vote.
+  // A vote that equals the last recorded one is not added, because a member answers a resent write
+  // with the same vote.
   const FirstVote& last = votes.more.empty() ? votes.first : votes.more.back();
   if (last.ballot != first.ballot || last.digest != first.digest) votes.more.push_back(first);
 }
@@ -133,8 +134,8 @@ void Voting::vouched(std::size_t member, const Event& e) {
   if (of) store(member, *of, {static_cast<std::uint16_t>(e.word(1))});
 }
 
-// A recovering member takes over the incarnations (disk generations of all members) that the others
-// know.  They are on its disk by the time that it reports its new status.
+// Records that the member's disk now holds all incarnations (disk generations of the members) that
+// it knows.  A recovering member stores them before it reports its new status.
 void Voting::adopted(std::size_t member) {
   const auto& known = replica(member).known;
   if (known == nullptr) return;
@@ -172,7 +173,8 @@ void Voting::started_to_vote(const Event& e) {
 }
 
 void Voting::check(const Event& e, Position p, const ChosenSlot& slot, const Tally& vote) {
-  // A vote for the chosen value is always safe.
+  // A vote for the chosen value needs no check.  Neither does any vote if the chosen value predates
+  // the simulated run and is still unknown (`named` is false).
   if (slot.decided && (!slot.named || slot.value.digest == vote.value.digest)) return;
   const Ballot below{vote.ballot.value - 1};
   bool voted_below = false;
@@ -192,8 +194,9 @@ void Voting::check(const Event& e, Position p, const ChosenSlot& slot, const Tal
                     show(other.ballot),
                     first_vote_text(e, p, other)));
   });
-  // Lower ballots without votes differ only in their number.  If no value can be chosen at the
-  // highest of them, none can be chosen at any.
+  // It must also be impossible to choose a value at a lower ballot that has no votes yet.  Only
+  // `below`, the next lower ballot, is tested: if none can be chosen there, none can at a lower
+  // one.
   if (voted_below || !can_be_chosen(p, slot, below, nullptr)) return;
   violated(
       e,
@@ -216,7 +219,8 @@ bool Voting::can_be_chosen(Position p,
   });
 }
 
-// A member that has a newer list than `version` no longer votes under that version.
+// Returns true if the votes cast at `ballot`, plus the members that may still vote at it, form a
+// quorum under the member list `version`.  A member with a newer list no longer votes under it.
 bool Voting::can_be_chosen_under(std::uint64_t version,
                                  Position p,
                                  const ChosenSlot& slot,

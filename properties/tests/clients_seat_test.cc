@@ -47,8 +47,8 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
   judge.look(kBound, {.status_says_yes = true});
   judge.excuse();
   judge.look(2 * kBound, {.status_says_yes = true});
-  // So far the status said that appends work while none was acknowledged.  Now it says that they do
-  // not work while one is acknowledged, which restarts the time for which it may be wrong.
+  // Until now the status wrongly said that appends work.  Now it wrongly says that they do not.
+  // The judge times each kind of wrong answer anew, so it reports no violation yet.
   judge.look(4 * kBound, {.acknowledged = true, .coordinator_is_ready = true});
   judge.look(6 * kBound, {.coordinator_is_ready = true});
   EXPECT_EQ(run.count("truthful"), 0u);

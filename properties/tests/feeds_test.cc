@@ -28,7 +28,8 @@ class FeedsTest : public ::testing::Test {
     run_.judge_set().feeds()->allow_circles(kLongest);
   }
 
-  // The id of a node's directory is ten times the node's id.
+  // Reports that `node` copies the log from the node `upstream`, and is `depth` hops from the
+  // members.  The event names both by the id of their data directory, here ten times the node id.
   void listens(std::uint8_t node, std::uint64_t upstream, std::uint64_t depth) {
     run_.event(node, EventKind::kListening, {node * 10u, upstream * 10, depth});
   }
@@ -52,8 +53,8 @@ TEST_F(FeedsTest, positions_come_one_after_the_other) {
               HasSubstr("learned position 3, but never had the position before it"));
 }
 
-// Members send learned entries to a machine as soon as a list names it, even if the machine does
-// not know that list yet.
+// Members send learned entries to a machine as soon as a member list names it, even if the machine
+// does not know that list yet.  So the judge must allow it to learn positions out of order.
 TEST(Feeds, a_machine_that_joins_hears_of_it_in_any_order) {
   EventScript run({{1}, {2}, {3}, {4}}, 2, Profile::kBudget, 1 << 16, 3);
   for (std::uint8_t node = 1; node <= 3; ++node)

@@ -56,7 +56,8 @@ TEST(LearnedIsChosen, ALifeKilledBeforeItSaidItsNumberVotesUnderIt) {
   run.append_called(1, 1, entry(1));
   run.event(1, EventKind::kKnown, {2, 1, 0});
   run.wipe(2);
-  // The member stored the status VOTING with incarnation 1, but no judge saw an event of that.
+  // Member 2 boots as a voter with a new disk (incarnation 1), as if it had been killed before it
+  // emitted the event for that change.  Its vote must count nevertheless.
   run.boot(2, {.incarnation = {1}});
   run.accepted(1, 0, ballot(5), entry(1));
   run.accepted(2, 0, ballot(5), entry(1));
@@ -127,7 +128,8 @@ TEST(LearnedIsChosen, ALearnedMarkFoundOnDiskNeedsAQuorum) {
 }
 
 // Counts the violations for a value that is learned without votes, after `wiped` members have lost
-// their disks and vote again with the incarnation `number`.
+// their disks and vote again.  `number` is the disk generation that they claim; 0 means a first
+// disk.
 std::size_t objections_after_wipes(std::uint8_t wiped, Incarnation number) {
   EventScript run({{1}, {2}, {3}}, 2, Profile::kBeyond);
   run.boot_all();

@@ -131,7 +131,8 @@ void Model::move_begin(std::uint8_t id, std::uint64_t begin, std::uint64_t at) {
   node.begin_at = at;
   node.records.erase(node.records.begin(), node.records.lower_bound(begin));
   node.learned.erase(node.learned.begin(), node.learned.lower_bound(begin));
-  // A member syncs the TRUNCATE before it reports the new `begin`.
+  // The TRUNCATE at `at` is marked as being on the disk, because a real member syncs it before it
+  // reports its new first position.
   if (const auto it = node.learned.find(at); it != node.learned.end()) {
     Record& record = node.records[at];
     record.value = it->second;
@@ -140,7 +141,8 @@ void Model::move_begin(std::uint8_t id, std::uint64_t begin, std::uint64_t at) {
   emit(id, EventKind::kBegin, {begin, at});
 }
 
-// The member takes over the highest `begin` of the others, and records it with one tombstone.
+// Truncates the log of member `id` to the highest first position (`begin`) among the members
+// `from`.  The member learns one tombstone, the marker of a truncation, just below that position.
 void Model::adopt_begin(std::uint8_t id, const Ids& from) {
   const auto furthest = std::max_element(
       from.begin(), from.end(), [&](auto a, auto b) { return nodes_[a].begin < nodes_[b].begin; });
@@ -186,7 +188,8 @@ void Model::append(Draw& draw) {
   acknowledged_[p] = value;
 }
 
-// The coordinator has learned every entry that it acknowledged, so it knows the entry's key.
+// Repeats an acknowledged append with the same idempotency key.  The coordinator knows the key, so
+// it returns the earlier position and writes nothing.
 void Model::append_again(Draw& draw) {
   const std::uint8_t id = coordinator_;
   acknowledged_.erase(acknowledged_.begin(), acknowledged_.lower_bound(nodes_[id].begin));
@@ -199,8 +202,8 @@ void Model::append_again(Draw& draw) {
   emit(id, EventKind::kAppendReturned, {op, 0, p});
 }
 
-// The barrier may return next_ - 1, because the coordinator has learned all positions below
-// `next_`.
+// A random member runs a barrier, which brings it up to date: it learns all positions that the
+// coordinator has learned, and returns the last written one, `next_` - 1.
 void Model::barrier(Draw& draw) {
   const Ids ids = up();
   if (ids.size() < quorum_ || next_ == 0) return;
@@ -317,7 +320,8 @@ void Model::crash(Draw& draw) {
   const Ids ids = up();
   const std::uint8_t id = ids[draw.below(ids.size())];
   Node& node = nodes_[id];
-  // Some of the positions that were learned in memory have reached the disk with a synced batch.
+  // Each position that was learned in memory survives the crash with a chance of one half, as if it
+  // had reached the disk with an earlier sync.
   for (const auto& [p, value] : node.learned) {
     if (draw.below(2) == 0) continue;
     node.records[p].value = value;

@@ -67,7 +67,8 @@ bool succeeded(const Tape& tape, std::size_t i) {
   return tape[i].words[1] == 0;
 }
 
-// Returns true if the node of item `i` has made a promise for all positions before.
+// Returns true if the node that emitted the recorded event `tape[i]` has made a promise for all
+// positions earlier on the tape.
 bool promised_before(const Tape& tape, std::size_t i) {
   for (std::size_t j = 0; j < i; ++j) {
     const TapeItem& item = tape[j];
@@ -94,7 +95,8 @@ bool has_begun_later(const Tape& tape, std::size_t i) {
   return tape[i].words[1] != kNoPosition;
 }
 
-// Returns true if the node has voted before at the position that item `i` restores.
+// `tape[i]` reports a record that a node found on its disk at boot.  Returns true if the node has
+// voted at that record's position earlier on the tape.
 bool is_vote_restored(const Tape& tape, std::size_t i) {
   for (std::size_t j = 0; j < i; ++j) {
     const TapeItem& item = tape[j];
@@ -185,7 +187,8 @@ std::vector<Spoiler> spoilers(std::size_t quorum) {
   return {
       [](Tape& t) {
         return spoil_one(t, K::kLearned, anywhere, [](Tape& s, std::size_t i) {
-          // Clear the tombstone flag: a tombstone matches any value.
+          // Flag 2 (truncation marker) is cleared, or the judges would accept any digest.
+          // digest.
           s[i].words[1] &= ~std::uint64_t{2};
           flip_digest(s, i, 2);
         });

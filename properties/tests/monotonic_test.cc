@@ -55,8 +55,9 @@ TEST(Monotonic, TheVoteMayBeLearnedByThen) {
   EXPECT_CLEAN(run);
 }
 
-// Before it crashed, node 2 confirmed two incarnations (disk generations) of member 3: 2 as the
-// highest that member 3 has registered, and 1 as the highest with which it was about to vote.
+// Returns a run in which node 2 confirms two incarnations (disk generations) of member 3, and then
+// crashes and boots once again.  The events' words are the member (3), the highest incarnation
+// that it has registered (2), and the highest with which it may have voted (1).
 EventScript vouched_and_crashed() {
   EventScript run;
   run.boot_all();
@@ -169,7 +170,8 @@ TEST(Monotonic, ALearnedMarkInMemoryOnlyMayBeLost) {
   run.append_called(1, 1, entry(1));
   run.choose(0, entry(1));
   run.learned(2, 0, entry(1));
-  // The member answers from the learned action in memory, and stores no promise.
+  // Member 2 answers this request for a promise from the value that it has learned in memory.  It
+  // stores no promise, so the judge must not expect one on its disk after the crash.
   run.promised(2, 0, ballot(9, 3));
   run.learned(3, 0, entry(1));
   run.accepted(3, 0, ballot(5), entry(1));

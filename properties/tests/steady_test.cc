@@ -52,7 +52,7 @@ TEST(Steady, WithoutLimitsNothingIsChurn) {
   EXPECT_EQ(run.judge_set().steady()->elections(), 45u);
 }
 
-// Every event takes a microsecond.
+// Every event takes a microsecond, so the allowed 50,000 ns without a coordinator are 50 events.
 TEST(Steady, NobodyCoordinatesForTooLong) {
   EventScript run;
   run.boot_all();

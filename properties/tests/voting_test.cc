@@ -10,7 +10,8 @@ namespace {
 
 using testing::HasSubstr;
 
-// In this script the test must emit every promise itself.
+// Returns a script in which a vote does not automatically make all members promise its ballot, so
+// the test must emit every promise itself.
 EventScript told(std::vector<NodeId> ids, std::size_t quorum) {
   EventScript run(std::move(ids), quorum);
   run.promises_are_told();
@@ -90,7 +91,8 @@ TEST(Voting, AnotherValueThanTheChosenOneAboveItsBallot) {
   EXPECT_GE(run.count("voting"), 1u);
 }
 
-// A promise for all positions does not cover the positions that already have a record.
+// Member 2 has promised ballot 3 for position 0 alone, and its later promise of ballot 8 for all
+// positions does not override that.  So entry 1 can still be chosen, and the last vote is unsafe.
 TEST(Voting, APromiseOfEverythingLeavesWhatWasPromisedOfAPosition) {
   EventScript run = told();
   run.promised(2, 0, ballot(3));
@@ -147,7 +149,8 @@ TEST(Voting, ALostVoteThatIsStillCounted) {
     for (const std::uint8_t n : {3, 4, 5})
       run.promised(n, ballot(8, 4));
     run.accepted(4, 0, ballot(8, 4), entry(2));
-    // Unless it knows of the new disk, member 2 could still form a quorum with members 1 and 5.
+    // Unless member 2 knows that member 5 has lost its disk, it could still join the votes of
+    // members 1 and 5 for entry 1.  The vote for entry 2 is then a violation.
     EXPECT_EQ(run.count("voting"), known ? 0u : 1u) << run.describe();
   }
 }
@@ -175,8 +178,8 @@ TEST(Voting, ANewDiskThatKnowsOfOthers) {
     for (const std::uint8_t n : {1, 4, 5})
       run.promised(n, ballot(8, 4));
     run.accepted(4, 0, ballot(8, 4), entry(2));
-    // Unless member 3 learns again that member 5 has replaced its disk, it could still form a
-    // quorum with members 2 and 5.
+    // Unless member 3 learns again that member 5 has replaced its disk, it could still join the old
+    // votes of members 2 and 5 for entry 1.  The vote for entry 2 is then a violation.
     EXPECT_EQ(run.count("voting"), adopts ? 0u : 1u) << run.describe();
   }
 }

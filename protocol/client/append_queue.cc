@@ -190,7 +190,7 @@ void AppendQueue::take(const Response& response, Instant now) {
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const auto& [position, failed] = outcomes[i];
     const auto at = pending_.find(response.id + i);
-    // The append has already timed out.
+    // An append that is no longer pending has timed out, so its outcome is ignored.
     if (at == pending_.end()) continue;
     if (failed && failed->kind == ErrorKind::kNotCoordinator) at->second.sent = false;
     if (failed) continue;
@@ -219,7 +219,8 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
     next_to_send_ = std::min(next_to_send_, id);
     return;
   }
-  // A member that refuses one append temporarily will refuse the other appends too.
+  // After a temporary refusal or an unknown outcome the queue gives up the connection, because the
+  // member would treat the other appends in the same way.
   if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown)
     return disconnect(failed, now);
   pending_.at(id).sent = false;

@@ -6,7 +6,8 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// A backup gives up after truncations have overtaken it this many times.
+// A backup starts again if a truncation removes entries that it has yet to copy.  It gives up after
+// this many attempts.
 constexpr int kBackupAttempts = 5;
 
 class BackupCall {
@@ -47,8 +48,9 @@ class BackupCall {
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
     if (may_pin_) pin_.set(Position{});
-    // The beginning is read before the end, so that the backup has every entry that was appended
-    // before the last truncation.  That includes the snapshot of a service.
+    // The log's first position is read before its end, so that the backup has every entry that was
+    // appended before the truncation to that position.  For a replicated service, those entries
+    // include the snapshot that replaces the truncated ones.
     const auto status = client_.status(at, control_.timeout);
     if (!status) return tl::unexpected(status.error());
     const auto upto = control_.catch_up(at);

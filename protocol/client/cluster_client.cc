@@ -144,8 +144,9 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   return written;
 }
 
-// Sets `after` to a recently chosen position, above which the coordinator looks for duplicates of
-// the request.  That is safe only here, where no earlier attempt can be in the log.
+// Sends a write for the first time, and sets `after` to a recently chosen position, above which the
+// coordinator looks for duplicates of it.  A retry must keep `after`, because a higher one could
+// hide an earlier attempt that is in the log.
 ClientResult<Response> ClusterClient::first_attempt(const Request& request,
                                                     std::optional<Position>& after,
                                                     Duration patience) {
@@ -205,7 +206,8 @@ ClientResult<NodeId> ClusterClient::hand_over(NodeId to, Duration patience) {
 
 ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
   const Instant end = dialer_->now() + patience;
-  // If there are seeds, the known members get only half of the time, because they may all be gone.
+  // If the client has DNS names at which it can look for the present members (`seeds`), the known
+  // members get only half of the time, because they may all be gone.
   Instant deadline = options().seeds.empty() ? end : dialer_->now() + patience / 2;
   ClientResult<ListOfMembers> list =
       tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "no member answers"});
@@ -359,7 +361,8 @@ ClientResult<Entries> ClusterClient::read(const Address& at,
       ahead && ahead->at == at && ahead->range == range) {
     auto response = receive_response(*ahead->channel, ahead->id, deadline);
     if (response) channels_[at.text()] = std::move(ahead->channel);
-    // If the connection has ended while the caller was busy, the read is sent again below.
+    // `response` answers a read that read_ahead() sent earlier.  If that connection has failed
+    // since and time is left, the read is sent again below.
     if (response || dialer_->now() >= deadline) return answer_of<Entries>(std::move(response));
     patience = deadline - dialer_->now();
   }
@@ -412,7 +415,8 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
     const Position learned = std::max(from, member->learned.value_or(from));
     page = read(at, {.from = from, .to = learned}, silence);
     if (page && !page->next) page->next = learned.next();
-    // The log was truncated after the status was read.  The next call reports the new beginning.
+    // If the log was truncated between the status request and the read, this call pauses and
+    // returns no entries.  The caller's next call then reports the log's new first position.
     if (!page && page.error().kind == ErrorKind::kTruncated) {
       dialer_->sleep_until(dialer_->now() + drawn_pause(dialer_->random(), options().pause));
       return Followed{.kind = Kind::kNothingYet, .next = from};
@@ -502,8 +506,8 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
   request.forward = request.forward || route_.forwards();
   auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
-  // The channel may lead to the member's old address from the configuration, so the next attempt
-  // connects anew.
+  // If the machine has redirected the client, and the member has a second address in the client's
+  // configuration, the connection is dropped, because it may lead to that outdated address.
   if (is_turned_away(response) && fallback_of(options(), member_at(at)) != nullptr)
     channels_.erase(at.text());
   return response;
@@ -526,8 +530,8 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
                          hello_of(options(), member),
                          std::min(until, dialer_->now() + options().connect_deadline));
   };
-  // The configured address may belong to another member by now.  Trying it is safe, because the
-  // hello names the expected member.
+  // If the member cannot be reached at `at`, its address from the client's configuration is tried.
+  // Another member may have that address by now, but the handshake names the expected member.
   const auto fallback = std::ranges::find(options().configured, member, &ClientOptions::Member::id);
   const bool has_two = fallback != options().configured.end() && fallback->address != at;
   auto opened = call(at, has_two ? dialer_->now() + (deadline - dialer_->now()) / 2 : deadline);

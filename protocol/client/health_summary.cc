@@ -151,8 +151,9 @@ std::optional<HealthSummary> summary_of_trouble(const SeenMember& member) {
   HOLDFAST_UNREACHABLE("trouble of a coordinator");
 }
 
-// Finds two clusters behind one configuration, or a coordinator in trouble.  These causes are
-// checked first, because the count of votes would hide them or give a wrong reason.
+// Returns a summary if the configured addresses lead to two different clusters, or if a coordinator
+// has a fault.  These causes are checked first, because a summary based on the number of voting
+// members would hide them or give a wrong reason.
 std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember> members) {
   for (const SeenMember& one : members) {
     for (const SeenMember& other : members) {

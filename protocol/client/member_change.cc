@@ -33,8 +33,9 @@ class MemberChange {
       may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
       ask_again(failed.members);
       const bool has_changed = list_.version != request_.version;
-      // An earlier attempt or another operator may have changed the list.  The request is then not
-      // sent again, because that could undo a cancellation.
+      // If the member list has changed and shows the requested change, or an earlier attempt may
+      // have begun it, the call only waits for the result.  Sending the request again could restart
+      // a change that an operator has cancelled.
       const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
       if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides)))
         return follow();

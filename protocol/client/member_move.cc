@@ -110,13 +110,13 @@ class MoveAll {
           "; start them or, if nothing runs at the old addresses, repeat the command with "
           "--old-machine-is-off");
     }
-    // A member moves to a new machine in three phases, each of which ends at all members before the
-    // next begins.  They check the new machine, then stop counting the old one, and then connect to
-    // the new one.
+    // A member's move to a new machine has three phases, and all other members finish each phase
+    // before the next begins.  They check the new machine, then stop counting the old machine's
+    // votes, and then connect to the new machine.
     for (const Purpose purpose : {Purpose::kCheckMove, Purpose::kMarkMoved, Purpose::kCallMoved}) {
       for (const Found& moved : found_) {
-        // A member that does not vote is skipped, because the others serve an empty or recovering
-        // directory only at its listed address.
+        // The other members are not told about a moved member that does not vote, because they let
+        // an empty or recovering member catch up only at its address in the member list.
         if (!moved.has_moved || !moved.votes) continue;
         if (auto failed = tell_others(moved.now, purpose)) return failed;
       }

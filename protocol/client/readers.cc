@@ -37,9 +37,9 @@ class Walk {
     return std::max(deadline_ - client_.dialer().now(), Duration::milliseconds(1));
   }
 
-  // Picks `member` or one of the listeners below it at random.  Returns nothing if the member does
-  // not answer, does not vote or is out of touch, or if it is the coordinator and no listener was
-  // picked.
+  // Picks a machine to read from at random: `member`, or a listener (a machine without a vote) that
+  // copies the log from it, directly or not.  Returns nothing if the member does not answer, does
+  // not vote or is too stale, or if it is the coordinator and no listener was picked.
   std::optional<Address> from(const Address& member) {
     const auto status = client_.status(member, left());
     if (!status) {
@@ -62,7 +62,8 @@ class Walk {
     }
     Address top = member;
     while (true) {
-      // The request fails at release 0.1.0, which has no listeners.
+      // A failed request is treated as "no listeners" (machines that copy the log without a vote),
+      // because a member of release 0.1.0 has none and does not know the request.
       const auto branch = client_.listeners(top, left());
       if (!branch || branch->listeners.empty()) return at;
       // The current machine is as likely to be chosen as each of its listeners.

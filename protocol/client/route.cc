@@ -85,7 +85,7 @@ std::size_t next_target(const ClientOptions& options, std::size_t target, const 
 }
 
 Duration drawn_pause(Random& random, Duration at_most) {
-  // A program may have set a negative pause.
+  // The application may have configured a negative pause, which is treated as no pause.
   if (at_most <= Duration()) return {};
   return random.between(RandomStream::kBackoff, at_most / 2, at_most);
 }
@@ -126,8 +126,9 @@ void Route::add(std::vector<ListedClient> list) {
 // The client pauses after it has tried every member, and before it asks the same member again.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
   const NodeId before = target().id;
-  // For a member in `silent_`, the client uses the address from its configuration instead of the
-  // member list.  Any failure there ends this, because that machine may no longer be the member.
+  // A member that cannot be reached at its address in the member list enters `silent_`, so that the
+  // client next tries its address from the configuration.  Any failure at that address removes it
+  // from `silent_` again, because the machine there may no longer be the member.
   const bool is_silent = why.kind == ErrorKind::kUnreachable || why.kind == ErrorKind::kRefused;
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   unanswered_ = is_silent ? unanswered_ + 1 : 0;

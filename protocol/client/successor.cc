@@ -18,8 +18,8 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
                                        std::optional<NodeId> leaving,
                                        Instant deadline) {
   std::optional<NodeId> best;
-  // The member with the smallest key wins.  Members that `preference` does not name share the last
-  // rank.
+  // The member with the smallest key wins.  The key's parts favour, in this order: a healthy disk,
+  // a service that is ready, an early place in `preference`, and the highest learned position.
   std::tuple<bool, bool, std::ptrdiff_t, std::uint64_t> best_key;
   for (const ClientOptions::Member& member : client.options().members) {
     if (member.id == leaving) continue;

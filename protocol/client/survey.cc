@@ -27,8 +27,8 @@ std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position
   return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
 }
 
-// Returns how many positions the member lacks.  A member that catches up also learns new entries
-// above its gap, and those do not count.
+// Returns how many positions the member has not learned: the distance from its first unlearned
+// position to the log's end, minus the positions in that range that it has already learned.
 std::uint64_t missing_of(const Survey& found, const MemberStatus& status) {
   const std::uint64_t lag = lag_of(found, status.begin, status.learned);
   return lag == 0 ? 0 : lag - std::min(lag - 1, status.learned_above);
@@ -164,8 +164,9 @@ std::optional<std::size_t> entry_limit_of(ClusterClient& client,
   return (*channel)->frame_bytes_max() - kClientOverheadBytes;
 }
 
-// Asks for the retention settings, which also tests the coordinator: it checks the client's role,
-// and answers only when its writes in flight are chosen.
+// Asks the coordinator for the retention settings.  The request also reveals whether this client
+// lacks an access role, and whether writes are stuck, because the coordinator answers only when its
+// writes in flight are chosen.
 void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Duration patience) {
   const Address& at = row.member.address;
   auto report = client.show_retention(at, std::min(patience, client.options().silence));
@@ -215,8 +216,9 @@ std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& 
   return status != nullptr ? std::optional(*status) : std::nullopt;
 }
 
-// Explains why a member's address answers without an id.  A member that joined later loses its id
-// with its disk, and must get the id back from a machine that its configuration names.
+// Rewrites the error text of each member at whose address an empty machine without an id answers.
+// A member that joined after the log began loses its id with its disk, and must get the id back
+// from a machine that its configuration names.
 void explain_lost_ids(ClusterClient& client, const ListOfMembers& list, Survey& found) {
   for (Survey::Row& row : found.rows) {
     if (row.status || row.status.error().kind != ErrorKind::kRefused) continue;
@@ -280,7 +282,9 @@ class Descent {
 
   void descend(const Branch& above, const std::string& name, std::uint32_t depth) {
     for (const Branch::Fed& fed : above.listeners) {
-      // A listener that changes its upstream during the survey may be reported twice.
+      // A listener (a machine that copies the log without a vote) is skipped if it is already
+      // recorded.  Two machines may report it if it switched from one to the other during the
+      // survey.
       if (std::ranges::count(found_.listeners, fed.address, &Survey::Listener::address) != 0)
         continue;
       if (!has_time()) return;
@@ -308,7 +312,8 @@ Survey survey(ClusterClient& client, Duration patience) {
   const auto newest = client.members(patience);
   if (newest) found.change = change_text(*newest);
   for (const auto& member : std::vector(client.options().members)) {
-    // A listener's configuration also names the listener itself, without an id.
+    // An entry without an id is no member, and is skipped.  The configuration file of a listener (a
+    // machine without a vote) has such an entry for the listener itself.
     if (member.id == NodeId{}) continue;
     const auto& status = found.rows.emplace_back(ask(client, member, patience)).status;
     if (!status) continue;
@@ -324,7 +329,9 @@ Survey survey(ClusterClient& client, Duration patience) {
     // again.
     if (lag() > kFarBehind) ask_again(client, row, patience);
     row.lag = lag();
-    // Only the coordinator knows what a membership change in progress waits for.
+    // The member list is fetched again from the coordinator, because only it knows what a
+    // membership change waits for.  A status without `disk` is from release 0.1.0, which lacks the
+    // request.
     if (coordinates(row) && row.status->disk) {
       if (const auto list = client.members(row.member.id, patience))
         found.change = change_text(*list);

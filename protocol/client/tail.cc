@@ -17,11 +17,12 @@ ClientResult<Address> TailSource::choose() {
   }
   const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
-  // If another cluster has replaced this one, the call fails even while an old listener still
-  // answers.  The reader would otherwise stay at that listener.
+  // If a cluster with another id now answers at the members' addresses, the call fails.  Otherwise
+  // the reader would keep reading from a leftover non-voting machine of the old cluster.
   if (!chosen && !list && is_other_cluster(list.error())) return tl::unexpected(list.error());
   if (!chosen && is_other_cluster(chosen.error())) return chosen;
-  // The reader keeps its machine, which may be a listener that still answers while no member does.
+  // If no machine was found, the reader stays with its present one, which may be a non-voting
+  // machine that still answers while no member does.
   if (!chosen && at_) chosen = *at_;
   if (!chosen) return chosen;
   // The other connections are closed, so that readers do not use up the coordinator's connections.
@@ -46,8 +47,8 @@ ClientResult<Entries> TailSource::read(Position from) {
   if (!at) return tl::unexpected(at.error());
   auto page = client_.read(*at, {.from = from, .to = {}}, timeout_);
   if (page || page.error().kind == ErrorKind::kTruncated) return page;
-  // The machine has not learned `from` yet (kPastEnd), or refuses the poll because it is out of
-  // touch (kNotReady).
+  // kPastEnd means that the machine has not learned `from` yet, so the page is empty.  kNotReady
+  // means that the machine is too stale for readers, so the reader chooses a machine again.
   if (page.error().kind == ErrorKind::kPastEnd) return Entries{};
   if (page.error().kind == ErrorKind::kNotReady) {
     check_at_ = {};

@@ -43,7 +43,8 @@ WriteCall::WriteCall(Route& route, const Request& request, Instant deadline)
 Duration WriteCall::patience(Instant now) const {
   using enum RequestTraits::Repeat;
   const Duration left = deadline_ - now;
-  // A service that is behind needs time before it begins a query, so each attempt gets more.
+  // Each attempt of a query gets more time than the one before, because a replicated service that
+  // lags must apply the log before it can begin the query.
   if (repeat_ == kAsQuery)
     return std::min(left, route_.options().silence * static_cast<std::int64_t>(attempts_ + 1));
   return repeat_ == kAlways ? std::min(left, route_.options().silence) : left;
@@ -51,8 +52,9 @@ Duration WriteCall::patience(Instant now) const {
 
 ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& random) {
   using enum RequestTraits::Repeat;
-  // A request about the settings is repeated only if the coordinator itself has answered.
-  // Otherwise the first attempt may still be on its way, and could undo a later change.
+  // After an unknown outcome, a request that changes the cluster's settings is repeated only if the
+  // coordinator itself has reported that outcome.  Otherwise the first attempt may still be on its
+  // way, and could undo a later change.
   const bool is_repeatable =
       repeat_ == kAlways || (repeat_ == kIfCoordinatorAnswered &&
                              failed.kind == ErrorKind::kUnknown && !route_.forwards());

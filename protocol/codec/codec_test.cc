@@ -139,8 +139,8 @@ TEST(CodecGolden, OurFieldsKeepTheirBytes) {
 }
 
 // The metadata has two incarnations (disk generations) for each member: the highest registered one,
-// and the highest that may have voted.  The second is not encoded if they are equal, as in records
-// of releases without the field `voted`.
+// and the highest that may have voted.  If they are equal, the encoder must omit the second, so
+// that the bytes match those of releases that stored only one number.
 TEST(CodecGolden, ANumberThatMayHaveVotedNeedsNoWord) {
   Codec codec;
   const std::pair<std::string_view, Incarnations> golden[] = {

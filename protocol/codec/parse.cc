@@ -209,7 +209,8 @@ bool Parser::hand_over(const wire::HandOver& in, HandOver& out) {
   return understood(in, kWhere) && present(in.has_ballot(), kWhere, "ballot");
 }
 
-// Parses the messages of the elector: heartbeats, canvasses and hand-overs.
+// Parses the messages that decide who coordinates: heartbeats, requests for support before an
+// election (canvasses), and hand-overs of the coordinator's role.
 bool Parser::elector_body(const wire::Envelope& in, Envelope& out) {
   if (in.has_heartbeat()) return heartbeat(in.heartbeat(), out.body.emplace<Heartbeat>());
   if (in.has_heartbeat_reply()) {

@@ -20,8 +20,8 @@ TEST(HashBytes, IsPinned) {
   EXPECT_EQ(hash_bytes("a"), 0xe6c632b61e964e1fu);
   EXPECT_EQ(hash_bytes("holdfast"), 0x4ddf46ebd3ad850bu);
   EXPECT_EQ(hash_bytes("\0\0\0\0"sv), 0x48b2c92616fc193du);
-  // These inputs cover the length classes of XXH3: 17 to 128, 129 to 240, more than 240, and
-  // several stripes.
+  // The hash function XXH3 has separate code for inputs of 17 to 128 bytes, of 129 to 240 bytes,
+  // and of more.  Each range gets one input, and the last input spans many of XXH3's blocks.
   EXPECT_EQ(hash_bytes(std::string(100, 'x')), 0xc90984ffdf50ce42u);
   EXPECT_EQ(hash_bytes(std::string(200, 'x')), 0x50ef124fb1e4de53u);
   EXPECT_EQ(hash_bytes(std::string(1'000, 'x')), 0xc0a4877b962cba82u);

@@ -112,8 +112,8 @@ TEST_F(EventTest, ANotificationInTheStepOfTheDeadlineIsInTime) {
   EXPECT_THAT(said_, ElementsAre("a"));
 }
 
-// A reply that arrives in a step is often passed on by a fiber, so ready fibers must run before the
-// deadline expires.
+// A reply may arrive just as a waiter's deadline passes, and another fiber often delivers it.  So
+// run() must run the ready fibers before it expires deadlines, and "a" must not time out.
 TEST_F(EventTest, ReadyFibersRunBeforeDeadlinesOfTheStep) {
   wait_until("a", clock_.now() + kTick);
   scheduler_.run();

@@ -28,7 +28,8 @@ class BenchClock : public Clock {
   Instant alarm_ = Instant::never();
 };
 
-// Measures the cheapest possible step: one event wakes one fiber, which waits again.
+// Measures the cheapest possible run of the scheduler: one event wakes one fiber, which waits
+// again.
 void step_of_one_fiber(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -47,7 +48,8 @@ void step_of_one_fiber(benchmark::State& state) {
 
 BENCHMARK(step_of_one_fiber);
 
-// Every fiber yields once per iteration, so compare the items per second.
+// Measures a round in which each of range(0) fibers yields once.  The time per iteration grows with
+// the number of fibers, so compare the items (yields) per second.
 void yield_round(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);
@@ -129,7 +131,7 @@ void wait_with_deadline(benchmark::State& state) {
 
 BENCHMARK(wait_with_deadline)->Arg(0)->Arg(30)->Arg(1'000);
 
-// Measures a step in which one of range(0) timers fires and is armed again.
+// Measures a run of the scheduler in which one of range(0) timers fires and is armed again.
 void sleep_and_wake(benchmark::State& state) {
   BenchClock clock;
   Scheduler scheduler(clock);

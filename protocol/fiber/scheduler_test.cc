@@ -231,8 +231,8 @@ TEST_F(SchedulerTest, CancelEndsEveryKindOfWait) {
       wait();
       reached = true;
     });
-    // The cancelling fiber runs right after the waiter, so that it catches even a wait that only
-    // yields.
+    // The cancelling fiber is spawned right after the waiter, so that the waiter is still suspended
+    // when it is cancelled, even if its wait is only a yield.
     scheduler_.spawn([&] { waiter.cancel(); });
     scheduler_.run();
     EXPECT_TRUE(waiter.done());

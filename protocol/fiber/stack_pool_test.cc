@@ -64,8 +64,9 @@ TEST(StackPool, KeepsTheSizesApart) {
 TEST(StackPoolDeathTest, TheWholeGuardFaults) {
   StackPool pool;
   const auto stack = pool.take();
-  // The next mapping usually lies right below `stack`, so a guard that is too small would let a
-  // write succeed.
+  // A second stack is taken because it usually lies right below `stack`.  If the inaccessible guard
+  // area between them were too small, a write below would hit it and not crash, and the test would
+  // fail.
   const auto neighbour = pool.take();
   for (const std::size_t below : {std::size_t{1}, std::size_t{100'000}, StackPool::kGuardBytes}) {
     volatile std::byte* const byte = stack.data() - below;

@@ -98,8 +98,8 @@ void Engine::hash_into_ancestors(FiberState& fiber) {
     }
 }
 
-// The hash also covers the order in which fibers that wait for the same event, or for the same
-// instant, will be woken.
+// Adds the state of all fibers to `hash`, by which the model checker compares states.  That
+// includes the order in which fibers that wait for the same event or instant will be woken.
 void Engine::add_state(StateHash& hash) const {
   HOLDFAST_REQUIRE(!in_fiber());
   if (!watch_) return;

@@ -74,7 +74,8 @@ TEST(StateWatch, WhatWasOnceThereStaysOnTheStack) {
   a.number = 0;
   EXPECT_EQ(a.name(), b.name());
 
-  // Node `c` has the same `number` now, but its fiber started while the number was 7.
+  // Node `c` ends with the same `number` as `a`, but its fiber started while the number was 7 and
+  // may have kept that value.  So the hashes of the two nodes (name()) must differ.
   Watched c;
   c.number = 7;
   c.step(1, [&] { c.scheduler.spawn([&] { c.event.wait(); }); });
@@ -228,8 +229,8 @@ TEST(StackNote, TellsWhereTheFiberWaits) {
   EXPECT_NE(a.name(), b.name());
 }
 
-// A StackNote's function runs each time the fiber is hashed, so it sees values that other code
-// writes during the wait.
+// A StackNote adds a fiber's local variables to the hash of the node's state.  It must read them
+// each time the hash is taken, so that it sees values that other code writes while the fiber waits.
 TEST(StackNote, IsAskedAtTheWait) {
   Watched a;
   std::uint64_t value = 1;
@@ -247,9 +248,9 @@ TEST(StackNote, IsAskedAtTheWait) {
   EXPECT_EQ(a.name(), before);
 }
 
-// Spawns two parents, each of which waits for one child.  The children wait at the sites `first`
-// and `second`.  Site "x" has an event of its own, so that the order of waiting cannot tell the
-// children apart.
+// Spawns two parent fibers, each of which waits for one child.  `first` and `second` are the labels
+// under which the children's waits are hashed.  A child with the label "x" waits for a different
+// event than the other, so that the order of waiters does not affect the hash.
 void spawn_parents(Watched& node, std::string_view first, std::string_view second) {
   const auto parent = [&node](std::uint64_t value, std::string_view site) {
     const StackNote note(node.scheduler, "a", [&](StateHash& hash) { hash.add(value); });
@@ -282,8 +283,8 @@ TEST(StackNote, OfAParentCountsForItsChildren) {
   EXPECT_NE(a.name(), c.name());
 }
 
-// A child fiber's resumption leaves the hash unchanged, because the parent's StackNotes already
-// hash whatever the child wrote into the parent's local variables.
+// Waking a child fiber must leave the hash of the node's state unchanged.  The parent's StackNote
+// already hashes the parent's local variables, and thus whatever the child wrote into them.
 TEST(StackNote, OfAParentNamesWhatAChildDid) {
   Watched a;
   spawn_parents(a, "x", "y");

@@ -12,8 +12,8 @@ constexpr std::size_t kKeysMax = 1024;
 bool OncePerMinute::allows(const std::string& key, Instant now, std::uint64_t& held_back) {
   auto found = seen_.find(key);
   if (found == seen_.end() && seen_.size() >= kKeysMax) {
-    // Expired keys are dropped to make room, except for keys with suppressed lines, which stay
-    // until take_unreported() returns them.
+    // To make room, keys whose last log line is a minute old are dropped.  A key with suppressed
+    // lines stays, so that take_unreported() can still report their number.
     std::erase_if(seen_, [&](const auto& entry) {
       return entry.second.held_back == 0 && now - entry.second.said >= minute_;
     });

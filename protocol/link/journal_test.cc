@@ -20,7 +20,8 @@ TEST(OncePerMinute, HoldsBackTheSameAndCounts) {
   EXPECT_FALSE(quiet.allows("a", now, held_back));
 }
 
-// The first 1024 keys get a line each.  All further keys share one line and one count.
+// The rate limiter tracks 1024 keys, and allows one log line for each.  All further keys share one
+// more line, which makes 1025.
 TEST(OncePerMinute, RemembersABoundedNumber) {
   OncePerMinute quiet;
   std::uint64_t held_back = 0;
@@ -41,7 +42,8 @@ TEST(OncePerMinute, OthersAreToldOfInTheirNextLine) {
   std::uint64_t held_back = 0;
   for (int minute = 0; minute < 2; ++minute) {
     const Instant now = Instant::at(minute * Duration::seconds(60).ns());
-    // These keys stay in the table, because each has a suppressed line in every minute.
+    // These 1024 keys fill the rate limiter's table, so that all other keys share one entry.  Each
+    // is logged twice, because a key with a suppressed line is not evicted.
     for (int twice = 0; twice < 2; ++twice)
       for (int i = 0; i < 1024; ++i)
         quiet.allows(std::to_string(i), now, held_back);

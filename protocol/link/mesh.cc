@@ -54,7 +54,8 @@ class Mesh::Link {
                                .closed = [this](const std::string& why) { lost(why); }});
   }
 
-  // Reconnects at once.  The member has just called, so it is up and may be waiting for a reply.
+  // Ends the pause before the next attempt to connect.  The other member has just opened a
+  // connection to this one, so it is up and may be waiting for a reply.
   void cut_pause_short() {
     if (again_.is_set()) again_.set(mesh_.loop_.now());
   }
@@ -87,7 +88,7 @@ class Mesh::Link {
   // beside the connected process.
   bool is_copy(std::uint64_t caller) const { return up_ && caller == copy_; }
 
-  // Requires: up().
+  // Returns the number that identifies the process at the other end.  Requires: up().
   std::uint64_t process() const { return process_; }
 
   const Address& address() const { return to_.address; }
@@ -285,14 +286,15 @@ class Mesh::Caller {
                         .closed = [this](const std::string& why) { gone(why); }});
   }
 
-  // Requires: this member supports `version`.
+  // Accepts the hello of the member `id`, and sends the reply.  Requires: this member supports the
+  // protocol version `version`.
   void admit(NodeId id, std::uint16_t version) {
     claimed_ = id;
     version_ = version;
     Welcome answer = welcome(Verdict::kWelcome, version);
     if (version >= kProvenVersion) {
-      // The challenge is random, so a recorded handshake cannot be replayed.  Any random stream
-      // serves for that.
+      // The caller must echo this random number, so a recorded handshake cannot be replayed.  Any
+      // stream of random numbers serves for that, so the one for boot nonces is reused.
       challenge_ = mesh_.random_.draw(RandomStream::kBootNonce) | 1;
       answer.challenge = challenge_;
     } else {
@@ -324,10 +326,10 @@ class Mesh::Caller {
     replaced_at_ = now;
   }
 
-  // Returns true if this connection keeps its place against `rival`, a second process with the same
-  // member id.  The real member is the one that calls from the host at which the member answers.
-  // If the hosts do not settle it, the two take turns slowly, because always keeping the wrong one
-  // would shut the member out forever.
+  // Returns true if this connection stays open although `rival`, a second process with the same
+  // member id, has connected.  The process wins that connects from the host at which this machine
+  // reaches the member.  If both or neither do, the rival wins only once this connection is kTurns
+  // old, because always keeping the wrong one would shut the real member out forever.
   bool holds_out_against(const Caller& rival) const {
     if (!is_contested_) return false;
     mesh_.note_two_processes(member_, connection_->remote(), rival.connection_->remote());
@@ -416,7 +418,8 @@ class Mesh::Caller {
   std::uint64_t process_ = 0;
   std::uint64_t challenge_ = 0;
   std::optional<Instant> replaced_at_;
-  // `is_contested_` is true if this connection replaced one that had itself just replaced another.
+  // True if this connection replaced one that had itself just replaced another, which suggests that
+  // two processes with the same member id are displacing each other.
   bool is_contested_ = false;
   Timer deadline_;
 };

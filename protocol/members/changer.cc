@@ -102,7 +102,8 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
     return {.failure = Failure::kBadMembers, .why = std::move(wrong)};
   }
   if (ChangeResult begun = begin(list, patience); !begun.ok()) return begun;
-  // drive() takes the remaining steps, and this call only waits for them.
+  // A background fiber, drive(), writes the remaining member lists of the change.  This call only
+  // waits until the change is over or this member no longer coordinates.
   const auto is_over = [&] { return !stepping_ && (!has_open_goal() || !coordinator_.elected()); };
   if (!news_.await_until(deadline, is_over)) return {.failure = Failure::kDeadline};
   if (!coordinator_.elected()) return {.failure = coordinator_.stepped_down_for()};
@@ -260,8 +261,8 @@ ChangeResult Changer::take(MemberStep step, const MemberList& list) {
   const bool leaves = step.kind == MemberStep::Kind::kHandOver;
   if (leaves && w_.options.elections == Elections::kByElector) {
     if (w_.members.describe().goal == list.goal) return hand_over(step.next);
-    // Before it hands over, the coordinator writes a list with the same members and the new goal,
-    // so that its successor can continue the change.
+    // This coordinator must hand its role over for the change to go on.  It first writes a list
+    // with the same members and the wanted members (`goal`), so that its successor can continue.
     step.next = list;
     ++step.next.version;
   }
@@ -278,8 +279,9 @@ ChangeResult Changer::hand_over(const MemberList& next) {
   return {.failure = elector_.hand_over(to->id) ? Failure::kHandedOver : Failure::kNotElected};
 }
 
-// Returns the founders that stay, all of which must confirm the first change.  A founder that does
-// not confirm may run a release without member lists, and would be left behind.
+// Returns the initial members that the log's first membership change keeps, or none for a later
+// change.  All of them must confirm the change, because one that does not may run a release without
+// member lists, and could no longer take part.
 std::vector<NodeId> Changer::founders_kept(const MemberList& list) const {
   std::vector<NodeId> kept;
   if (w_.members.version() > 0) return kept;

@@ -12,8 +12,9 @@ namespace {
 // This machine stops counting a listener as its own if the listener has sent no request for this
 // many times feed_hold(), the time for which a request may wait for new entries.
 constexpr std::int64_t kHoldsKept = 4;
-// If the application starts elections, a machine that has not been up to date for this many times
-// feed_hold() may be cut off.  It then accepts only listeners that all other machines refused.
+// Without automatic elections, a machine that has not been up to date for this many times
+// feed_hold() (the longest wait of a request for new entries) may be cut off.  It then lets a
+// non-voting machine copy the log from it only as a last resort.
 constexpr std::int64_t kHoldsOld = 15;
 constexpr Duration kSentAwayFor = Duration::seconds(60);
 // The cap on the age that a machine reports, which is the time since it was last up to date.
@@ -77,8 +78,8 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   const auto kicked = kicked_.find(request.directory);
   if (kicked != kicked_.end() && w_.scheduler.now() < kicked->second) return FeedRefusal::kSentAway;
   const bool is_known = places_.contains(line);
-  // A listener that has lost its upstream takes no new listeners, but keeps its present ones while
-  // it searches.
+  // A listener (a machine without a vote) that has lost the machine that it copies the log from
+  // refuses new listeners.  It keeps serving the present ones while it searches for another source.
   const bool has_log = votes() || (is_known ? listener_.was_fed() : listener_.is_fed());
   if (!has_log) return FeedRefusal::kNotVoting;
   if (coordinator_.claims() && !request.last_resort) return FeedRefusal::kCoordinates;
@@ -94,7 +95,8 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   return places_.size() < w_.options.feeds_max ? FeedRefusal::kNone : FeedRefusal::kFull;
 }
 
-// The refusal lists this machine's own listeners, because one of them may have room.
+// Refuses a listener's request to copy the log from this machine.  The refusal names the listeners
+// that already copy from this machine, because the refused one may be able to copy from them.
 void Feeds::refuse(ConnectionId line, FeedRefusal refusal) {
   w_.ports.tracer.reach(Point::kFeedRefused);
   places_.erase(line);

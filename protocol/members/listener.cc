@@ -14,11 +14,11 @@ namespace {
 // not replied for this many times feed_hold(), the time for which it may delay a reply.
 constexpr std::int64_t kHoldsSilent = 3;
 constexpr std::int64_t kPatienceMax = 64;
-// The listener leaves its upstream after more than this many replies in a row that lack entries
-// known to be chosen.
+// The listener (a machine without a vote) stops copying the log from a machine after more than this
+// many replies in a row that lack entries known to be chosen.
 constexpr std::uint64_t kBehindMax = 2;
-// One search for an upstream asks at most this many machines, and then begins again with the
-// members.
+// One search for a machine to copy the log from asks at most this many machines, and then begins
+// again with the members.
 constexpr std::size_t kAskedMax = 256;
 
 std::string text_of(FeedRefusal refusal) {
@@ -102,21 +102,22 @@ void Listener::begin_again() {
   last_resort_ = false;
 }
 
-// Connects to the next candidate for an upstream.  Returns false if there is none, or after a pause
-// when all candidates have been asked.
+// Connects to the next machine from which this listener might copy the log.  Returns false if there
+// is none, or after a pause when all candidates have been asked.
 bool Listener::find_next() {
-  // After losing its upstream (the machine that it copies from), the listener normally begins a new
-  // search, because the earlier refusals are outdated.  But in release 0.2.0, and without automatic
-  // elections, a member that is cut off accepts every listener at first.  The search must then go
-  // on, or it would never reach its last round, in which the coordinator accepts listeners too.
+  // After losing the machine that it copied from, the listener normally restarts its search,
+  // because earlier refusals are outdated.  If that machine may be cut off, the search continues
+  // instead.  Such a machine may accept the listener again (in release 0.2.0, or without automatic
+  // elections), and restarts would never reach the last round, in which the coordinator accepts
+  // listeners too.
   const bool may_be_cut_off = w_.options.elections != Elections::kByElector ||
                               behind_ > kBehindMax ||
                               (reply_ && reply_->refusal == FeedRefusal::kOutOfDate);
   if (std::exchange(is_fed_, false) && !may_be_cut_off) begin_again();
   if (next_ == round_.size()) {
     const bool is_first = round_.empty();
-    // Only a timeout lengthens the next timeout.  A refused connection says nothing about the speed
-    // of the network.
+    // `patience_`, the multiplier of the timeout, doubles only if a request timed out and no
+    // machine answered.  A refused connection says nothing about the speed of the network.
     if (has_timed_out_ && !is_answered_) patience_ = std::min(patience_ * 2, kPatienceMax);
     has_timed_out_ = is_answered_ = false;
     last_resort_ = !is_first && !last_resort_;
@@ -194,14 +195,15 @@ void Listener::move_up() {
   }
 }
 
-// Sends one request to the upstream, and handles the reply.
+// Requests the next entries from the machine that this listener copies the log from, and handles
+// the reply.
 void Listener::ask() {
   move_up();
   FeedRequest question = request();
   question.last_resort = last_resort_;
   question.bytes_max = window_.plan(w_.members.format()).bytes_max;
-  // The listener first asks an upstream for the last entry that it already has, so that store() can
-  // compare the two.
+  // Until this listener has compared its log with that of the machine it copies from, the request
+  // begins one position early.  store() then checks that both have the same value there.
   const bool is_compared = is_fed_ && reply_ &&
                            std::max(reply_->learned.upto.value + 1,
                                     reply_->learned.begin.position.value) >= question.from.value;
@@ -215,8 +217,8 @@ void Listener::ask() {
   const Instant deadline = asked + least * patience_;
   const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });
   {
-    // The listener keeps waiting even if it gets a vote meanwhile, because the reply has the
-    // entries that the next step of the membership change waits for.
+    // The wait goes on even if this machine becomes a voting member meanwhile, because the
+    // membership change cannot continue until the machine has the entries in the reply.
     const NotedWait wait(w_.scheduler, "for an answer");
     const bool heard =
         news_.await_until(deadline, [&] { return reply_ || line_ == ConnectionId{}; });

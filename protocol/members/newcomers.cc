@@ -27,8 +27,9 @@ void meet(const MemberList& list, ListedMember& newcomer, const StandingReply& r
   newcomer.client_address = reply.client_address;
   newcomer.http_address = reply.http_address;
   newcomer.grpc_address = reply.grpc_address;
-  // A newcomer keeps the id that it reports, because its configuration may require that id.  It
-  // reports no id of a former member if it can take another (Node::reply_with_status).
+  // A joining machine keeps the id that it reports, unless that id is taken, because its
+  // configuration may require that id.  Former members' ids need no check here: a machine that is
+  // free to take another id does not report one of them.
   const bool is_taken =
       list.find(reply.id) != nullptr ||
       std::ranges::find(list.goal, reply.id, &ListedMember::id) != list.goal.end();

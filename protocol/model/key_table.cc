@@ -33,7 +33,8 @@ void KeyTable::add(Position p, IdempotencyKey key) {
 
 void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complete_from) {
   complete_from_ = complete_from;
-  // Single keys go through add(), because a store that lists single keys may list one twice.
+  // A span of one key goes through add(), which handles a key that is already in the table, because
+  // a store that lists its keys one by one may list a key twice.
   for (const KeyedPosition& span : spans)
     span.count == 1 ? add(span.position, span.key) : insert(span);
 }

@@ -48,7 +48,8 @@ TEST(Quorum, verdicts) {
   EXPECT_EQ(five.decide(3, 0), Verdict::kYes);
   EXPECT_EQ(five.decide(3, 2), Verdict::kYes);
   EXPECT_EQ(five.decide(2, 3), Verdict::kNo);
-  // Two of four members are not a majority, so two refusals rule out a quorum.
+  // The arguments are the numbers of yes and no votes.  Four members need three for a majority, so
+  // one refusal leaves the result open, and two rule out a quorum.
   EXPECT_EQ(Quorum(4).decide(2, 1), Verdict::kOpen);
   EXPECT_EQ(Quorum(4).decide(2, 2), Verdict::kNo);
 }

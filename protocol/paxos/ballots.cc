@@ -16,8 +16,8 @@ Ballot Ballots::next() {
 }
 
 void Ballots::observe(Ballot ballot) {
-  // Until the first ballot of this boot, `round_` has not yet skipped the rounds that earlier boots
-  // reserved.
+  // `round_` is the counter in this member's ballots, and is 0 after a boot.  It first skips the
+  // values that earlier boots may have used, so that no ballot is used twice.
   if (round_ == 0) round_ = replica_.image().metadata().rounds_reserved;
   round_ = std::max(round_, ballot.round());
 }

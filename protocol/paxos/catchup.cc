@@ -281,8 +281,8 @@ void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
 
 bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
   Replica& replica = w_.replica;
-  // An EMPTY replica drops learned entries.  If a dropped entry counted as progress, the catch-up
-  // would fetch it again without a pause.
+  // Only an entry that the replica has kept counts as progress.  A replica with the status EMPTY
+  // drops learned entries, and the catch-up would otherwise fetch them again without a pause.
   const auto is_kept = [&](Position p) {
     return replica.begin_pending() || !replica.image().missing(p);
   };

@@ -294,8 +294,8 @@ void Coordinator::open_request() {
         if (auto* written = std::get_if<WriteReply>(&reply)) on_write_reply(from.node, *written);
       },
       [this](NodeId member) { forget_votes(member); },
-      // A new member list needs no action here, because on_members_changed() and
-      // continue_under_list() handle it.
+      // This callback for a change of the member list is empty, because on_members_changed() and
+      // continue_under_list() handle the change.
       [] {});
 }
 
@@ -327,8 +327,9 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   slot.position = acknowledged_ + (window_.size() + 1);
   slot.pending = std::move(pending);
   const Instant now = w_.scheduler.now();
-  // Deadlines are measured in `waited_`, the total time that drive() has slept.  Its current sleep
-  // will count in full, including the part before this write, so one interval is added.
+  // The deadline is measured in `waited_`, the total time that the coordinator's background fiber
+  // has slept.  One poll interval is added, because the fiber's current sleep began before this
+  // write but will count in full.
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
   slot.resend = w_.options.resend_min;
   slot.resend_at = now + slot.resend;
@@ -395,8 +396,8 @@ Coordinator::Slot* Coordinator::slot_at(Position position) {
   return &window_[index];
 }
 
-// Discards the votes of a member whose incarnation is outdated.  Chosen positions stay chosen.  For
-// the other positions, the next resend asks that member again.
+// Discards the votes of a member that has lost its disk since it cast them.  Chosen positions stay
+// chosen.  For the other positions, the next resend asks that member again.
 void Coordinator::forget_votes(NodeId member) {
   for (Slot& slot : window_) {
     if (slot.chosen) continue;

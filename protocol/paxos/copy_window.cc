@@ -11,8 +11,8 @@ CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
   const std::size_t answer =
       std::min(bytes_, is_sized ? options_.catch_up_answer_bytes() : options_.fetch_bytes_max);
   const std::size_t each = last_.bytes / last_.positions;
-  // A request asks for slightly fewer positions than would fit, because a reply that is cut short
-  // leaves a gap.
+  // A request asks for only 7/8 of the positions that would fit into a reply (`answer` bytes, at
+  // `each` bytes per position), because a reply that is cut short leaves a gap.
   std::size_t positions = std::max<std::size_t>((answer - answer / 8) / each, 1);
   if (!is_sized) positions = std::min(positions, options_.fetch_positions_max);
   return {std::clamp<std::size_t>(bytes_ / (positions * each), 1, kRequestsMax),

@@ -73,8 +73,8 @@ void Elector::heard(const KnownCoordinator& belief) {
   known_coordinator_ = belief;
   silent_ = 0;
   disconnected_ = false;
-  // An election that the application has started is not abandoned for a sign of another
-  // coordinator.
+  // Another coordinator or candidate is alive, so this member abandons its own election.  It does
+  // so only with automatic elections (on()), and not if the application started the election.
   if (on()) coordinator_.forgo();
   state_changed_.notify_all();
 }
@@ -114,7 +114,8 @@ void Elector::on_disconnect(NodeId member) {
   state_changed_.notify_all();
 }
 
-// `peers.chosen()` is up to date here, because the envelope of the heartbeat has just raised it.
+// Returns true if this member could take over as coordinator: its disk is healthy, and it lags by
+// less than `window` positions behind the chosen position that the last heartbeat announced.
 bool Elector::ready() const {
   const Position missing = w_.replica.image().first_missing(Position{});
   return !disk_lags_ && !unfit() &&
@@ -325,7 +326,8 @@ void Elector::run() {
 bool Elector::told_to_run() {
   const auto ballot = std::exchange(told_by_, std::nullopt);
   if (!ballot) return false;
-  // The HandOver is late or a duplicate if an election has taken place since it was sent.
+  // The previous coordinator's request to take over is ignored as late or duplicated if an election
+  // has taken place since it was sent.
   if (promised() > *ballot || coordinator_.elected()) {
     w_.ports.tracer.reach(Point::kHandOverLate);
     return false;
@@ -378,7 +380,8 @@ bool Elector::wait_for_turn() {
 bool Elector::canvass() {
   HOLDFAST_REQUIRE(supports(), silent_);
   w_.ports.tracer.record(EventKind::kCanvassing, {promised().value});
-  // The coordinator that other members named in the previous canvass may be gone by now.
+  // The known coordinator is forgotten, because it may be gone by now.  The replies to this request
+  // for support name it again if the other members still follow it.
   known_coordinator_.node = NodeId{};
   Gather<CanvassReply> gather(w_.scheduler);
   bool ended = false;
@@ -421,7 +424,8 @@ bool Elector::canvass() {
                                        : Point::kCanvassUnanswered);
   w_.ports.tracer.record(EventKind::kCanvassed, {supporters, won ? 1u : 0u});
   // If the other members still follow a coordinator, only this member's connection to it has ended.
-  // The next canvass then waits the normal time, not the short time after a disconnection.
+  // So this member waits the normal time before it asks for support again, and not the short time
+  // that applies after a disconnection.
   if (!won && known_coordinator_.node != NodeId{}) disconnected_ = false;
   return won;
 }

@@ -538,7 +538,8 @@ bool parse(const client::DiskStatus& in, MemberStatus& out) {
 }
 
 bool parse(const client::MemberStatus& in, Response& out) {
-  // The id may be 0, because a machine that has never voted may have no id.
+  // The member's id is checked only against the upper limit, because a machine that has never voted
+  // may report 0 for "no id".
   const bool known =
       whole(in) && in.member() <= 255 && in.status() >= 1 && in.status() <= 4 && in.role() >= 1 &&
       in.role() <= 2 && in.incarnation() <= 0xffff && is_position(in.begin()) &&
@@ -665,9 +666,9 @@ std::optional<Failed> too_new_for(std::uint16_t version, const Request& request)
   const std::uint16_t since = traits_of(request).since;
   if (version >= since) return std::nullopt;
   const std::string release = since == kAgesVersion ? "release 0.2.0 or older" : "an older release";
-  // The error is normally kBadRequest, which clients do not retry, because another attempt would
-  // reach the same member.  Requests that only release 0.1.0 lacks get kRefused, by which callers
-  // recognise that release.
+  // A request that the member is too old for fails with kBadRequest, which clients do not retry.
+  // The exception is a request that was added right after release 0.1.0 (kMembersVersion): it fails
+  // with kRefused, by which callers recognise a member of release 0.1.0.
   return Failed{
       .kind = since == kMembersVersion ? ErrorKind::kRefused : ErrorKind::kBadRequest,
       .text = "this member runs " + release + ", which does not support this request: upgrade it"};

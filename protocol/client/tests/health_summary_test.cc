@@ -245,7 +245,8 @@ TEST_F(NoticesTest, HowFarAMemberIs) {
   found_.rows[1].status->status = Status::kRecovering;
   found_.rows[1].lag = 1;
   EXPECT_THAT(said(), HasSubstr("Member 2 recovers, and is 1 position behind (it has 99%"));
-  // The lag exceeds the whole log if the member has not learned of a truncation yet.
+  // A member that has not learned of a truncation can lag by more positions than the log has.  The
+  // text must then show 0%.
   found_.rows[1].lag = 200'000;
   EXPECT_THAT(said(), HasSubstr("(it has 0%"));
 }

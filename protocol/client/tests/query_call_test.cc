@@ -123,7 +123,8 @@ TEST(QueryCall, GoesOnOnlyFromAMemberThatIsNotWorkingOnTheQuery) {
     EXPECT_EQ(members.queries, one.queries);
     EXPECT_EQ(members.now(), Instant() + Duration::milliseconds(one.ms));
     if (!answered) continue;
-    // A second query shows that no response to a status request was left on the reused connection.
+    // A second query on the same connection must succeed with one request.  That shows that the
+    // first query left no unread response behind on the connection.
     EXPECT_TRUE(client.query("q", Duration::seconds(10)).has_value());
     EXPECT_EQ(members.queries, one.queries + 1);
   }

@@ -1,5 +1,6 @@
-// This is the smallest world that keeps the contract of the ports: one queue of events, ordered by
-// a common clock.  It shows that the suite can be passed, and how to write a harness.
+// This file is a minimal implementation of a node's interfaces to its environment (clock, network,
+// disk, randomness and tracing): one queue of events, ordered by a common clock.  It shows that the
+// conformance tests of those interfaces can be passed, and how to run them on an implementation.
 
 #include <array>
 #include <cstddef>
