@@ -90,7 +90,8 @@ class Steps {
       return wait("id " + std::to_string(newcomer.id.value) + " has been used too often");
     }
     if (next.find(newcomer.id) != nullptr) {
-      // The member that has the newcomer's id must leave first.
+      // A member that already has the newcomer's id is removed first.  If that member is this
+      // coordinator, the change waits instead.
       return newcomer.id == self_ ? wait("this member has the id of a newcomer")
                                   : without(*next.find(newcomer.id));
     }

@@ -17,9 +17,9 @@ std::size_t count(const std::vector<Proposer::PeerStatus>& heard, Status status)
       heard, status, [](const Proposer::PeerStatus& t) { return t.reply.status; }));
 }
 
-// Returns true if the sender of `t` also answered in the earlier round of requests `first`, and has
-// not restarted since.  If the two rounds did not overlap, the member had its reported state
-// between them.
+// Returns true if the sender of the status reply `t` also answered in the earlier round of requests
+// `first`, and has not restarted since.  The caller can then be sure that both replies come from
+// one process, and that the member did not lose its disk between them.
 bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer::PeerStatus& t) {
   const auto before = std::ranges::find(first, t.member, &Proposer::PeerStatus::member);
   return before != first.end() && before->boot == t.boot;
@@ -136,8 +136,9 @@ void Recovery::vote_until_outnumbered() {
 }
 
 // Tells the other members that this member votes under its present incarnation (the generation
-// number of its disk).  After renumber() they know the new number, but not that it votes.  They
-// would then take an old copy of this data directory for the current one.
+// number of its disk).  A voter that has moved to a higher number has told them only the number.
+// Until they know that it votes, they would take an old copy of this data directory for the current
+// one.
 void Recovery::announce() {
   constexpr std::int64_t kPauseGrowthMax = 64;
   const Incarnation mine = w_.replica.image().metadata().incarnation;
@@ -175,8 +176,8 @@ std::size_t Recovery::count_others(const PeerStatuses& heard, Which which) const
       heard, [&](const PeerStatus& t) { return t.member != w_.options.self && which(t); }));
 }
 
-// Returns true if the sender of `t` counts as a voter.  It does so even if a higher incarnation
-// (disk generation) is known for its id, unless that incarnation has been confirmed to vote.
+// Returns true if the sender of the status reply `t` counts as a voter: it says that it votes, and
+// no later incarnation (disk generation) of that member is known to have voted.
 bool Recovery::votes(const PeerStatus& t) const {
   return t.reply.status == Status::kVoting && t.incarnation >= w_.peers.seen().voted(t.member);
 }
@@ -185,10 +186,10 @@ bool Recovery::vouches(const PeerStatus& t) const {
   return votes(t) && t.knows_voting <= w_.replica.image().metadata().incarnation;
 }
 
-// Finds out whether a later incarnation (disk generation) of this member may have voted, which
-// would make this data directory an old copy.  An incarnation tells a quorum of q other members
-// before it votes, so none has voted if q - 1 others were not told.  That a higher number is merely
-// known proves nothing, because its disk may have been lost before it voted.
+// Asks the others whether a later incarnation (disk generation) of this member may have voted,
+// which would make this data directory an old copy.  An incarnation announces itself to a quorum of
+// q other members before it votes, so none has voted if q - 1 others know of no announcement.  A
+// higher number that was never announced is ignored, because its disk has not voted.
 Recovery::Current Recovery::ask_whether_current() {
   const Incarnation mine = w_.replica.image().metadata().incarnation;
   const auto doubts = [mine](const PeerStatus& t) { return t.knows_voting > mine; };
@@ -228,10 +229,10 @@ void Recovery::renumber() {
   w_.replica.renumber(next_);
 }
 
-// Has enough other members store the incarnation `number` to form a quorum with this member.  A
-// reply counts even if a higher incarnation is known for its sender, or two members in that state
-// would wait for each other forever (docs/internals/proofs.md, 10).  Instead each member must
-// answer twice without a restart, which proves that all knew the number at one moment.
+// Asks other members to store this member's new incarnation (disk generation) `number`, until they
+// form a quorum with this member.  Each must answer twice without a restart, which proves that all
+// knew the number at one moment.  A reply counts even if a higher incarnation is known for its
+// sender, or two such members would wait for each other forever (docs/internals/proofs.md, 10).
 bool Recovery::register_twice(Incarnation number) {
   HOLDFAST_REQUIRE(number > w_.replica.image().metadata().incarnation, number);
   const RecoverRequest request{.registering = number};
@@ -320,9 +321,9 @@ void Recovery::attend_first_start() {
   if (is_over()) return;
   const std::size_t voting = count(heard, Status::kVoting);
   const bool all = heard.size() == members().members.size();
-  // A STARTING member (one that is initialising a new log) may vote as soon as another member does,
-  // unless a higher incarnation is known for its id.  In that case a lost disk of this member may
-  // have voted, and the member must recover.
+  // A STARTING member (one that is initialising a new log) may vote as soon as another member does.
+  // The exception is a higher incarnation (disk generation) known for its id: a disk that this
+  // member has lost may then have voted, so the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
     w_.replica.become_voting();
@@ -457,8 +458,9 @@ bool Recovery::learn_up_to(Position end) {
       heard = w_.peers.chosen();
       quiet_since = now;
     }
-    // Ballots could depose a coordinator, so they run only if the whole range is known to be
-    // chosen, or if no coordinator has made progress for `close_deadline`.
+    // Running Paxos for the missing positions could depose a coordinator.  So they are only
+    // fetched, unless all are known to be chosen, or no coordinator has made progress for
+    // `close_deadline`.
     const bool settled = heard.ballot != Ballot{} && heard.upto >= end;
     const bool alone = quiet_since + w_.options.close_deadline <= now;
     if (alone && !settled) w_.ports.tracer.reach(Point::kRecoveryBallots);

@@ -8,7 +8,8 @@
 namespace holdfast {
 namespace {
 
-// A silent member is asked at least this many times within `witness_deadline`.
+// At its start a member asks the others what they remember of its data directory.  It asks one that
+// does not answer at least this many times within the time limit `witness_deadline`.
 constexpr std::int64_t kQuestions = 8;
 // A recall asks another member what it remembers of the sender's data directory.  A recall with
 // this request id was prompted by another recall, and prompts no further one.  Otherwise two
@@ -87,10 +88,10 @@ bool Witness::hear(const Envelope& envelope) {
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
     if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
-    // A report of what the sender has on disk is ignored until this member has checked the sender's
-    // process (is_marked()).  It could come from a running copy, and make the original data
-    // directory look old.  `envelope.count` shows that such checks are in use even if this member
-    // has lost its disk, and so does not know the log's format.
+    // The notice of what the sender has on disk is ignored until this member has accepted the
+    // sender's process as the current one (is_marked()).  A second process on a copied directory
+    // could otherwise make the original look old.  `envelope.count` shows that the log's format has
+    // this check, even if this member has lost its disk and does not know the format.
     const bool has_marks = envelope.count || w_.members.format() >= kFormat3;
     if (has_marks && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
@@ -191,10 +192,10 @@ void Witness::recall(NodeId member, RequestId request, Position from) {
   w_.peers.ask(member, request, RecallRequest{mark_of(member), from});
 }
 
-// Tells the sender what this member remembers of the sender's data directory.  That misses the
-// votes which the sender cast for its own proposals, since no message reports them.  So the reply
-// also has this member's votes under the sender's ballots, but only once the sender's present
-// process is checked (is_marked()), when no earlier process can add another vote.
+// Tells the sender what this member remembers of the sender's data directory.  The reply also lists
+// this member's votes under the sender's ballots, because no message reports the sender's votes for
+// its own proposals.  They are listed only after this member has accepted the sender's process as
+// the current one (is_marked()), so that no earlier process can add a vote.
 void Witness::answer(const Envelope& envelope, Position from) {
   constexpr std::size_t kVoteBytes = 128;
   RecallReply reply{.watermark = {}, .mark = mark_of(envelope.sender)};
@@ -229,9 +230,9 @@ void Witness::on_request(const Envelope& envelope, const RecallRequest& request)
   // member therefore asks again.
   if ((awaited_.contains(member) || !is_checked(envelope)) && envelope.request != kInReturn)
     recall(member, kInReturn);
-  // The sender may have forgotten in its restart what this member last announced to have on disk.
-  // From format 3 on the notice is not repeated here, because it could prompt another
-  // RecallRequest.
+  // The sender may have forgotten in its restart what this member last announced to have on disk,
+  // so the announcement is repeated.  From log format 3 on it is not, because it could prompt
+  // another RecallRequest.
   if (announced_ != Watermark{} && w_.members.format() < kFormat3)
     w_.peers.ask(member, RequestId{}, WatermarkNotice{announced_});
 }
@@ -271,8 +272,9 @@ void Witness::take_votes(NodeId witness, const RecallReply& reply) {
   marked_by_.insert(witness);
 }
 
-// `returned_` has the votes that other members cast under this member's ballots, and reported after
-// its start.  The local acceptor gets them as write requests that arrive late.
+// Casts again the votes for this member's own proposals, which an older copy of its data directory
+// would lack.  `returned_` has the other members' votes for those proposals.  Each one for a
+// position that is still missing goes to the local acceptor as a write request.
 void Witness::repeat_votes() {
   for (const auto& [key, value] : std::exchange(returned_, {})) {
     const auto [position, ballot] = key;

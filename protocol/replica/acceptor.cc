@@ -48,9 +48,9 @@ PromiseStep explicit_promise(const AcceptorView& view, const PromiseRequest& req
     return step;
   }
   if (!view.action) {
-    // A position without a record is covered by the promise that an election got for all positions.
-    // An equal ballot is not a resend here, because an election's ballot is never used to ask for a
-    // promise at a single position.
+    // A position without a record is covered by the promise that an election got for all positions,
+    // so a ballot at or below that promise is rejected.  An equal ballot cannot be a resend,
+    // because an election's ballot is never used to ask for a promise at a single position.
     if (request.ballot <= view.promised) {
       step.reply.answer = Answer::kReject;
       step.reply.ballot = view.promised;

@@ -263,7 +263,7 @@ TEST(Acceptor, WriteOnAPositionNeverSeenIsJudgedByTheImplicitPromise) {
   EXPECT_FALSE(low.record);
 
   EXPECT_EQ(on_write(voting(), {b(5), slot(7), entry(1)}).record, voted(5, 5));
-  // A write raises the position's promise (D1), where Mesos would leave it at 5.
+  // A write at ballot 6 also raises the position's promise to 6.  Mesos would leave it at 5.
   EXPECT_EQ(on_write(voting(), {b(6), slot(7), entry(1)}).record, voted(6, 6));
 }
 
@@ -458,8 +458,9 @@ RC_GTEST_PROP(AcceptorProperty, PromisesNeverFallAndNothingSaidIsTakenBack, ()) 
         model.promise(ballot, std::nullopt);
         break;
       case 1:
-        // A promise for a single position often gets a ballot from another range, because real
-        // proposers never use an election's ballot for one.
+        // Half of the time 100 is added to the ballot, so that it differs from the elections'
+        // ballots.  Real proposers never use an election's ballot for a promise at a single
+        // position.
         model.promise({ballot.value + 100 * (step / 1024 % 2)}, position);
         break;
       case 2:

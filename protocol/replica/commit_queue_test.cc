@@ -86,7 +86,8 @@ class CommitQueueTest : public ::testing::Test {
     return all;
   }
 
-  // This many records from fetched() fill the queue's separate buffer for records of a catch-up.
+  // The queue collects the records that a lagging member fetches in a separate buffer.  In these
+  // tests, this many records made by the helper fetched() fill that buffer.
   static constexpr std::size_t kPieceRecords = 3;
   static constexpr std::size_t kPieceBytes = 3000;
 
@@ -315,7 +316,8 @@ TEST_F(CommitQueueTest, APieceNeedsNoCompany) {
   EXPECT_THAT(said_, ElementsAre("batch"));
 }
 
-// A member whose metadata says VOTING must have everything that it learned before on its disk.
+// Writing the metadata must also write the fetched records that wait in a separate buffer, because
+// a member whose metadata says VOTING must have everything that it learned before on its disk.
 TEST_F(CommitQueueTest, MetadataTakesAlongWhatIsGatheredApart) {
   queue_.stage_apart(fetched(1));
   queue_.stage(Metadata{});

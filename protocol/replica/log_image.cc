@@ -9,8 +9,8 @@ void LogImage::restore(Restored restored) {
   metadata_ = std::move(restored.metadata);
   begin_ = restored.begin;
   end_ = restored.end;
-  // A TRUNCATE written by Mesos may put `begin` above its own position.  All positions below
-  // `begin` are decided, so the end is at least begin - 1.
+  // A TRUNCATE record written by Mesos may move the log's first position (`begin`) past the record
+  // itself.  All positions below `begin` are decided, so the log's end is raised to begin - 1.
   if (begin_.position > Position{0}) raise_end(begin_.position.previous());
   HOLDFAST_CHECK(begin_.position == Position{0} || end_->next() >= begin_.position,
                  begin_.position);
@@ -148,9 +148,9 @@ std::vector<Position> LogImage::accepted_at(Ballot ballot, Position upto) const 
 void LogImage::became_durable(const Action& record) {
   if (!record.learned) return;
   Entry* const entry = entries_.find(record.position);
-  // A tombstone (a NOP that stands for a truncated prefix) is never in `entries_`, and the record
-  // that it replaces stays there only until the truncation takes effect.  So the entry may be
-  // missing or unlearned.
+  // A record that has become durable may have no learned entry in `entries_`, and is then skipped.
+  // This happens for a tombstone (a NOP that stands for a truncated prefix), which is never put
+  // there.
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);

@@ -31,8 +31,8 @@ static_assert(kWindow < CommitQueue::kLazyPositionsMax);
 // At this size one message holds half of the appends in flight (kWindow) if each has 1 KiB plus
 // overhead.  The disks can then write one half while the other half is in transit.
 constexpr std::int64_t kFetchBytes = 136 << 10;
-// These defaults set the pace of a catch-up if `catch_up_bytes` is 0.  They leave most of the time
-// to clients.
+// These defaults limit how fast a lagging member fetches missing entries if the setting
+// `catch_up_bytes` is 0.  They are low, so that the members mostly serve clients meanwhile.
 constexpr std::int64_t kFetchesInFlight = 1;
 constexpr std::int64_t kFetchPositions = 512;
 constexpr std::int64_t kFetchPause = 8 * kMs;
@@ -235,8 +235,9 @@ std::span<const NodeOptions::Setting> NodeOptions::settings() {
   return kSettings;
 }
 
-// Fixes how far back idempotency keys are remembered.  If one member remembered fewer than another,
-// a repeated append could be written a second time after that member became coordinator.
+// Returns these options as a real member uses them: idempotency keys are remembered equally far
+// back on all members.  If one member remembered fewer, a repeated append could be written a second
+// time after that member became coordinator.
 NodeOptions NodeOptions::as_deployed() const {
   NodeOptions options = *this;
   options.key_positions = kKeyPositionsMax;

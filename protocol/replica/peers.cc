@@ -36,8 +36,9 @@ void Peers::raise_chosen(const ChosenUpto& chosen) {
 
 void Peers::set_known(const Incarnations& known) {
   // Every message carries `known_`, the incarnations (disk generations) of the members.  Removed
-  // members would lengthen it forever, so an entry that the member list already has is left out.  A
-  // receiver with the same list knows the entry, and one with another list counts no vote in it.
+  // members would lengthen it forever, so an incarnation that the member list already records is
+  // left out.  A receiver with the same list knows it, and a receiver with another list ignores the
+  // message's votes anyway.
   const MemberListPtr& list = members_.list();
   known_ = {};
   for (const Incarnations::Entry& entry : known.list()) {
@@ -170,8 +171,9 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
 void Peers::refuse_another_log(const Envelope& envelope) {
   ports_.tracer.reach(Point::kFrameForeign);
   if (!members_.contains(envelope.sender)) return;
-  // Only voters set `envelope.count`.  A sender with an empty data directory is no evidence of
-  // another log, because it adopts the identity of the first log that it hears of.
+  // The sender is noted as a member of another log only if it votes, which `envelope.count` shows.
+  // A sender with an empty data directory proves nothing, because it adopts the identity of the
+  // first log that it hears of.
   if (envelope.count) note_another_log(envelope.sender);
   if (!std::holds_alternative<ChosenNotice>(envelope.body))
     ask(envelope.sender, RequestId{}, ChosenNotice{});
@@ -195,9 +197,9 @@ void Peers::settle_lists(const Envelope& envelope) {
   ports_.network.send(envelope.sender, codec_.encode(notice));
 }
 
-// Tells `member` that a higher incarnation (disk generation) exists for its id.  It may still vote
-// unaware, because the members that know this may be down or have nothing to send to it.  The
-// notice never counts as a reply, so it may carry `seen_`, which is second-hand and not durable.
+// Tells `member` that a higher incarnation (disk generation) exists for its id, because it may
+// otherwise go on voting without ever hearing of that.  The notice never counts as a reply, so it
+// may carry `seen_`: the incarnations that this member has only heard of, and may not have stored.
 void Peers::tell_outdated(NodeId member) {
   HOLDFAST_REQUIRE(member != options_.self, member);
   Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});

@@ -10,8 +10,8 @@ namespace holdfast {
 RecordEraser::RecordEraser(Wiring wiring) : wiring_(std::move(wiring)), wake_(wiring_.scheduler) {}
 
 void RecordEraser::start(std::optional<Position> first) {
-  // The eraser runs even if no truncated record is left, because the store may not have freed the
-  // space of the deleted records before the restart.
+  // After a start the eraser runs once if the log has ever been truncated, even if the truncated
+  // records are gone, because the store may not have freed their space before the restart.
   bound_ = garbage_bound(wiring_.image.begin());
   has_garbage_ = is_pending_ = bound_ > Position{};
   if (first && *first < bound_) wiring_.ports.tracer.reach(Point::kEraseResumed);
@@ -29,7 +29,8 @@ void RecordEraser::on_written(const WriteBatch& batch) {
   constexpr std::size_t kRecordBytes = 32;
   if (!has_garbage_ || wiring_.options.free_bytes == 0) return;
   for (const Action& record : batch.actions) {
-    // A vote that becomes learned is not stored again, so it is counted only once.
+    // `growth_` sums the bytes that were added to the disk.  A learned record is skipped if it was
+    // already counted as a vote, because its value is not stored again.
     if (!record.value || (record.learned && votes_.contains(record.position))) continue;
     if (!record.learned) votes_.add(record.position);
     growth_ += record.value->size() + kRecordBytes;

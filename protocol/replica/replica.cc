@@ -11,8 +11,8 @@
 namespace holdfast {
 namespace {
 
-// Before format 3, storing what the other members have announced to have on their disks is delayed
-// by kWitnessedDelay if more than kFlowBytes were appended since that was last stored.
+// Members store what the others have announced to have on their disks.  Before log format 3, that
+// write is put off by kWitnessedDelay if more than kFlowBytes were appended since the last one.
 constexpr Duration kWitnessedDelay = Duration::seconds(10);
 constexpr std::uint64_t kFlowBytes = 256 << 10;
 
@@ -94,7 +94,9 @@ std::optional<StoreError> Replica::restore(Restored restored) {
       return foreign(mismatch("cluster", metadata.cluster, options_.cluster));
     }
     if (metadata.log != options_.log) return foreign(mismatch("log", metadata.log, options_.log));
-    // A newcomer gets its id only when it is about to join, so its stored id may still differ.
+    // The stored member id is not checked for a machine that still waits to join (an empty
+    // directory with a directory id), because such a machine gets its final member id only when it
+    // joins.
     const bool has_id = metadata.status != Status::kEmpty || metadata.directory == DirectoryId{};
     if (has_id && metadata.member != options_.self) {
       return foreign(mismatch("member", metadata.member.value, options_.self.value));
@@ -224,10 +226,10 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
   if (request.whole && known.status == Status::kVoting) {
     if (step.reply.answer == Answer::kIgnored) {
       ports_.tracer.reach(Point::kSummaryIncomplete);
-      // The coordinator asks whether this replica has the whole log, and appends wait for the
-      // answer.  If fewer than `window` positions are missing, they are in transit.  The replica
-      // then stays silent and waits for the resent request, because after IGNORED it would not be
-      // asked again.
+      // The coordinator asks whether this replica has the whole log, and it has not.  If fewer than
+      // `window` positions (the limit on appends in flight) are missing, they are in transit.  The
+      // replica then sends no reply, so that the coordinator asks again, which it would not do
+      // after the reply IGNORED.
       const Position missing = image_.first_missing(Position{});
       if (missing + options_.window > *request.settles) return;
     }
@@ -672,8 +674,9 @@ void Replica::keep_witnessed(const Watermarks& watermarks, const VoterMarks& mar
       });
   metadata.watermarks = watermarks;
   metadata.marks = marks;
-  // The metadata has the lowest key.  Written among many entries, it makes LevelDB's tables
-  // overlap, and LevelDB rewrites them.  From format 3 on, the store avoids that by itself.
+  // While many entries are appended, the write of the metadata is delayed.  The metadata has the
+  // lowest key, so among entries it makes LevelDB's tables overlap, and LevelDB rewrites them.
+  // From log format 3 on, the store avoids that by itself.
   const bool appends_flow = image_.last_stamp().total_bytes - witnessed_at_bytes_ > kFlowBytes;
   if (members_.format() >= kFormat3 || !only_ends_rose || !appends_flow) return stage_witnessed();
   if (std::exchange(witnessed_waits_, true)) return;
@@ -758,9 +761,9 @@ void Replica::become_voting_again(Ballot floor, const Incarnations& known) {
   Metadata& metadata = image_.metadata();
   HOLDFAST_REQUIRE(metadata.status == Status::kRecovering);
   metadata.promised = std::max(metadata.promised, floor);
-  // `settled` is an election's ballot and the position above which it voided older votes.  The
-  // other members' replies during recovery carried the value that the lost disk had, or a higher
-  // one (docs/internals/proofs.md, 7).
+  // `settled` is the ballot of an election and the position above which that election made older
+  // votes invalid.  It is restored from the other members' replies during recovery, which carried
+  // the lost disk's value or a higher one (docs/internals/proofs.md, 7).
   metadata.settled = std::max(metadata.settled, peers_.chosen());
   for (const Incarnations::Entry& entry : known.list())
     metadata.known.raise(entry);

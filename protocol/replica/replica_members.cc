@@ -67,8 +67,9 @@ void ReplicaMembers::hear_founding(const Founding& founding) {
   commits_.stage(image_.metadata());
 }
 
-// A directory that `list` names begins to vote.  A directory that has voted never votes again if
-// `list` lacks its id, or has given the id to another machine.
+// Updates this data directory's status for the new member list `list`.  A joining machine begins to
+// vote if the list admits it.  A directory that has voted never votes again if the list lacks its
+// member id, or has given that id to another machine.
 void ReplicaMembers::apply_to_directory(const MemberList& list, const MemberList& before) {
   Metadata& metadata = image_.metadata();
   const ListedMember* const seat = list.find(options_.self);

@@ -114,8 +114,8 @@ class AddressGuard::Check {
 
   void begin_without_quorum() {
     list_ = node_.members().describe();
-    // The check waits, because a member that lags behind the client's list finds the newer list by
-    // itself.
+    // If this member's member list is older than the client's, the check is retried instead of
+    // failing, because the member will get the newer list by itself.
     if (list_.members_version() < change().version || list_.format < change().format)
       return try_again("this member has an older list");
     const auto goal = wanted_members(list_, change(), {});
@@ -190,7 +190,8 @@ class AddressGuard::Check {
     ask_standing();
   }
 
-  // The request is repeated, because a machine that is still starting drops it.
+  // Asks the machine that is being checked for its id and status (its standing).  The timer repeats
+  // the request, because a machine that is still starting drops it.
   void ask_standing() {
     question_.set(context_.loop.now() + node_.options().resend_min * 2);
     non_voter_port_.send(connection_,
@@ -250,8 +251,9 @@ class AddressGuard::Check {
     call_as_client(standing->id, standing->client_address);
   }
 
-  // Calls the machine at its client address.  `id` is the id that the machine has reported, where 0
-  // accepts any.  `own` is the client address in the machine's own configuration.
+  // Connects to the machine's address for clients, to check that this machine answers there.  `id`
+  // is the member id expected in the answer, or 0 if any id will do.  `own` is the client address
+  // in the machine's own configuration.
   void call_as_client(NodeId id, const std::string& own) {
     called_ = machine().client_address;
     silence_.reset();
@@ -362,7 +364,8 @@ class AddressGuard::Check {
     reply_({request_.id, std::move(failed)});
   }
 
-  // The checks hold only for the member list of this round, so a new list needs a new round.
+  // Passes the checked request on.  If the member list has changed since the addresses were checked
+  // against it, the checks start again instead.
   void pass_on() {
     if (node_.members().describe().members_version() != list_.members_version()) {
       return try_again("");

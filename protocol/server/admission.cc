@@ -68,8 +68,8 @@ std::optional<Failed> Admission::admit(Request& request, Reply& reply) {
   auto refusal = refusal_of(request);
   if (!refusal && traits_of(request).role_check == RequestTraits::RoleCheck::kAlsoOnResponse)
     reply = checked_again(request, std::move(reply));
-  // RequestHandler checks the log's roles again.  The client's identity is dropped, so that a
-  // request to remove all roles without TLS passes there too.
+  // A machine without TLS lets any client remove all of the log's access roles.  The client's
+  // identity is dropped here, so that RequestHandler's own check of the roles allows that too.
   if (!refusal && !machine_.has_tls && log_has_roles()) {
     request.peer = nullptr;
     request.client.reset();

@@ -93,8 +93,8 @@ class ClientConnections::Caller {
 
   void wrote() { has_written_ = true; }
 
-  // Returns true, at most once per kPollRefusalInterval, for a read that repeats a read which
-  // returned no entries.
+  // Returns true if the client is polling for new entries: `request` repeats its last read, which
+  // returned none.  The result is true at most once per kPollRefusalInterval.
   bool polls(const Request& request) {
     const auto* const read = std::get_if<ReadRequest>(&request.body);
     if (read == nullptr || read->to || read->await) return false;

@@ -11,9 +11,9 @@ constexpr std::uint64_t kShownMaxMs = 253'402'300'800'000;
 // A steady clock gains or loses one part in this many, at most.
 constexpr std::uint64_t kDriftParts = 2000;
 
-// kStepMaxMs limits how far this machine's wall clock may jump against its steady clock.  Its wall
-// clock is used for timestamps only within kOwnErrorMaxMs of the latest time that the members'
-// clocks allow.
+// Readings of other members' clocks are discarded if this machine's wall clock jumps by more than
+// kStepMaxMs.  The wall clock gives entries their timestamps only while it is within kOwnErrorMaxMs
+// of the upper bound on the true time that those readings give.
 constexpr std::uint64_t kStepMaxMs = 250;
 constexpr std::uint64_t kOwnErrorMaxMs = 500;
 static_assert(kStepMaxMs + kOwnErrorMaxMs < ClockReadings::kErrorMaxMs);

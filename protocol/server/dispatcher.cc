@@ -52,8 +52,8 @@ RequestHandler::Host Dispatcher::handler_host() {
               }};
 }
 
-// Returns why the log cannot get its first member list of this format, which every member has to
-// understand.  Returns "" if it can.
+// An upgrade is finished by writing a member list in the log format `format`.  Returns why that is
+// not possible yet, such as a member that is down or runs an older release, or "" if it is.
 std::string Dispatcher::unready_for(std::uint32_t format) const {
   const auto connected = host_.connected();
   for (const NodeId id : node_.members().now().members) {
@@ -202,8 +202,8 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
     const bool append = entries > 0;
     starting.push_back({.request = std::move(one.request),
                         .deadline = {},
-                        // A fiber is cancelled only when the member ends, so a missing reply does
-                        // no harm.
+                        // This callback never runs if the request's fiber is cancelled.  That does
+                        // no harm, because it happens only when the member stops.
                         .reply =
                             [this, entries, reply = std::move(one.reply)](Response response) {
                               HOLDFAST_CHECK(requests_ > 0);

@@ -124,8 +124,9 @@ void Forwarder::redirect(Request request, Dispatcher::Reply reply) {
 }
 
 void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
-  // Each entry of a request with several appends counts towards `writes_max`.  Each also uses up
-  // one key of `writes_`, so the entries need to be summed only if the keys span `writes_max`.
+  // The limit `writes_max` counts entries, and one request may hold several.  Each entry uses up
+  // one of the sequence numbers that are the keys of `writes_`.  So the entries are summed only if
+  // the range of numbers in use is large enough to reach the limit.
   std::size_t entries = writes_.size();
   if (entries > 0 && entries < settings_.writes_max &&
       last_ + 1 - writes_.begin()->first >= settings_.writes_max) {
@@ -210,8 +211,8 @@ void Forwarder::advance() {
   }
 }
 
-// If no coordinator is known, writes go to this member's dispatcher, which waits for a coordinator
-// and then names it.
+// Returns the member to which writes should be sent.  The id 0 means this member's own dispatcher,
+// which runs them if this member coordinates, and waits for a coordinator if none is known.
 NodeId Forwarder::wanted_target() {
   if (!listens()) {
     return node_.coordinating() ? NodeId{} : node_.coordinator().value_or(NodeId{});

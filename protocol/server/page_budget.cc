@@ -31,8 +31,9 @@ bool PageBudget::admits(const std::string& connection, std::size_t bytes, std::s
   return used + bytes <= bytes_max_ - bytes_max_ / 4;
 }
 
-// Pages of entries get shorter as their memory budget fills.  With the default budget, 32 stalled
-// readers hold whole pages, the next 256 hold 128 KiB each, and the next 4,096 hold 16 KiB each.
+// Returns the size limit for a page of entries, which shrinks as the memory budget fills.  With the
+// default budget, the first 32 readers that stall hold full-size pages, the next 256 hold 128 KiB
+// each (1/1024 of the budget), and the next 4,096 hold 16 KiB each (1/8192).
 std::size_t PageBudget::page_bytes_max() const {
   if (bytes_ < bytes_max_ / 4) return bytes_max_ / 4;
   return bytes_ < bytes_max_ / 2 ? bytes_max_ / 1024 : bytes_max_ / 8192;

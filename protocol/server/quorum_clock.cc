@@ -9,9 +9,10 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// While appends wait for readings of the other members' clocks, the timer ticks this many times per
-// Settings::interval.  The wait ends after three intervals, because members that cannot reach each
-// other's client addresses must still take appends.
+// While appends wait for readings of the other members' clocks, the timer ticks 4 times per
+// Settings::interval.  The wait ends after 3 intervals, because members that cannot read each
+// other's clocks must still take appends.  It lasts 60 intervals if the log's format cannot flag a
+// timestamp as unreliable and a quorum has been reached before.
 constexpr int kTicksPerInterval = 4;
 constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
 constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
@@ -76,9 +77,9 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
-// Returns how long appends wait for readings of a quorum's clocks.  Log format 2 cannot flag a
-// timestamp as unreliable, so they wait longer there, but only if a quorum has been reached before,
-// which shows that no closed port prevents the readings.
+// Returns for how many timer ticks appends wait for readings of a quorum's clocks.  The wait is
+// longer in log format 2, which cannot flag a timestamp as unreliable, but only if a quorum has
+// been reached before, which shows that no closed port prevents the readings.
 int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
   const Configuration& members = node_.members().now();
   const auto reached =

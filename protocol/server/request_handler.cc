@@ -19,7 +19,8 @@ namespace {
 // A running backup keeps the positions that it has yet to copy from being truncated (a pin).  It
 // loses that protection if it stalls for this many election timeouts.
 constexpr std::int64_t kPinTimeouts = 60;
-// A member list of this size fits into a frame, whatever the tunables are.
+// A change of settings may always let the stored member list grow to this many bytes, because such
+// a list fits into one message however the size limits are configured.
 constexpr std::size_t kListBytesAlways = 60 << 10;
 
 ErrorKind kind_of(ReadError::Kind kind) {
@@ -137,7 +138,8 @@ AppendOutcome outcome_with(Failed failed) {
   return {.failed = std::make_shared<const Failed>(std::move(failed))};
 }
 
-// Returns the outcome of a single append that needs no write.
+// Returns the outcome of an append that needs no write, because it is refused or its entry is
+// already in the log.  Returns nullopt if the entry has to be written.
 std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
   if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
     return outcome_with(too_large(request.entry->size(), max));
@@ -298,8 +300,8 @@ RequestHandler::Answer RequestHandler::write(
 }
 
 std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& starting) {
-  // The lack of disk space is read before the fiber waits, because a recording for replay has that
-  // value only for the start of the request.
+  // `wanted` is set if the disk is nearly full.  It is read before the fiber waits, because the
+  // recording from which a run can be replayed has this value only for the start of the request.
   const auto wanted = host_.wanted_bytes();
   // Only the coordinator's disk matters, so any other member redirects the client first.
   if (auto failed = leadership_.lead(starting.deadline)) return failed;
@@ -416,8 +418,8 @@ RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, In
 
 // --- members
 
-// The list that `holdfast restore` writes has no addresses, so the founders' addresses are filled
-// in.  The next change of the members stores them.
+// Returns the present member list.  A list written by `holdfast restore` has no addresses, so those
+// of the log's initial members are filled in.  The next change of the members stores them.
 MemberList RequestHandler::present_list() const {
   MemberList list = node_.members().describe();
   for (ListedMember& member : list.members) {
@@ -679,8 +681,8 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   report->access = std::move(access);
   report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
-  // The log's limit on age or size may have been raised while plan_retention() waited for its
-  // reads.
+  // The truncation is refused if the log's limit on age or size has changed while it was being
+  // planned, because a raised limit may keep entries that the plan would delete.
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }

@@ -65,7 +65,8 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
     return;
   }
   HOLDFAST_CHECK(report_.has_value());
-  // The next tick asks again whether a truncation is due.
+  // The truncation has been attempted, so the saved report must not trigger it again.  The timer's
+  // next tick asks anew whether one is due.
   report_->is_due = false;
   if (report == nullptr || !report->is_due) return;
   removed_bytes_ += report->bytes_to_go;
@@ -89,7 +90,8 @@ void RetentionKeeper::carry_out() {
     journal_.say(
         Level::kWarning, "retention_waits", {{"why", why}, {"next", "run `holdfast doctor`"}});
   }
-  // The error of timestamps is subtracted, because an entry may be that much younger than its time
+  // The age limit is applied as of the earliest time that the members' clocks allow, less the
+  // largest error of a timestamp, because an entry may be that much younger than its timestamp
   // says.
   const std::uint64_t earliest_ms = known ? known->earliest_ms : 0;
   ask({.purpose = Purpose::kCarryOut,

@@ -116,8 +116,9 @@ void Server::handle(Request request, Reply reply) {
 void Server::update_fitness() {
   if (!node_.is_ready()) return;
   const bool is_short_of_space = disk_.wanted_bytes().has_value();
-  // identifies_clients() also makes the port for members refuse clients' certificates.  Calling it
-  // here does that even on a member that gets no requests.
+  // A member that cannot identify clients by their certificates cannot enforce the log's access
+  // roles, and is unfit.  As a side effect, identifies_clients() makes the port for members refuse
+  // clients' certificates, which must happen even on a member that gets no requests.
   const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
   const bool is_unfit = is_short_of_space || refuses_clients ||
                         (service_ != nullptr && service_->is_unfit()) ||

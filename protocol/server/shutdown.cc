@@ -64,8 +64,8 @@ bool Shutdown::hands_over() {
   endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
                     [this, to](const Response& response) {
                       is_asking_ = false;
-                      // A refused hand-over has not reached the successor, which may be tried
-                      // again.
+                      // A refused hand-over never reached the successor, so only an accepted one
+                      // marks the successor as tried.
                       if (std::holds_alternative<HandedOver>(response.body)) tried_.insert(*to);
                     });
   return true;
@@ -82,7 +82,8 @@ std::optional<NodeId> Shutdown::next_successor() const {
   return std::nullopt;
 }
 
-// True if `other` may still answer a heartbeat.  Early in a term, no member has answered yet.
+// True if `other` is an untried successor that is worth waiting for: it has been silent for at most
+// one election timeout.  Right after an election, no member has answered a heartbeat yet.
 bool Shutdown::may_yet_answer(NodeId other) const {
   return other != node_.options().self && !tried_.contains(other) &&
          node_.silence_of(other) <= node_.options().election_timeout;

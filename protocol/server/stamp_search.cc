@@ -13,7 +13,7 @@ constexpr std::uint64_t kStepMax = 64;
 struct Stamped {
   Position position;
   Stamp stamp;
-  // Stamp::total_bytes without the size of this entry.
+  // The log's running total of appended bytes just before this entry.
   std::uint64_t bytes_before = 0;
 };
 

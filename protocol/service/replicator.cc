@@ -285,8 +285,8 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
   const Position position = submitted.written.position;
   if (!await_applied(position, deadline)) {
     // A command that is not applied in time is remembered, so that a retry waits for the same
-    // entry.  That is skipped if `after`, which must precede the entry, is invalid: a retry may
-    // correct `after`, and then needs an entry of its own.
+    // entry.  The exception is an invalid `after` (the client's position that must lie below the
+    // entry): a retry may correct that, and then needs an entry of its own.
     if (command.key != IdempotencyKey{} && command.after.value_or(Position{}) < position)
       late_[{command.key.client, command.key.sequence}] = {position, hash_bytes(command.bytes)};
     return submitted;

@@ -45,7 +45,8 @@ void Replicator::lead() {
   const AtScopeEnd stop_ticking([&] { ticking.cancel(); });
   for (;; scheduler.sleep_for(settings_.check_interval)) {
     // An earlier coordinator that does not run the replicated service may have truncated the log
-    // past the start of the latest snapshot.  Then the service's state exists only in memory.
+    // past the start of the latest snapshot.  The service's state then exists only in memory, so a
+    // new snapshot is due at once.
     const bool is_lost = host_.log().reader().beginning() > snapshot_.mark;
     const bool is_due =
         is_lost || command_bytes_ - snapshot_.command_bytes >=
@@ -112,7 +113,8 @@ bool Replicator::write_snapshot() {
   Log::Writer writer = host_.log().current_writer();
   const std::optional<Position> mark = append(writer, {.kind = ServiceRecord::Kind::kMark});
   if (!mark || !await_applied(*mark, Instant::never())) return false;
-  // `saved_` may belong to an earlier attempt, which was cancelled while its save() was running.
+  // `saved_` holds the service's saved state.  This attempt at a snapshot fails if that state is
+  // missing, or belongs to an earlier attempt that was cancelled while the state was being saved.
   if (!saved_ || saved_->snapshot.mark != *mark) return false;
   const Saved saved = *saved_;
   if (const auto setback = saved.setback ? saved.setback : append_pieces(writer, saved)) {
@@ -172,7 +174,8 @@ std::optional<Replicator::Setback> Replicator::append_pieces(Log::Writer& writer
 }
 
 std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRecord& record) {
-  // The time is unknown until the members' clocks have been read, so the append waits for it.
+  // The record needs a timestamp, which is unknown until the members' clocks have been read.  The
+  // append waits up to `retry_interval` for that, and otherwise fails.
   const Instant deadline = host_.scheduler().now() + settings_.retry_interval;
   std::optional<EntryTime> time = surroundings_.time();
   for (; !time && host_.scheduler().now() < deadline; time = surroundings_.time())

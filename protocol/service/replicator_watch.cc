@@ -32,9 +32,9 @@ Duration Replicator::age_of_call() const {
 
 bool Replicator::is_unfit() const {
   const bool coordinates = host_.node().coordinating();
-  // A slow command delays all members at about the same time.  The other members report themselves
-  // as stuck after half the time, so that a stuck coordinator does not hand its role to one of
-  // them.
+  // A slow command delays all members at about the same time.  Members that do not coordinate
+  // report themselves as stuck after half of `stuck_after`, so that a stuck coordinator does not
+  // hand its role to one of them.
   const Duration limit = coordinates ? settings_.stuck_after : settings_.stuck_after / 2;
   if (starting_since_ && host_.scheduler().now() - *starting_since_ > limit) return true;
   if (age_of_call() <= limit) return false;

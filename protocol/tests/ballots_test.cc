@@ -62,7 +62,8 @@ TEST(Ballots, EveryAttemptTakesAFreshBallot) {
   const auto ballots = elections(cluster, 1);
   for (std::size_t i = 1; i < ballots.size(); ++i)
     EXPECT_GT(ballots[i].round(), ballots[i - 1].round());
-  // The round numbers of ballots are reserved on disk in blocks, so few batches are written.
+  // The five elections must write fewer than four batches to the disk each.  A fresh ballot rarely
+  // needs a write, because round numbers are reserved on disk in blocks.
   EXPECT_LT(cluster.member(1).image.batches.size(), 5u * 4u);
 }
 

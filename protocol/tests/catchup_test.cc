@@ -65,7 +65,7 @@ TEST_F(CatchUpTest, ALongOnePausesOnlyWhileClientsAppend) {
     write_without_three(cluster, 2000);
     cluster.boot(3);
     const Instant began = cluster.now();
-    // At 8 positions per fetch, this takes 200 rounds.
+    // Member 3 needs 200 fetches of 8 positions each to reach position 1600.
     while (cluster.image(3).first_missing({}) < Position{1600}) {
       ASSERT_TRUE(!is_busy || cluster.append(1, "more").ok());
       cluster.run_for(kPause);
@@ -313,8 +313,8 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   };
   cluster.boot(3);
   cluster.run_for(Duration::milliseconds(20));
-  // After each unanswered fetch, member 3 runs Paxos for only one missing position, so the election
-  // misses its deadline.
+  // All fetches are dropped, and after each one member 3 runs Paxos for only one missing position.
+  // It therefore catches up too slowly to be elected in time.  `most` is its peak number of fibers.
   EXPECT_FALSE(cluster.elect(3).ok());
   EXPECT_GT(most, 5u);
   EXPECT_LT(most, 30u);
@@ -635,7 +635,8 @@ TEST_F(CatchUpTest, ALostRecordStopsTheMemberThatIsAskedForIt) {
   EXPECT_FALSE(cluster.image(3).learned({11}));
 }
 
-// With these options a disk job deletes one record, but appends eight.
+// With these options one disk job deletes only one truncated record, while one job writes several
+// appends.  The appends must be slowed down, or the truncated records would pile up.
 TEST(Freeing, SlowsAppendsThatOutrunIt) {
   Cluster cluster({.members = 1, .change = [](NodeOptions& options) {
                      options.free_bytes = 50;

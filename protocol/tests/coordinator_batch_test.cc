@@ -20,7 +20,8 @@ using test::SentMessage;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Starts an append for each of `texts`, all within one step of member 1.
+// Starts an append for each of `texts` at member 1.  All start while the node handles one event, so
+// that their writes can be sent together.
 std::vector<Later<WriteResult>> append_together(Cluster& cluster,
                                                 const std::vector<std::string>& texts) {
   std::vector<Later<WriteResult>> all;

@@ -401,8 +401,8 @@ TEST_F(CoordinatorTest, TheNoticeThatAPositionIsChosenMayOvertakeItsWrite) {
   cluster.rule = [](const SentMessage& m) {
     if (m.to.value != 3) return Fate::kDeliver;
     if (writes(m, 1)) return Fate::kHold;
-    // Member 3 must learn that position 1 is chosen from the header of the coordinator's other
-    // messages alone, because the test ends before it would fetch the entry.
+    // All other messages are delivered.  Their headers are the only way for member 3 to hear that
+    // position 1 is chosen, because the test ends before it would fetch the entry.
     return Fate::kDeliver;
   };
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);

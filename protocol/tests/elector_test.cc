@@ -87,7 +87,7 @@ TEST(Elector, OneMemberIsElectedWithinTwoTimeoutsAndStays) {
 TEST(Elector, NobodyRunsBeforeAWholeTimeoutOfSilence) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(automatic(3, {NodeId{1}, NodeId{2}, NodeId{3}}, seed));
-    // The cluster's constructor has already run for 5 ms since the boot.
+    // The cluster's constructor has already run for 5 ms, so this stops 1 ms before the timeout.
     cluster.run_for(kTimeout - ms(6));
     EXPECT_EQ(count(cluster, EventKind::kCanvassing), 0) << seed;
   }
@@ -154,8 +154,8 @@ TEST(Elector, AMemberThatAloneIsCutOffDoesNotAskAgainAtOnce) {
     cluster.run_for(kTimeout * 20);
     const int canvasses = count(cluster, EventKind::kCanvassing) - before;
     EXPECT_GE(canvasses, 20) << seed;
-    // The member's canvasses (pre-votes) are half an election timeout apart on average, as whenever
-    // a member hears no coordinator.
+    // The member's canvasses (pre-votes) are half an election timeout apart on average, so about 40
+    // are expected in the 20 timeouts of this test.  The limit of 60 leaves a margin.
     EXPECT_LE(canvasses, 60) << seed;
     EXPECT_EQ(coordinator_of(cluster, 5), first) << seed;
   }
@@ -395,8 +395,9 @@ TEST(Elector, APreferredMemberThatCannotBeElectedIsGivenLessAndLessOften) {
     return m.from.value == 3 && m.as<PromiseRequest>() ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.run_for(Duration::seconds(600));
-  // Each of the other two members hands over after member 3 has been ready for 4, 8, 16 ... 256
-  // timeouts.  Without that growth there would be a hand-over every 4 to 6 timeouts.
+  // Members 1 and 2 each wait 4, 8, 16 ... 256 election timeouts before they hand over to member 3
+  // again, which gives about 14 hand-overs.  Without that growth there would be one every 4 to 6
+  // timeouts.
   EXPECT_GE(count(cluster, EventKind::kHandedOver), 6);
   EXPECT_LE(count(cluster, EventKind::kHandedOver), 16);
 }

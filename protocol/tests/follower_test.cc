@@ -35,8 +35,8 @@ std::vector<std::string> drain(Cluster& cluster, std::uint8_t id, Follower& foll
   }
 }
 
-// Returns how often member 1 can run `turn` in one second.  A turn that never waits runs a million
-// times.
+// Returns how often member 1 can call `turn` in one simulated second.  The count stops at a
+// million, because simulated time does not pass if `turn` never waits.
 template <typename Turn>
 int turns_in_a_second(Cluster& cluster, Turn turn) {
   return cluster.wait(cluster.spawn(1, [&](Node& node) {

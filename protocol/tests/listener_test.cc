@@ -199,8 +199,8 @@ TEST_F(Tree, fills_from_the_top) {
     EXPECT_LE(cluster_.node(id).listeners(), 3u);
     deepest = std::max(deepest, cluster_.node(id).listener().path().size());
   }
-  // The first three levels of the tree of listeners have room for 12, 36 and 108 of them.  All
-  // start at once, so some attach at a deeper level first.
+  // Three levels of the tree, with room for 12, 36 and 108 listeners, would hold all 60.  A fourth
+  // is allowed, because all listeners start at once, so some attach at a deeper level first.
   EXPECT_LE(deepest, 4u);
 }
 
@@ -282,7 +282,8 @@ TEST(Listener, leaves_a_member_that_hears_of_entries_and_does_not_get_them) {
     return m.to.value == upstream && has_entries ? Fate::kDrop : Fate::kDeliver;
   };
   ASSERT_TRUE(cluster.append(1, "b").ok());
-  // The listener must leave by itself within 10 periods of feed_hold(), because after 15 the
+  // The listener (a non-voting copy of the log) must switch away from the lagging member by itself.
+  // It gets 10 times the longest wait for a reply (feed_hold()), because after 15 such waits the
   // lagging member would send it away.
   EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; },
                                 feed_hold(cluster.member(upstream).options) * 10));
@@ -332,7 +333,8 @@ TEST(Listener, is_told_its_id_when_it_is_to_join) {
   EXPECT_EQ(cluster.image(kNewcomer).metadata().status, Status::kVoting);
 }
 
-// Returns the id that an empty machine with the id 4 gets when it joins after member 4 has left.
+// Adds and removes member 4, and lets an empty machine that is configured with the id 4 ask to
+// join.  Returns the id that the machine is given.
 NodeId id_after_4_was_used(const std::vector<std::string>& contacts) {
   Cluster cluster(with_a_newcomer());
   EXPECT_TRUE(cluster.elect(1).ok());

@@ -62,7 +62,7 @@ TEST_F(Members, grow_from_one_to_three) {
   EXPECT_THAT(ids(cluster, 3), ElementsAre(1, 2, 3));
   EXPECT_EQ(cluster.image(3).metadata().status, Status::kVoting);
 
-  // The newcomers have the whole log without the founder.
+  // The two members that joined have the whole log even when member 1, the original one, is down.
   cluster.crash(1);
   ASSERT_TRUE(cluster.elect(2).ok());
   const auto end = cluster.catchup(2);
@@ -117,7 +117,7 @@ TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
     };
     return node.change_retention(edit, Instant::never());
   });
-  // This change runs at the same time as the change of the retention.
+  // The members are changed while the change of the retention settings, started above, is running.
   ASSERT_TRUE(change(cluster, 1, {1, 2, 3}).ok());
   ASSERT_TRUE(cluster.wait(setting).ok());
   ASSERT_TRUE(cluster.truncate(1, cluster.append(1, "last").position).ok());
@@ -129,8 +129,8 @@ TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
   EXPECT_EQ(list.members_version(), list.version - 1);
 }
 
-// The application must hear of a new member first, so that it is already connecting when the first
-// message is sent.
+// A node must report a new member to its application before it sends that member a message, so that
+// the application has begun to connect to it.
 TEST_F(Members, are_reported_before_they_are_written_to) {
   Cluster cluster(with_newcomers(1, 2));
   std::vector<NodeId> reported;
@@ -157,7 +157,7 @@ TEST_F(Members, a_dead_member_is_replaced) {
   const ChangeResult result = change(cluster, 1, {1, 2, 4});
   ASSERT_TRUE(result.ok()) << failure_text(result.failure) << result.why;
   EXPECT_THAT(ids(cluster, 1), ElementsAre(1, 2, 4));
-  // Two of the three present members are a quorum again.
+  // The dead member 3 no longer counts, so members 1 and 4 are a quorum when member 2 crashes too.
   cluster.run_for(Duration::seconds(1));
   cluster.crash(2);
   EXPECT_TRUE(cluster.append(1, "b").ok());

@@ -1,7 +1,7 @@
-// Bugs of the Mesos log that no other test covers, by the labels that begin the tests' names.
-// Fixed in Mesos, with commit or issue: B1 (f1f565c7f), B5 (3e3318892), B6 (MESOS-736), B7
-// (ba1d67c7f), B8 (MESOS-984), B13 (MESOS-1231), B17 (MESOS-3280), B21 (MESOS-5626), B36
-// (f556a55f0).  Still in Mesos: H5, H12.
+// Tests that holdfast lacks those bugs of the Apache Mesos log that no other test covers.  Each
+// test's name begins with a label for its bug.  These are fixed in Mesos, by the given commit or
+// issue: B1 (f1f565c7f), B5 (3e3318892), B6 (MESOS-736), B7 (ba1d67c7f), B8 (MESOS-984), B13
+// (MESOS-1231), B17 (MESOS-3280), B21 (MESOS-5626), B36 (f556a55f0).  Mesos still has H5 and H12.
 
 #include <string>
 
@@ -190,7 +190,8 @@ TEST(MesosBugs, B7OneLostMessageDoesNotKeepAMemberFromRecovering) {
   EXPECT_GT(messages, 20);
 }
 
-// Drops the status replies to all STARTING members except `alone`, so that `alone` votes first.
+// Drops the status replies to all members that are initialising a new log (STARTING) except
+// `alone`, so that `alone` is the first to vote.
 Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
   return [&cluster, alone](const SentMessage& m) {
     const bool late = m.to.value != alone && m.as<RecoverReply>() && cluster.up(m.to.value) &&
@@ -199,8 +200,8 @@ Rule only_one_starts(Cluster& cluster, std::uint8_t alone) {
   };
 }
 
-// In Mesos, the first blank member that began to vote kept the slower ones from ever seeing that
-// all members were blank.
+// A new log starts when all members are seen to have empty disks.  In Mesos, the first member that
+// began to vote kept the slower ones from ever seeing that.
 TEST(MesosBugs, B8BlankMembersThatBootOneAfterTheOtherStart) {
   Cluster cluster(blank());
   for (const std::uint8_t id : {1, 2, 3}) {

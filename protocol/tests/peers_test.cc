@@ -108,7 +108,8 @@ TEST(Peers, DropsForeignFrames) {
   EXPECT_FALSE(dropped([](NodeOptions&) {}));
 }
 
-// An unknown sender may be a member under a newer list, or may have invented its messages.
+// A sender that is not in the member list may be a member under a newer list, or an impostor.  So
+// its message is used only to find out which list is newer, and the rest is discarded.
 TEST(Peers, TakesNothingButAListFromASenderThatIsNoMember) {
   Member two(2);
   Envelope envelope{.cluster = two.options.cluster,

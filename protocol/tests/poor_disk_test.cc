@@ -162,8 +162,8 @@ TEST(PoorDisk, WhatWaitsForADiskThatDoesNotAnswerIsBounded) {
   cluster.run_for(kElectionTimeout * 40);
   most = std::max(most, held_by(cluster, stalled));
   EXPECT_TRUE(cluster.reached(Point::kDiskBehind));
-  // The margin covers the batch in flight when the disk stalled, and the frame that crossed the
-  // limit.
+  // The memory limit kMax may be exceeded by up to four entries.  That allows for the batch being
+  // written when the disk stalled, and for the message that crossed the limit.
   EXPECT_LE(most, kMax + 4 * kEntry);
   cluster.free_disk(stalled);
   const Position last = *cluster.image(first).end();

@@ -92,8 +92,8 @@ TEST(Recovery, WhoVotesWasRegisteredAndThenConfirmed) {
   EXPECT_EQ(cluster.member(3).image.metadata->status, Status::kVoting);
 }
 
-// Both the recovery and CatchUp::follow() could fetch the missing entries, while the coordinator
-// goes on writing.
+// A member that recovers from a lost disk also runs the ordinary background catch-up, because the
+// coordinator goes on writing.  The two must not both fetch the same entries.
 TEST(Recovery, EverythingIsFetchedOnceAndWithoutABallot) {
   constexpr std::uint64_t kEntries = 200;
   Cluster cluster({.change = [](NodeOptions& options) {
@@ -221,8 +221,9 @@ TEST(Recovery, AnAnswerToTheRegistrationIsNoConfirmation) {
     return announces(m) && m.to == NodeId{2} ? Fate::kDrop : Fate::kDeliver;
   };
   cluster.wipe(3);
-  // Member 2's replies to the status request and to the registration are held until each request
-  // has been resent and answered twice.
+  // The recovering member 3 first asks for the others' status, and then has them store its new
+  // incarnation (disk generation).  Member 2's replies to each request are held until there are
+  // two, so that member 3 gets duplicates.
   for (int i = 0; i < 2; ++i) {
     ASSERT_TRUE(cluster.run_until([&] { return cluster.held.size() >= 2; }));
     cluster.release();
@@ -280,7 +281,8 @@ TEST(Recovery, AMemberThatIsOutnumberedBeforeItIsConfirmedTakesAnotherNumber) {
   cluster.wipe(3);
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.node(3).recovery().wait == Wait::kConfirmation; }));
-  // Member 5 finally hears of a higher incarnation of member 3, which was lost earlier.
+  // Member 5 is made to know incarnation (disk generation) 7 of member 3, as if from a disk that
+  // member 3 lost earlier.  That is higher than the one under which member 3 is recovering.
   cluster.crash(5);
   cluster.member(5).image.metadata->known.raise({3}, {7});
   cluster.rule = {};
@@ -310,7 +312,7 @@ TEST(Recovery, AMemberThatRecoveredInThisBootAsksAgainWhetherItIsCurrent) {
   EXPECT_TRUE(cluster.run_until([&] { return cluster.reached(Point::kStaleDirectory); }));
 }
 
-// --- a voter for which some members know a higher incarnation that was lost
+// --- a voter whose lost disk had a higher incarnation (disk generation), which some members know
 
 // In a cluster of five, `victim` loses its disk twice while recovering, when only member 5 knows
 // its new incarnations (disk generations) 1 and 2.  Its next disk hears nothing from member 5,
@@ -359,12 +361,12 @@ class Outnumbered : public testing::Test {
 
   void all_meet() { cluster_.rule = {}; }
 
-  // Member 5 starts an election, so that its frames carry the incarnations that it knows to all
-  // members, including the victim.
+  // Member 5, which alone knows the incarnations (disk generations) of the lost disks, starts an
+  // election.  Its messages carry those numbers to all members, including the one that lost them.
   void the_few_speak() { cluster_.start_elect(kFew); }
 
-  // The disks are lost at the same time, so that neither member finds enough voters before all
-  // members can reach each other.
+  // Restarts the members `ids` with empty disks.  All lose their disks before any restarts, so that
+  // none finds enough voters to recover before the test lets all members reach each other.
   void lose_disks_of(const std::vector<std::uint8_t>& ids) {
     for (const std::uint8_t id : ids) {
       cluster_.crash(id);
@@ -514,7 +516,8 @@ TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndItCostsNoWrite) {
   cluster.run_for(Duration::seconds(60));
   EXPECT_EQ(announced, 2);
   EXPECT_EQ(cluster.member(1).image.batches.size(), written);
-  // A member that has never lost its directory announces nothing.
+  // Member 2 has never lost its disk, so after its restart it sends no announcement of a new
+  // incarnation (disk generation).  The count stays at the two that member 3 sent.
   cluster.restart(2);
   cluster.run_for(Duration::seconds(60));
   EXPECT_EQ(announced, 2);
@@ -642,9 +645,9 @@ TEST_F(Outnumbered, ACopyFromBeforeItWasRenumberedStartsOver) {
   expect_to_work(cluster_, {1, 2, 3, 4, 5});
 }
 
-// Older releases did not store whether an incarnation (disk generation) has voted, so each one
-// counts as having voted.  Three members have such a record of incarnation 1 of member 4, although
-// that disk was lost.
+// Older releases did not store whether an incarnation (disk generation) has voted, so each one that
+// they recorded counts as having voted.  Three members have such a record of incarnation 1 of
+// member 4, so member 4 must treat its data directory, of incarnation 0, as an old copy.
 TEST(Recovery, NumbersThatMayHaveVotedAreTakenForVoters) {
   Cluster cluster({.members = 5});
   for (const std::uint8_t id : {1, 2, 3, 5}) {

@@ -105,8 +105,8 @@ TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   EXPECT_EQ(noticed(), 0);
 }
 
-// A watermark records what another member has announced to have on its disk.  Release 0.1.0 would
-// refuse metadata with watermarks.
+// A watermark records what another member has announced to have on its disk.  Until the upgrade is
+// finished, watermarks stay in memory, because release 0.1.0 would refuse metadata that has them.
 TEST_F(Witnesses, NothingIsStoredBeforeTheUpgradeIsFinished) {
   EXPECT_EQ(cluster.node(2).watermarks().size(), 2u);
   EXPECT_TRUE(metadata().watermarks.empty());

@@ -206,7 +206,7 @@ std::string size_text(std::uint64_t bytes) {
     ++unit;
   const auto factor = static_cast<std::uint64_t>(unit->factor);
   std::string text = std::to_string(bytes / factor);
-  // A size with a single digit gets one decimal place, unless that would be 0.
+  // A size with one digit before the point gets one decimal place ("1.5 GiB"), unless that is 0.
   const std::uint64_t tenths = bytes % factor * 10 / factor;
   if (text.size() == 1 && tenths > 0) text.append(".").append(std::to_string(tenths));
   return text.append(" ").append(unit->name);

@@ -228,8 +228,8 @@ BackupResult<BackupSurvey> survey_backup(
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
     if (!entry) return tl::unexpected(entry.error());
-    // The checksum of the entries is used as a cluster id, so it is brought into the range that a
-    // configuration allows, 1 to 2^63 - 1.
+    // At the end of the backup, the entries' checksum becomes a cluster id.  `>> 1 | 1` brings it
+    // into the range that a configuration allows for such an id, 1 to 2^63 - 1.
     if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1, is_of_service};
     const auto& [position, bytes, key] = **entry;
     for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})

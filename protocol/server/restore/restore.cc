@@ -22,7 +22,7 @@ std::uint32_t format_of(const BackupRange& backup) {
 
 // Returns the restored log's first member list, which also stores the retention settings.  It has
 // no addresses, so that all members compute the same list whatever their configurations say.  Its
-// version is that of a log whose upgrade was finished and whose retention was set once.
+// version is 2, as after two changes: finishing an upgrade, and setting the retention.
 MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
   MemberList list = Members(member.membership).describe();
   list.retention = retention_after_restore(backup);
@@ -97,8 +97,9 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
 StoreResult<void> BackupRestorer::flush() {
   if (batch_.empty()) return {};
   bytes_ = 0;
-  // The first batch sets format 3, so that the store packs consecutive entries into one record.
-  // The member still does not vote until finish().
+  // If the backup needs log format 3, the first batch records that format, so that the store packs
+  // consecutive entries into one record.  This metadata does not make the member vote; finish()
+  // does.
   if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
     batch_.metadata.emplace().confirmed_format = kFormat3;
   return store_.write(std::exchange(batch_, {}));

@@ -108,8 +108,8 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   if (!charge) return wait_for_memory(page);
   charge_ = std::move(*charge);
   next_ = page.next.value_or(to.next());
-  // A client may ask for the entries since the time `since_ms`.  If that lies in the future,
-  // entries that are appended after the start position was found can still be too early.
+  // A client may ask for the entries since the time `since_ms`.  If that time lies in the future,
+  // newly appended entries can still be older, so they are removed from the page.
   const auto is_early = [this](const ReadEntry& entry) {
     return entry.time_ms != 0 && !entry.is_time_unsure &&
            entry.time_ms < reading_.since_ms.value_or(0);

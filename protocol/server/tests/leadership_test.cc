@@ -19,7 +19,8 @@ TEST(Leadership, those_who_wait_for_an_election_go_on_in_the_order_in_which_they
   std::vector<int> order;
   for (int number = 0; number < 5; ++number) {
     cluster.spawn(1, [&, number](Node&) {
-      // The fiber calls lead() twice, as an append does.
+      // lead() waits until this member coordinates, and returns no error if it does.  The fiber
+      // calls it twice, because the server does so for each append.
       if (!leadership.lead(Instant::never()) && !leadership.lead(Instant::never())) {
         order.push_back(number);
       }
