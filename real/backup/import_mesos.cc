@@ -75,7 +75,7 @@ StoreResult<void> copy_files(const std::string& source, const std::string& targe
     if (name == "LOCK" || name == "LOG" || name == "LOG.old") continue;
     const std::string copy = target + "/" + name;
     if (fs::copy_file(at->path(), copy, error)) error = sync_file(copy);
-    // The loop's increment() would clear `error`.
+    // The loop ends at the first error, because the iterator's increment() would clear `error`.
     if (error) break;
   }
   if (!error) error = {machine_files().sync_directory(target), std::generic_category()};

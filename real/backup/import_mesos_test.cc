@@ -100,8 +100,8 @@ TEST_F(ImportMesosTest, ADamagedLogIsNotTaken) {
   make_source();
   for (const auto& file : fs::directory_iterator(source_))
     if (file.path().extension() == ".log") fs::resize_file(file.path(), fs::file_size(file) - 3);
-  // A crash can cut off the last record, so that alone is not damage.  Wrong bytes within a record
-  // are.
+  // A last record that is cut off does not count as damage, because a crash can cause that.  So the
+  // test also overwrites bytes within a record, which must make the import fail.
   for (const auto& file : fs::directory_iterator(source_)) {
     if (file.path().extension() != ".log") continue;
     std::fstream bytes(file.path(), std::ios::in | std::ios::out | std::ios::binary);

@@ -19,7 +19,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// This limit is above the largest entry that a member accepts.
+// The size limit for one record of the file leaves room for the largest entry that a member accepts
+// (64 MiB), and for the record's other fields.
 constexpr std::uint64_t kRecordBytesMax = (64 << 20) + 4096;
 
 // ParseFromString() would write to stderr if required fields are missing, so this function checks
@@ -148,7 +149,8 @@ RecordFileReader::~RecordFileReader() {
 }
 
 tl::unexpected<std::string> RecordFileReader::damaged(const std::string& what) const {
-  // Callers mistake a failed read for the end of the file, so the real cause is reported here.
+  // The functions that call this one cannot tell a read error from a file that ends too early.
+  // After a read error, that error is therefore reported instead of their text `what`.
   if (std::ferror(in_) != 0)
     return tl::unexpected(file_ + ": cannot be read: " + system_text(errno));
   return tl::unexpected(file_ + ": at byte " + std::to_string(at_) + ": " + what);

@@ -77,8 +77,8 @@ void AppendStream::progress() {
 
 void AppendStream::connect() {
   const ClientOptions& options = queue_.route().options();
-  // search_if_due() may block while it asks the configured seed addresses for the members.  If it
-  // has asked, connecting is left to the next call, so that no call blocks twice.
+  // search_if_due() returns true if it has asked the configured addresses for the current members,
+  // which may block.  Connecting may block too, so it is then left to the next call of connect().
   if (queue_.search_if_due(Client(options).dialer())) return;
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,

@@ -146,7 +146,7 @@ TEST_F(AppendStreamTest, PausesForAnOverloadedMemberGrow) {
     EXPECT_EQ(result.error().text, "as told");
   }
   // Only member 1 was asked.  The limit on the pause between attempts doubles (5, 10, 20, ... ms),
-  // so the stream asks less often than every 5 ms.
+  // so in 400 ms each of the 3 appends is sent 2 to 10 times on average, and not 80 times.
   EXPECT_THAT(asked(), ::testing::Each(1));
   EXPECT_GE(asked().size(), 6u);
   EXPECT_LE(asked().size(), 3u * 10);

@@ -22,8 +22,8 @@
 namespace holdfast::real {
 namespace {
 
-// The member decides how large an answer is (at most one page of entries), so this limit is
-// generous.
+// A client accepts answers up to this size.  The limit is generous, because the member already
+// limits how many entries it puts into one answer.
 constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 30;
 
 constexpr const char* kLate = "no answer in time";
@@ -60,7 +60,8 @@ int write_without_signal(BIO* socket, const char* bytes, int count) {
   return sent;
 }
 
-// OpenSSL's own socket BIO raises SIGPIPE on a closed connection, which would kill the program.
+// Returns a variant of OpenSSL's socket I/O (BIO) whose writes raise no signal.  OpenSSL's own
+// raises SIGPIPE on a closed connection, which would kill the program.
 const BIO_METHOD* socket_without_signals() {
   static const BIO_METHOD* const method = [] {
     const BIO_METHOD* const socket = ::BIO_s_socket();
@@ -243,8 +244,8 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
                                                                        Instant deadline,
                                                                        const TlsPtr& tls) {
   const auto fail = [&to](ErrorKind kind, const std::string& why) {
-    // A client that calls the port for members by mistake has its certificate rejected before the
-    // member can answer "wrong port", so the error suggests that cause.
+    // A client that by mistake calls the port on which members talk to each other gets the TLS
+    // error "unknown ca".  So the text of that error advises the user to check the address.
     const char* const advice = why.find("unknown ca") != std::string::npos
                                    ? "; check that this is a client_address, and that "
                                      "tls.client_authority there signed this certificate"

@@ -31,8 +31,8 @@ TEST_F(ClientTest, AnAppendFollowsRedirectsAndRemembersTheCoordinator) {
   EXPECT_THAT(asked(), ElementsAre(1, 3, 3));
 }
 
-// Answers as a member whose log has the positions 3 to 9, with an entry only at 5.  It uses up the
-// whole timeout before it reports that nothing is new.
+// Answers as a member whose log has the positions 3 to 9, with an entry only at 5.  A read that
+// waits for a position beyond 9 is refused, but only after the request's whole timeout.
 std::optional<Response> as_a_short_log(const Request& request) {
   const auto* const read = std::get_if<ReadRequest>(&request.body);
   if (read == nullptr) {

@@ -95,8 +95,9 @@ TEST_F(ClientConfig, FilesHaveLimits) {
   std::string key = "a";
   for (int i = 0; i < 300'000; ++i)
     key += ".a";
-  // The parser rejects `key` for its many dots, but skips dots in strings and comments.  No form of
-  // quoting in the first line may make it skip the key in the second line.
+  // The loader must reject `key` for having over 1000 dots, but it does not count dots in strings
+  // and comments.  Each tricky first line must not make it take the second line for a string or
+  // comment.
   for (const char* first :
        {"", "# \"", R"(x = "\"")", R"(x = '\')", R"(x = """a"""")", "x = '''\"''''", "x = \"\""}) {
     for (const std::string& second : {key + " = 1", "[" + key + "]", "y = {" + key + " = 1}"}) {

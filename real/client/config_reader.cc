@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t kNameBytesMax = 64;
 constexpr std::uint64_t kConfigBytesMax = 1 << 20;
-// Each dot in a key nests a table.  toml++ limits only the nesting of values, and walks tables
-// recursively, so too many dots would overflow the stack.
+// A file may have at most this many dots outside strings and comments.  Each dot in a key nests a
+// table, and toml++ walks tables recursively, so too many dots would overflow the stack.
 constexpr std::size_t kKeyDotsMax = 1000;
 
 // Returns the offset just past the comment or string that begins at `at`.

@@ -250,7 +250,8 @@ class Loader : public ConfigReader {
     const auto& members = cluster().members;
     auto own = std::ranges::find(members, written("address"), &Config::Member::address);
     const bool is_listed = own != members.end();
-    // [[members]] may spell the machine's address differently, so its client_address is tried too.
+    // If no [[members]] table has this machine's `address`, which may be spelled differently there,
+    // the machine's table is looked up by its client_address.
     if (!is_listed)
       own = std::ranges::find(members, written("client_address"), &Config::Member::client_address);
     // A member whose other addresses have changed may have kept its HTTP or gRPC address, which
@@ -376,9 +377,9 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
-    // A file that changes these fetch settings but does not set `catch_up_bytes` may be older than
-    // that key.  The key is then set to 0, so that the fetch settings still decide how fast a
-    // member catches up.
+    // A file that changes the `fetch_` settings below but does not set `catch_up_bytes` may be
+    // older than that key.  The key is then set to 0, which means that the `fetch_` settings alone
+    // decide how fast a member copies the entries that it has missed.
     const auto pace = [](const NodeOptions& o) {
       return std::tuple(
           o.fetch_pause, o.fetch_positions_max, o.fetch_bytes_max, o.fetches_in_flight);
@@ -471,8 +472,8 @@ class Loader : public ConfigReader {
     }
     const std::string wrong = node.invalid();
     if (wrong.empty()) return;
-    // The error has the form "KEY: what is wrong".  It may name several keys, and the file may
-    // contain none of them.
+    // The error has the form "KEY: what is wrong" or "KEY, KEY: what is wrong".  It is reported at
+    // the first key's line, or at the top of the file if the file does not set that key.
     const std::string key = wrong.substr(0, wrong.find_first_of(":,"));
     const std::string text = wrong.substr(wrong.find(':') + 2);
     const std::string table = key == "preference" ? "cluster" : "tunables";
@@ -538,7 +539,8 @@ NodeOptions Config::member_options() const {
 std::size_t Config::member_frame_bytes_max() const {
   const std::size_t fetched = node.entry_bytes_max + node.fetch_bytes_max +
                               node.fetch_positions_max * kPositionOverheadBytes;
-  // A catch-up answer may also carry a member list.
+  // An answer to a member that is catching up may carry the list of members besides the entries, so
+  // the limit leaves room for that list.
   const std::size_t list = std::min(node.entry_bytes_max, 4 * kFrameOverheadBytes);
   return std::max(fetched, node.catch_up_answer_bytes() + list) + kFrameOverheadBytes;
 }
@@ -564,9 +566,9 @@ tl::expected<ClientOptions, std::string> Config::client_options() const {
   if (!options || !self || self->reached.client_address.port == 0) return options;
   const Address& own = self->reached.client_address;
   if (std::ranges::count(members, own, &Member::client_address) != 0) return options;
-  // This machine is not in [[members]].  If it has joined under a new id, it knows a newer member
-  // list than the file, so clients ask it first.  Otherwise it may be a non-voting copy that lags
-  // behind, so they ask it last.
+  // This machine is not in [[members]], so it is added to the machines that a client asks.  If it
+  // has joined under a new id, it knows a newer member list than the file, and comes first.
+  // Otherwise it may be a non-voting machine whose copy of the log lags behind, and comes last.
   const NodeId id = std::ranges::count(members, self->id, &Member::id) == 0 ? self->id : NodeId{};
   auto& known = options->members;
   known.insert(id == NodeId{} ? known.end() : known.begin(), {id, own});
@@ -582,8 +584,8 @@ tl::expected<Config, ConfigErrors> load_config(const std::string& file) {
 tl::expected<Config, ConfigErrors> parse_config(std::string_view text, const std::string& file) {
   auto root = parse_toml(text, file);
   if (!root) return tl::unexpected(root.error());
-  // ${HOSTNAME} is expanded only in these keys, because a path may contain those characters, and
-  // [[members]] is the same for all machines.
+  // ${HOSTNAME} is replaced by the machine's name only in these addresses of [member].  A file path
+  // may contain that text literally, and [[members]] must be the same on all machines.
   for (const char* const key : {"address", "client_address", "http_address", "grpc_address"}) {
     if (auto* const address = (*root)["member"][key].as_string())
       address->get() = with_host_name(address->get());

@@ -78,8 +78,8 @@ reserve = "3MiB"
   EXPECT_EQ(config->node.membership.digest(), Membership({NodeId{1}, NodeId{2}}).digest());
   EXPECT_EQ(config->node.elections, Elections::kByElector);
   EXPECT_EQ(config->node.window, 8u);
-  // Every member remembers the idempotency keys of appends for the maximum number of positions, so
-  // that none forgets a key sooner than another.
+  // A running member always remembers the idempotency keys of the last 65,536 log positions, which
+  // is the maximum, so that no member forgets a key sooner than another.
   EXPECT_EQ(config->member_options().key_positions, 65'536u);
   EXPECT_EQ(config->node.entry_bytes_max, 64u << 10);
   EXPECT_EQ(config->node.resend_min, Duration::milliseconds(20));

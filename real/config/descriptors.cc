@@ -9,8 +9,9 @@
 namespace holdfast::real {
 namespace {
 
-// A port's limit of connections is at most its maximum here, however many descriptors there are,
-// and at least kMin, which a port needs to work.
+// These constants bound the number of connections to each port, however many file descriptors the
+// process has.  kStrangersMax applies to the HTTP port, and to callers that have not yet identified
+// themselves.  Every port gets at least kMin connections, which it needs to work.
 constexpr std::uint64_t kClientsMax = 8192;
 constexpr std::uint64_t kGrpcMax = 1024;
 constexpr std::uint64_t kStrangersMax = 64;
@@ -23,7 +24,8 @@ std::uint64_t descriptor_limit() {
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : 0;
 }
 
-// A failure is ignored, because connection_limits_for() divides up whatever limit is in effect.
+// Raises the process's limit of open files as far as allowed.  A failure is ignored, because the
+// limits on connections are computed from whatever limit is then in effect.
 void raise_descriptor_limit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
@@ -38,7 +40,8 @@ ConnectionLimits connection_limits_for(std::uint64_t descriptors) {
   const auto share = [descriptors](std::uint64_t part, std::uint64_t most) {
     return static_cast<std::size_t>(std::clamp(descriptors / part, kMin, most));
   };
-  // Clients get half of the descriptors beyond kDescriptorsWanted, because little else needs more.
+  // Clients get an eighth of the first kDescriptorsWanted (8192) descriptors, and half of any
+  // further ones, because the rest of the process needs few of those.
   const std::uint64_t spare = descriptors - std::min(descriptors, kDescriptorsWanted);
   return {.clients = std::min(share(8, kDescriptorsWanted / 8) + spare / 2, kClientsMax),
           .grpc = share(16, kGrpcMax),

@@ -78,7 +78,9 @@ std::string_view advice_for(const StoreError& error) {
     return "raise the limit of the size of files (LimitFSIZE=, ulimit -f), and start the member "
            "again";
   }
-  // This text comes from Host::stop(), whose cause need not be the disk.
+  // An error with this text means that the application's state machine has stopped the member.  The
+  // cause need not be the disk, so the advice about disks is given only if the text names an I/O
+  // error.
   if (error.text.starts_with("the state machine stopped") && !says(EIO))
     return "remove the cause that the state machine names, and start the member again";
   return advice_for(error.kind);

@@ -54,7 +54,8 @@ TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
       {"reads_in_flight_max", 0, "reads_in_flight_max: must be at least 1"},
       {"heartbeat_interval", 0, "heartbeat_interval: must be positive"},
       {"election_timeout", 0, "election_timeout: must be at least 3 heartbeat_interval"},
-      // NodeOptions accepts these values.  Only configuration files have stricter bounds.
+      // The empty text means that NodeOptions::invalid() accepts the value.  These two values are
+      // refused only when they come from a configuration file.
       {"unwritten_bytes_max", -1, ""},
       {"fetch_delay", 0, ""},
   };

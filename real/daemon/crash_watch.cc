@@ -23,7 +23,7 @@ constexpr Duration kTimeForReplies = Duration::milliseconds(300);
 // wait is limited, because the loop may need a lock that the crashed thread holds.
 constexpr int kCrashWaitMaxMs = 5000;
 
-// A signal handler can reach only statics.
+// These variables are global, because a signal handler cannot reach any other state.
 std::array<struct sigaction, kFatalSignals.size()> earlier_handlers{};
 pthread_t watched_thread;
 std::atomic<int> fatal_signal{0};

@@ -98,7 +98,7 @@ std::string keys_for_restart(const Config& running, const Config& changed) {
   return all;
 }
 
-// One boot of a member, with its ports, metrics and monitors.
+// A Daemon holds the ports, metrics and monitors of a member, from one start of it until it stops.
 class Daemon final : public MemberPorts {
  public:
   // The arguments passed by reference must outlive the daemon.
@@ -149,8 +149,8 @@ class Daemon final : public MemberPorts {
 
   Server& server() { return server_; }
 
-  // Runs a member that has this process to itself, from its boot to its end.  The signals are
-  // blocked before and after this call.
+  // Runs a member that has this process to itself, from its start to its end.  The signals that an
+  // operator sends, such as SIGTERM, are blocked before and after this call.
   ExitCode run_alone(const Signals& signals) {
     member_.node().scheduler().use_small_stacks();
     catch_signals();
@@ -360,7 +360,7 @@ class Daemon final : public MemberPorts {
   }
 
   // Returns true if certificates can identify clients, which is needed to enforce the access roles
-  // that are stored in the log.  Certificates that were refused are tried again at SIGHUP.
+  // that are stored in the log.  If the certificates are unfit for that, SIGHUP checks them again.
   bool identifies_clients() {
     if (!config_.tls || config_.tls->mode != TlsMode::kRequire) return false;
     return certificates_.turn_roles_on();
@@ -464,8 +464,8 @@ void raise_limits(Journal& journal) {
                {"next", "raise the hard limit of open files (LimitNOFILE=, ulimit -Hn)"}});
 }
 
-// Runs the member that `config` is for.  Returns the exit code, unless it has to start again with
-// the changed `config`.
+// Runs the member that `config` describes, and returns its exit code.  Returns nullopt if the
+// member must be started again in this process, with `config` as this call has updated it.
 std::optional<ExitCode> run_member(Config& config,
                                    Journal& journal,
                                    const Signals& signals,

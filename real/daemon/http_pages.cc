@@ -87,15 +87,16 @@ ordered_json HttpPages::http_address_of(const ListedClient& listed) const {
   return nullptr;
 }
 
-// Returns the origins of the status pages of members and listeners, which read the coordinator's
-// metrics.  No other site may read them.
+// Returns the web origins (scheme, host and port) of the status pages of all members and non-voting
+// machines.  A browser may read this member's metrics from those pages, and from no other site.
 std::vector<std::string> HttpPages::origins_of_pages() const {
   std::vector<std::string> origins;
   const auto add = [&origins](const std::string& http_address, const std::string& client_address) {
     const auto http = Address::parse(http_address);
     if (!http) return;
     std::vector<std::string> hosts{http->host};
-    // If the HTTP port listens at all addresses, browsers open it by the machine's host name.
+    // The host of the client address is allowed too, because an HTTP port that listens at a
+    // wildcard address such as 0.0.0.0 is opened in a browser by the machine's host name.
     if (const auto client = Address::parse(client_address)) hosts.push_back(client->host);
     if (http->host == "127.0.0.1" || http->host == "::1") hosts.emplace_back("localhost");
     for (const std::string& host : hosts) {

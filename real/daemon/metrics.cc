@@ -1,4 +1,4 @@
-// No other file includes prometheus-cpp.
+// This is the only file that uses the library prometheus-cpp, which keeps and formats the metrics.
 
 #include "real/daemon/metrics.h"
 

@@ -103,8 +103,8 @@ TEST(Metrics, TheLagIsWhatIsHeardOfAndNotLearned) {
   EXPECT_EQ(lag(now), 3);
   now.status.learned = Position{20};
   EXPECT_EQ(lag(now), 0);
-  // A truncation has removed every position that this member had learned, and the log now begins
-  // after them.
+  // A truncation has removed every position that this member knew to be chosen.  Its log now begins
+  // at 21, beyond the last position that it has heard of (20), so it does not lag.
   now.status.learned.reset();
   now.status.begin = Position{21};
   EXPECT_EQ(lag(now), 0);

@@ -150,7 +150,8 @@ Said look_at_directory(const Config& config) {
   if (taken.error().kind != StoreError::Kind::kLocked) {
     return obstacle(exit_code_of(taken.error().kind), taken.error().text);
   }
-  // The directory is locked by a running member, whose restart with this file must work too.
+  // A running member has locked the directory.  The check still compares the directory's owner with
+  // the configuration, because that member may be restarted with this configuration.
   const auto own = check_owner(config);
   if (!own) return obstacle(exit_code_of(own.error().kind), own.error().text);
   return path + " is in use by a member";
@@ -176,7 +177,8 @@ std::string why_restart_fails(const Config& running,
                               const MemberExtras& extras) {
   if (!changed.self) return "it has no [member] table, so it is a client's configuration";
   const Config own = with_given_id(changed);
-  // Unchanged certificate paths are not checked here, because the reload checks those files.
+  // The certificates are checked here only if the new configuration names other files.  Files at
+  // unchanged paths are checked anyway, when the running member reloads them.
   const bool has_same_files = running.tls && own.tls && running.tls->files == own.tls->files &&
                               running.tls->client_authority == own.tls->client_authority;
   if (!has_same_files) {

@@ -52,8 +52,9 @@ void ProgressLog::end(const Moment& moment) {
   }
   said_.reset();
   since_.reset();
-  // Once it has caught up, a listener (a non-voting machine) never again asks the members where the
-  // log ends, because under load it never stops fetching, and there may be hundreds of listeners.
+  // To log the progress of a catch-up, a machine asks the members where the log ends.  A non-voting
+  // machine (`listens`) never asks again once it has caught up, because under load it fetches
+  // entries all the time, and there may be hundreds of such machines.
   asks_again_ = moment.listens ? Instant::never() : moment.now + kAskAgain;
 }
 

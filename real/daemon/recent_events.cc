@@ -25,8 +25,8 @@ void RecentEvents::note(Moment now) {
   const MemberStatus& status = now_->status;
   if (!before) {
     add(member_name(status.member) + " started, with version " + status.version);
-    // There is no earlier status to compare with, so a default one is used.  The first events then
-    // report only the coordinator and any problems.
+    // The first status has no predecessor to compare with, so it is compared with an empty one.
+    // The resulting events then report only who the coordinator is, and any problems.
     before = now_;
     before->status = {.status = status.status};
   }

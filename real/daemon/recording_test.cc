@@ -32,8 +32,8 @@ using ::testing::HasSubstr;
 // A change to a recording, and the text with which the replay must report it.
 struct Tampering {
   const char* name;
-  // This function alters the recorded input or output of one step of the member.  It returns false
-  // if the change does not apply to that step.
+  // This function alters the recorded input or output of one step (the member's handling of one
+  // event).  It returns false if the change does not apply to that step.
   std::function<bool(recording::Given&, recording::Came&)> change;
   const char* said;
 };
@@ -97,7 +97,8 @@ class RecordingTest : public ::testing::Test {
           TruncateRequest{.to = Position{1}}});
   }
 
-  // Copies the recording, and applies `change` to the first step for which it returns true.
+  // Copies the recording, and lets `change` alter its steps (the input and outputs of one event
+  // each) until `change` first returns true.  Returns the path of the copy.
   std::string rewritten(
       const std::function<bool(recording::Given&, recording::Came&)>& change) const {
     std::string file = root_ + "/rewritten";
@@ -139,7 +140,8 @@ TEST_F(RecordingTest, HappensAgain) {
   EXPECT_FALSE(report->died);
 }
 
-// Appends that arrive in separate turns of the loop, while others are in flight, begin in one step.
+// While earlier appends are in flight, the member collects new ones over several turns of the event
+// loop, and starts them as one batch.  The recording must show that they began together.
 TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
   live_through([](Member& member, Service& service) {
     std::size_t under_way = 0;
@@ -154,8 +156,9 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
       member.loop().defer([&] { over = true; });
       member.run_until([&] { return over; });
     };
-    // The three small appends must arrive before the member stops waiting for more appends to
-    // batch.  The attempt is repeated if the machine is too busy for that.
+    // The three small appends must arrive while the member still waits for more appends to batch.
+    // The attempt is repeated if they took over 16 * kWaitPerAppend, half of the wait for 32
+    // appends.
     for (bool in_time = false; !in_time;) {
       // Large appends stay in flight for more than a few turns of the loop.
       append_in_one_turn(32, 1 << 18);
@@ -182,7 +185,8 @@ TEST_F(RecordingTest, ShowsWhichAppendsBeganTogether) {
   EXPECT_EQ(together.end()[-1], 3);
 }
 
-// The second boot begins with the store's contents, which the recording must therefore hold.
+// A member's second run begins with data on the disk.  The recording of that run must hold the data
+// that it read, so that it can be replayed after the data directory is removed.
 TEST_F(RecordingTest, NeedsNoStore) {
   live_somehow();
   fs::remove(file_);
@@ -387,7 +391,8 @@ TEST_F(RecordingTest, NoticesDamage) {
   }
 }
 
-// The last step, whose outputs were never recorded, is replayed without being compared.
+// If the process died while it handled an event, the recording has that input but no outputs.  The
+// replay still runs that last input, and compares nothing for it.
 TEST_F(RecordingTest, TriesTheStepInWhichTheLifeEnded) {
   live({});
   auto reader = RecordingReader::open(file_);

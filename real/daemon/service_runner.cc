@@ -100,8 +100,9 @@ void ServiceRunner::run_jobs() {
     is_busy_ = true;
     lock.unlock();
     job();
-    // After detach(), the job holds the last reference to the service's object, and destroys it
-    // here.
+    // The job is destroyed here, outside the lock.  If the service has been detached from the
+    // member, the job holds the last reference to the service's object, which is then destroyed
+    // too.
     job = nullptr;
     lock.lock();
     is_busy_ = false;
@@ -110,8 +111,8 @@ void ServiceRunner::run_jobs() {
   }
 }
 
-// Runs the callbacks of all finished jobs in one step (event handler) of the member, because each
-// step wakes every fiber that waits for a job.
+// Runs the callbacks of all finished jobs as a single event of the member, because every such event
+// wakes all fibers that wait for a job.
 void ServiceRunner::complete() {
   std::size_t count = 0;
   {

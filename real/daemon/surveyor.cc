@@ -16,15 +16,17 @@ constexpr std::chrono::milliseconds kPause(500);
 // The pause between two rounds of status requests grows by this much for each listener (a machine
 // that copies the log but does not vote).
 constexpr std::chrono::milliseconds kPausePerListener(10);
-// The connections to the other members are closed after this time without a call of look().
+// The connections to the other members are closed when their status has not been requested (by
+// look()) for this long.
 constexpr std::chrono::seconds kIdle(10);
 // Status reports of the members that are older than this are discarded as out of date.
 constexpr Duration kAgeMax = Duration::seconds(15);
 
-// The client gives up on a silent member after half of kPatience, which leaves time to ask another
-// one for the member list.
+// Returns the options of the client that asks the members for their status.  It gives up on a
+// silent member after half of its timeout (kPatience), which leaves time to ask another one.
 tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr& tls) {
-  // The member's own TLS context is used, because the files may hold certificates that it refused.
+  // The client uses the TLS context that the member has loaded, and does not read the certificate
+  // files again, because they may by now hold certificates that the member has refused.
   if (tls != nullptr) config.tls.reset();
   auto options = config.client_options();
   if (!options) return options;

@@ -57,8 +57,8 @@ class WatchdogTest : public ::testing::Test {
 
 TEST_F(WatchdogTest, TellsOfTheLoopInTime) {
   set("WATCHDOG_USEC", "150000");
-  // Two periods should bring six notifications, but timers are late on a busy machine.  The socket
-  // holds at most ten.
+  // Two watchdog periods of 150 ms should bring six notifications.  The test requires only three,
+  // because timers are late on a busy machine.
   EXPECT_GE(told_in(Duration::milliseconds(300)), 3);
 }
 

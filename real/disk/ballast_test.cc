@@ -40,8 +40,9 @@ TEST_F(BallastTest, IsThereWhileThereIsSpaceAndGivesItBackWhenThereIsNone) {
   ballast.balance(Ballast::kRemovedBelow - 1);
   EXPECT_EQ(taken(), -1);
   EXPECT_EQ(journal_.count("ballast_removed"), 1u);
-  // Deleting the ballast file has freed kBytes.  That space alone must not cause the file to be
-  // created again.
+  // The ballast is a file that reserves kBytes of disk space, and is deleted when the disk is
+  // nearly full.  The space that its deletion has freed must not alone cause it to be created
+  // again.
   EXPECT_EQ(ballast.balance(Ballast::kRemovedBelow + Ballast::kBytes), Ballast::kRemovedBelow)
       << "nor is it for appends";
   EXPECT_EQ(taken(), -1);

@@ -21,11 +21,13 @@
 namespace holdfast::real {
 namespace {
 
-// On a busy core the background thread gets about a tenth of the time, which is more than it needs.
+// This is the nice value of LevelDB's background thread.  On a busy core it gives the thread about
+// a tenth of the processor time, which is more than the thread needs.
 constexpr int kBackgroundNice = 10;
 
 thread_local bool bypasses_cache = false;
-// This is the file that the thread has last dropped from the kernel's cache.
+// This points to the file that this thread last evicted from the kernel's page cache, so that
+// consecutive reads of one file evict it only once.
 thread_local const void* dropped_file = nullptr;
 
 int result(int done) {
@@ -37,7 +39,8 @@ class MachineFile : public OpenFile {
   MachineFile(int descriptor, SyncGaps& gaps) : descriptor_(descriptor), gaps_(gaps) {}
 
   ~MachineFile() override {
-    // The next MachineFile may be allocated at the same address.
+    // `dropped_file` names the file last evicted from the page cache.  It is cleared, because a new
+    // file at the same address would otherwise be taken for already evicted.
     if (dropped_file == this) dropped_file = nullptr;
     ::close(descriptor_);
   }
@@ -123,9 +126,9 @@ class PatientFile final : public MachineFile {
   PatientFile& operator=(const PatientFile&) = delete;
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
-    // Before it writes up to offset `to`, this table file waits until the write-ahead log has
-    // synced half as many new bytes.  So the table is complete when that log holds half of the data
-    // for the next table.
+    // The writing of this table file is paced by the write-ahead log: before it writes up to offset
+    // `to`, it waits until that log has synced `to / 2` bytes since the table was opened.  So the
+    // table is complete by the time that the log holds half of the data for the next table.
     const bool gap = how == WriteBack::kBegin && gaps_.wait(synced_before_ + to / 2);
     const int error = MachineFile::write_back(from, to, gap ? WriteBack::kFinish : how);
     return error == 0 && gap ? flush_disk_cache() : error;
@@ -142,9 +145,10 @@ class PatientFile final : public MachineFile {
   // for it.  Syncing this file would also write its metadata, which can wait until it is complete.
   int flush_disk_cache() const { return unchanged_ < 0 ? 0 : result(::fdatasync(unchanged_)); }
 
-  // Other files had synced this many bytes when this file was opened.
+  // This is the total number of bytes that write-ahead logs had synced when this file was opened.
   const std::uint64_t synced_before_;
-  // This descriptor refers to a file on the same disk that has no unsynced data, or is -1.
+  // This descriptor refers to LevelDB's file CURRENT, or is -1.  That file has no unsynced data, so
+  // syncing it only flushes the disk's write cache.
   const int unchanged_;
 };
 

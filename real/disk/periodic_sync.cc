@@ -41,7 +41,8 @@ void PeriodicSync::run(Duration period) {
 
 void PeriodicSync::sync() {
   const int file = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
-  // The process may be short of descriptors for a while, so the next period tries again.
+  // If the file cannot be opened, as when the process is short of descriptors, it is marked as
+  // changed again, so that the next periodic sync retries.
   if (file < 0) return note_change();
   if (::fdatasync(file) != 0) error_ = errno;
   ::close(file);

@@ -105,13 +105,13 @@ StoreResult<void> make_directory(const std::string& path) {
   return {};
 }
 
-// The first line of `identity` gives the version of the directory.  In version 1, LevelDB's logs
-// have its own layout, not that of storage/files/log_sectors.h.  take() accepts such a directory,
-// and converts it to version 2.
+// The first line of the file `identity` gives the version of the data directory.  In version 1, the
+// write-ahead logs have LevelDB's own layout, and in version 2 that of storage/files/log_sectors.h.
+// A directory of version 1 is converted to version 2 when a member opens it.
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
-// Version 3 marks a directory whose log may have records of format 3, which release 0.2.0 would
-// report as damaged.
+// Version 3 marks a directory whose log may have records in holdfast's newer storage format 3.  The
+// mark makes release 0.2.0 refuse the directory, rather than report those records as damaged.
 constexpr std::string_view kVersion3 = "holdfast 3\n";
 constexpr std::uint64_t kLatestVersion = 3;
 
@@ -277,7 +277,8 @@ StoreResult<void> learn_identity(const std::string& path) {
   return *found ? check_noted_identity(path, **found) : StoreResult<void>();
 }
 
-// A missing `identity` is not damage, because the next start writes it.
+// Fails if the file `identity` cannot be read, or differs from the contents that this process
+// remembers.  A missing file is not damage, because the next start writes it again.
 StoreResult<void> scrub_identity(const std::string& path) {
   KnownIdentities& known = known_identities();
   const std::lock_guard lock(known.mutex);
@@ -527,13 +528,15 @@ std::optional<NodeId> given_id(const Config& config) {
   return id == NodeId{} ? std::nullopt : std::optional(id);
 }
 
-// Takes the member's id and the founders (the log's initial members) from the file `identity`.  No
-// edit of the configuration can change a quorum.  A member counts votes by the member list in its
-// log if there is one, and otherwise by `node.membership`.  For a founder, that always equals the
-// founders in `identity`: either it is taken from there, or take() refuses the difference.  The
-// store also compares its own digest of the founders.  Any other machine has no vote until the log
-// gives it a list.  So the marker file `listed`, which says that the log has a list, decides only
-// whether a difference is reported, and it may be written early, late or never.
+// Returns `config` with the member's id and the founders (the log's initial members) that the file
+// `identity` in the data directory records.
+//
+// No edit of the configuration can change a quorum.  A member counts votes by the member list in
+// its log if there is one, and otherwise by `node.membership`.  For a founder, that always equals
+// the founders in `identity`: either it is taken from there, or DataDirectory::take() refuses the
+// difference.  The store also compares its own digest of the founders.  Any other machine has no
+// vote until the log gives it a list.  So the marker file `listed`, which says that the log has a
+// list, decides only whether a difference is reported, and it may be written early, late or never.
 Config with_given_id(Config config) {
   if (!config.self) return config;
   const std::string path = config.self->data_directory;
@@ -546,8 +549,8 @@ Config with_given_id(Config config) {
     config.give_id(id);
   NodeOptions& node = config.node;
   if (config.self->id != id || (node.newcomer && !is_founder)) return config;
-  // If [[members]] lists exactly the founders, a different cluster.founders can only be left over
-  // from before a restore.
+  // If [[members]] lists exactly the log's initial members as the data directory records them, the
+  // setting cluster.founders is ignored.  A different value can only be left from before a restore.
   const bool lists_founders = is_founder && config.listed_ids().digest() == founders->digest() &&
                               config.member(id).address == config.self->reached.address;
   std::error_code error;

@@ -16,7 +16,7 @@ namespace {
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
-// Each frame has a checksum before its envelope.
+// Each frame between members begins with a checksum of this size, followed by the encoded message.
 constexpr std::size_t kChecksumBytes = 8;
 
 // These are the fields of wire.proto's Envelope that hold messages.
@@ -28,7 +28,8 @@ constexpr std::array<std::pair<std::size_t, std::string_view>, 19> kNames{{
     {40, "watermark_notice"}, {41, "recall_request"},  {42, "recall_reply"},
 }};
 
-// Release 0.1.0 does not know the fields from this number on.
+// Release 0.1.0 does not know the messages with this field number in wire.proto or a higher one, so
+// they require a later version of the protocol (kListsVersion).
 constexpr std::size_t kFirstOfListsVersion = 40;
 
 const auto* find(std::size_t kind) {

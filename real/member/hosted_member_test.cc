@@ -14,8 +14,9 @@
 namespace holdfast::real {
 namespace {
 
-// The diary lists the events in order.  A disk job writes to it only while the member's thread
-// waits for that job.
+// The test's state machine appends a word to this string for each thing that happens to it.  No
+// lock is needed, because a disk job writes to it only while the member's thread waits for that
+// job.
 using Diary = std::string;
 
 struct Scribe final : StateMachine {
@@ -55,7 +56,8 @@ class HostedMemberTest : public ::testing::Test {
     return HostedMember<Scribe>::open(config_, journal_, &diary_).value();
   }
 
-  // Runs the member for one boot, during which another thread calls `body` at once.
+  // Starts the member, and runs it until `body` has returned.  Another thread submits `body` to the
+  // member through call(), without waiting for the member to start.
   template <typename Body>
   auto live_for(const Body& body) {
     const auto hosted = open();

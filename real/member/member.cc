@@ -23,12 +23,14 @@
 namespace holdfast::real {
 namespace {
 
-// The member logs this many recent events when its storage fails.  The flight record has more.
+// When its storage fails, the member writes this many of its latest trace events to its text log.
+// The file `flight` in the data directory keeps more of them.
 constexpr std::size_t kLastEvents = 20;
 
-// These limits apply to a member that runs a replicated service.  A large snapshot of the service
-// fills the cache of entries, and the queues for a slow disk or member.  A write needs several
-// times the memory of its entries.  The limits keep the total memory below 300 MB.
+// A member that runs a replicated service limits the bytes that wait for its disk, and for each
+// other member, to these sizes.  A large snapshot of the service would fill both queues, and a
+// write needs several times the memory of its entries.  The limits keep the total memory below 300
+// MB.
 constexpr std::size_t kServiceUnwrittenBytes = 16 << 20;
 constexpr std::size_t kServiceQueueBytes = 64 << 20;
 

@@ -1,4 +1,4 @@
-// No other file includes Boost.Beast.
+// This file implements the HTTP server, and is the only one that uses the library Boost.Beast.
 
 #include "real/ports/http_port.h"
 
@@ -144,8 +144,8 @@ class AsioHttpPort final : public HttpPort {
  private:
   void take(tcp::socket socket) {
     if (exchanges_.size() >= limits_.connections_max) {
-      // One refusal is counted, whether make_room() closes an older connection or this one is
-      // dropped.
+      // At the limit, make_room() closes an older, idle connection, or else the new one is dropped
+      // below.  refuse() only counts and logs one refusal, which covers either case.
       refuse(socket, "too many connections");
       make_room();
     }

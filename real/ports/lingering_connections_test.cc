@@ -45,7 +45,8 @@ TEST(LingeringConnections, TheOldestOfTooManyIsClosed) {
     send_away();
   EXPECT_TRUE(stayers[0]->closed);
   EXPECT_FALSE(stayers[1]->closed);
-  // A connection that has ended frees its place.
+  // A connection that has ended no longer counts against the limit of two, so adding another one
+  // now closes none.
   stayers[1] = nullptr;
   send_away();
   EXPECT_FALSE(stayers[2]->closed);

@@ -191,7 +191,8 @@ TEST_F(MemberNetworkTest, AMemberThatComesLaterIsReached) {
   one->network->send({2}, frame("again"));
   ASSERT_TRUE(run_until(loop_, [&] { return !two->received.empty(); }));
   EXPECT_EQ(two->received.back(), "again");
-  // The failure is logged once for each reason, not for each attempt.
+  // Member 1 logs that member 2 is unreachable once for each distinct reason, and not once for each
+  // attempt to connect.  The test allows for up to three reasons.
   EXPECT_LE(journal_.count("member_unreachable member=2"), 3u);
 }
 
@@ -302,7 +303,8 @@ TEST_F(MemberNetworkTest, WhoeverTakesACallAndSaysNothingIsCalledAgain) {
       loop_, [&] { return one->network->connected() == 0; }, Duration::milliseconds(300)));
 }
 
-// An eavesdropper may replay the frames that a member has sent.
+// An eavesdropper sends the frames that member 2 has sent on an earlier connection.  Member 1 must
+// refuse them, and must keep its connection to the real member 2.
 TEST_F(MemberNetworkTest, AHelloThatIsRepeatedIsNoMembers) {
   const std::vector<std::string> said = recorded(2, "old news");
   ASSERT_EQ(said.size(), 3u);
@@ -326,7 +328,8 @@ TEST_F(MemberNetworkTest, AHelloThatIsRepeatedIsNoMembers) {
   EXPECT_EQ(one->network->counters().refused, 2u);
 }
 
-// This happens when a member's host vanishes without closing the old connection.
+// A member connects again while its old connection still looks open, as happens when its host has
+// vanished without closing that connection.
 TEST_F(MemberNetworkTest, AMemberThatCallsAgainTakesThePlaceOfItsOldConnection) {
   const auto one = open(1);
   const std::string hello = encode(
@@ -360,8 +363,8 @@ TEST_F(MemberNetworkTest, AMemberThatCallsAgainTakesThePlaceOfItsOldConnection) 
   EXPECT_TRUE(run_until(loop_, [&] { return !one->disconnected.empty(); }));
 }
 
-// This happens when a machine is cloned.  Each copy calls again at once when it loses its
-// connection.
+// Two processes have the same member id, as happens when a machine is cloned.  Each of them
+// connects again at once when it loses its connection.
 TEST_F(MemberNetworkTest, ASecondProcessWithAMembersIdIsRefused) {
   const auto one = open(1);
   const auto two = open(2);

@@ -84,7 +84,8 @@ void StorageThreads::submit(Lane lane, Job job, Done done) {
   Worker* worker = workers_[static_cast<std::size_t>(lane)].get();
   if (worker == nullptr) return;
   ++pending_;
-  // The worker only carries `owner` along.  It is dereferenced only on the loop's thread.
+  // The task below carries `owner`, a shared handle to this object, through the worker's thread.
+  // It needs no lock, because only the callback on the event loop's thread dereferences it.
   Times times{.lane = lane, .submitted = monotonic_now(), .began = {}, .ended = {}};
   submitted_[static_cast<std::size_t>(lane)].push_back(times.submitted);
   worker->add(

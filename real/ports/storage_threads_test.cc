@@ -32,7 +32,8 @@ TEST(StorageThreads, StopWaitsForTheRunningJobAndDropsTheOthers) {
     std::this_thread::yield();
   may_end = true;
   threads.stop();
-  // The second job either never began, or began before stop() did.
+  // stop() has waited for the first job.  The second job has run only if it began before stop(), so
+  // either one or two jobs have ended.
   EXPECT_GE(ended, 1);
   threads.submit(
       Lane::kBulk, [&] { ended = 100; }, [&] { ++dones; });

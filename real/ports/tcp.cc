@@ -294,7 +294,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   void receive() {
     if (may_be_clear_) return choose_kind();
     std::span<char> buffer = loop_.read_buffer();
-    // With TLS, the second part of the buffer receives the decrypted text.
+    // With TLS, the buffer is split: its first part receives the encrypted bytes from the socket,
+    // and its second part, `said`, receives the decrypted text.
     std::span<char> said;
     if (secured_) {
       const std::size_t sealed = (buffer.size() - TlsSession::kRecordBytes) / 2;
@@ -482,13 +483,15 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::string buffer_;
   // These bytes have been received but not yet delivered as frames.
   std::string_view arrived_;
-  // The kernel probably has more bytes, so the next read does not wait for readiness first.
+  // This is true if the kernel probably holds more received bytes.  The next read then begins
+  // without waiting for the socket to become readable.
   bool has_more_ = false;
   bool reading_ = false;
   bool paused_ = false;
 
   std::deque<Frame> queue_;
-  // This counts the frames in `queue_` and `in_flight_`.
+  // This is the total size of the frames that wait to be sent or are being sent, including
+  // kFrameOverhead for each.
   std::size_t queued_bytes_ = 0;
   bool flush_scheduled_ = false;
   bool writing_ = false;

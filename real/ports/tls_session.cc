@@ -89,7 +89,8 @@ bool TlsSession::established() const {
 tl::expected<void, std::string> TlsSession::seal(std::string_view bytes) {
   HOLDFAST_REQUIRE(established());
   ::ERR_clear_error();
-  // The overhead of a TLS record is below 1 % of a full record.
+  // The reserved space includes 1 % and 64 bytes for what encryption adds, which is less than 1 %
+  // of a full TLS record.
   outgoing_.reserve(outgoing_.size() + bytes.size() + bytes.size() / 100 + 64);
   while (!bytes.empty()) {
     const int part = static_cast<int>(std::min(bytes.size(), kRecordBytes));

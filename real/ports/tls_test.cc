@@ -250,7 +250,8 @@ TEST_F(TlsTest, FilesAreReadAgainAndOldOnesKeptIfThatFails) {
   EXPECT_EQ(call(one, theirs), "hello");
 }
 
-// If the files of two clusters were mixed up, all peers would refuse this member's new connections.
+// A reload must refuse a certificate that another authority has signed, as when the files of two
+// clusters are mixed up.  All peers would otherwise refuse this member's new connections.
 TEST_F(TlsTest, ACertificateOfAnotherAuthorityIsNotTaken) {
   const TlsFiles files = authority_->issue("own");
   const TlsPtr tls = loaded(files);

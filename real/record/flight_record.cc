@@ -23,7 +23,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// This size holds about ten thousand events or more, and is small enough to copy cheaply.
+// The flight record, a file with the member's latest events, has two blocks of 512 KiB.  They hold
+// about ten thousand events or more, and are small enough to copy cheaply.
 constexpr TraceFile::Size kSize{.window_bytes = 512 << 10, .windows = 2};
 
 // A process that ran at least this long before it crashed is not in a crash loop.
@@ -67,7 +68,8 @@ void on_crash(int number, siginfo_t* info, void*) {
     if (kCrashes[i] == number) ::sigaction(number, &handlers_before[i], nullptr);
   // A real fault recurs when this handler returns, but a signal from kill() must be raised again.
   if (info->si_code > 0) return;
-  // The kernel drops a signal that process 1 does not handle.
+  // As process 1, such as in a container, the program exits with the code for that signal, because
+  // the kernel would drop a raised signal that process 1 does not handle.
   if (::getpid() == 1) ::_exit(kExitBySignal + number);
   ::raise(number);
 }
@@ -172,7 +174,7 @@ void FlightRecord::begin(TraceHead head, Journal& journal) {
 // loop shows the original cause, and the last one the current state, so both are kept.
 std::string FlightRecord::keep_crashed(std::error_code& error) const {
   const std::string folder = path_ + ".crashed";
-  // Earlier releases kept a single file under the folder's name.
+  // Earlier releases kept a single file under the folder's name, so such a file is removed first.
   if (fs::is_regular_file(folder, error)) fs::remove(folder, error);
   // A missing or already existing folder is not an error.  Real errors show up in the rename below.
   error.clear();

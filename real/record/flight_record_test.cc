@@ -94,13 +94,15 @@ TEST_F(FlightRecordTest, ACrashEndsAProcessThatCaughtCrashesTwice) {
 
 TEST_F(FlightRecordTest, AFaultOfTheProgramIsACrash) {
   const int died_of = live_and([](FlightRecord&) { ::raise(SIGSEGV); });
-  // Under a sanitizer, whose handler runs next, the child ends in another way.
+  // The child normally dies of SIGSEGV.  Under a sanitizer, the sanitizer's own signal handler
+  // aborts the child (SIGABRT) or makes it exit (0, no signal).
   EXPECT_TRUE(died_of == SIGSEGV || died_of == SIGABRT || died_of == 0);
   EXPECT_EQ(begin().crashes(), 1u);
   EXPECT_EQ(journal_.count("signal=SEGV"), 1u);
 }
 
-// The first event makes another thread save a copy of the record, which takes about a millisecond.
+// The child's first event makes another thread save the record, which takes about a millisecond.
+// The child crashes after 0 to 1.5 ms, so that some crashes fall within that save.
 TEST_F(FlightRecordTest, ACrashDuringASaveIsKept) {
   for (useconds_t delay = 0; delay < 1500; delay += 5) {
     const auto crash = [delay](FlightRecord&) {

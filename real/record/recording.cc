@@ -21,7 +21,8 @@ namespace {
 // This is the disk job that the thread is running, to which its calls of the store are added.
 thread_local recording::Job* job_of_thread = nullptr;
 
-// A store that records its calls.  Each disk lane calls it from a thread of its own.
+// A store that passes each call on to the real store, and records it.  Several storage threads may
+// call it.
 class RecordedStore final : public ReplicaStore {
  public:
   explicit RecordedStore(std::shared_ptr<ReplicaStore> store) : store_(std::move(store)) {}
@@ -63,7 +64,9 @@ class RecordedStore final : public ReplicaStore {
     return erased;
   }
 
-  // The call is recorded as an erase_below() with the same result, which is what a replay calls.
+  // This call is recorded as if it were erase_below(), because a replay deletes records through
+  // that function.  Its count of erased records is 0 if the deletion is complete, and else
+  // `records_max`.
   StoreResult<bool> free_below(Position bound,
                                std::size_t records_max,
                                std::size_t bytes_max) override {
@@ -121,13 +124,15 @@ struct Recording::Impl final : public Clock,
   recording::Head head;
   std::optional<Ports> ports;
   Process* process = nullptr;
-  // This collects the outputs of the current step, or of the node's construction.
+  // This collects the outputs that the protocol code produces while it handles the current input,
+  // or while it is constructed.
   recording::Came came;
   Instant last;
   std::uint64_t jobs = 0;
 
-  // The input is written before the step runs, so that the file has it if the process dies in the
-  // step.
+  // Runs `body`, which handles one input of the protocol code, and records the input and the
+  // outputs.  The input is written first, so that the file has it even if the process dies in
+  // `body`.
   template <typename Body>
   void step(recording::Given given, const Body& body) {
     if (writer == nullptr) return body();

@@ -21,7 +21,8 @@ namespace {
 constexpr std::string_view kMagic = "holdfast-recording 1\n";
 constexpr std::size_t kSizeBytes = 4;
 constexpr std::size_t kHeadBytes = 16;
-// A message holds one step of a member, so this limit is generous.
+// This is the size limit for one message of a recording.  It is generous, because a message holds
+// only one input of the member, or the outputs that this input caused.
 constexpr std::uint64_t kMessageBytesMax = std::uint64_t{1} << 30;
 
 bool write_all(int file, std::string_view bytes) {

@@ -197,8 +197,8 @@ class RecordedWorld final : public Clock,
 
   Ports all() { return {*this, *this, *this, *this, *this, this}; }
 
-  // Sets the recorded random numbers that the next replayed step will draw.  The first step's
-  // numbers include the ones drawn while the node was constructed.
+  // Supplies the recorded random numbers that the node will draw while it handles the next input.
+  // The numbers for the first input include the ones drawn while the node was constructed.
   void expect(const recording::Came& came) {
     draws_ = &came.draws();
     drawn_ = 0;
@@ -210,7 +210,8 @@ class RecordedWorld final : public Clock,
 
   Duration time_since_start() const { return now_ - born_; }
 
-  // Compares the outputs of the replayed step with the recorded ones.
+  // Compares what the node has put out for the input just replayed with the recorded outputs,
+  // `step`.
   void compare(const recording::Came& step) {
     comparison_.lists("event", step.events(), events_, [](std::uint64_t digest) {
       return std::string(event_name(kind_of_event(digest)));
@@ -303,7 +304,7 @@ class RecordedWorld final : public Clock,
 
   void reach(Point) override {}
 
-  // These counts cover all steps that were compared.
+  // These two return how many events and sent frames have been compared with the recording so far.
   std::uint64_t events_count() const { return events_count_; }
 
   std::uint64_t sent_count() const { return sent_count_; }
@@ -323,7 +324,8 @@ class RecordedWorld final : public Clock,
   std::vector<std::uint64_t> submitted_;
   std::vector<std::uint64_t> answered_;
   std::optional<Instant> wake_at_;
-  // The queue begins with the oldest job that has not ended.  Later jobs that have ended are empty.
+  // This queue holds the submitted disk jobs in order, from the oldest one that has not ended.  A
+  // later job that has already ended leaves an empty element.
   std::deque<std::pair<Job, Done>> jobs_;
   std::uint64_t jobs_ended_ = 0;
 };
@@ -363,8 +365,8 @@ class Replay {
                         "hold; only recordings of holdfastd can be replayed",
                         report_.steps));
       }
-      // If the outputs are missing, the process died in this step, and its random numbers are
-      // unknown.
+      // Each recorded input is followed by its outputs.  If they are missing, the process died
+      // while it handled this input, which is then replayed without the recorded random numbers.
       came.Clear();
       report_.died = !reader_.next(came) && reader_.problem().empty();
       if (!reader_.problem().empty()) break;

@@ -15,7 +15,8 @@
 namespace holdfast::real {
 namespace {
 
-// The model checker's signal handler formats a whole schedule.  Untouched pages cost nothing.
+// The stack for signal handlers is this large, because the model checker's handler formats the
+// whole sequence of events that led to the crash.  Pages that are never touched take no memory.
 constexpr std::size_t kSignalStackBytes = 1 << 20;
 
 // An instruction that builds a stack frame may write this far below the stack pointer.
@@ -49,8 +50,8 @@ std::optional<std::uintptr_t> stack_pointer([[maybe_unused]] const ucontext_t& c
 #endif
 }
 
-// The kernel reads the signal set at `address` before it refuses the invalid first argument, so the
-// call changes nothing.
+// Returns true if the memory at `address` can be read, without risking a fault.  The system call
+// reads a signal set there before it refuses its invalid first argument, so it changes nothing.
 bool is_readable(std::uintptr_t address) {
   const int error_before = errno;
   ::syscall(SYS_rt_sigprocmask, -1, address, nullptr, sizeof(std::uint64_t));
@@ -66,7 +67,8 @@ void use_signal_stack() {
 }
 
 bool is_stack_overflow(const siginfo_t& info, const void* context) {
-  // A signal that another process sent has an si_code of 0 or less.
+  // Only a real segmentation fault can be a stack overflow.  An si_code of 0 or less means that a
+  // process has sent the signal.
   if (info.si_signo != SIGSEGV || info.si_code <= 0) return false;
   const auto pointer = stack_pointer(*static_cast<const ucontext_t*>(context));
   return pointer && !is_readable(*pointer - kReachBytes);

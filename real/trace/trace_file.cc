@@ -93,7 +93,8 @@ TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& he
   written.member = head.member.value;
   written.started = head.started;
   written.crashes = head.crashes;
-  // The magic is written last, so a process that dies here leaves an empty file, not a damaged one.
+  // The magic bytes that identify the file are written last.  If the process dies before that, a
+  // reader reports a trace without events, and not a damaged one.
   std::atomic_signal_fence(std::memory_order_seq_cst);
   std::memcpy(written.magic, kMagic, sizeof(kMagic));
   if (made->is_ring()) made->save(made->ring());
@@ -210,8 +211,8 @@ bool TraceFile::record(const TracedEvent& event) {
     std::memcpy(to + sizeof(head) + words, event.bytes.data(), event.bytes.size());
   }
   std::memset(to + aligned(size), 0, sizeof(std::uint32_t));
-  // The size is written last, so a process that dies here leaves a window that ends before this
-  // record.
+  // The record's size is written last.  If the process dies before that, the size is still 0, which
+  // a reader takes for the end of the records in this block of the file.
   std::atomic_signal_fence(std::memory_order_seq_cst);
   const auto shown = static_cast<std::uint32_t>(size);
   std::memcpy(to, &shown, sizeof(shown));

@@ -65,7 +65,8 @@ TEST_F(TraceFileTest, KeepsEveryEventOverManyWindows) {
       EXPECT_TRUE((*file)->record(event(i)));
     expect_events(0, 1000);
   }
-  // The events are still there after the file was closed and truncated.
+  // Closing the file has cut off its unused end, so its size is no multiple of 4096.  All events
+  // must still be there.
   EXPECT_NE(std::filesystem::file_size(path_) % 4096, 0u);
   expect_events(0, 1000);
   const auto reader = TraceReader::open(path_);
@@ -78,8 +79,8 @@ TEST_F(TraceFileTest, KeepsEveryEventOverManyWindows) {
 
 TEST_F(TraceFileTest, AFullWindowEndsWithItsSize) {
   const auto file = TraceFile::create(path_, kHead, {.window_bytes = 4096, .windows = 0});
-  // Each record has 32 bytes, so the last one that fits into a window (block of the file) would
-  // leave no room for the size field of 0 that marks the end of the window's records.
+  // These 300 records of 32 bytes fill more than two windows (blocks of the file, 4096 bytes each).
+  // The reader must find the end of each full window, and continue in the next one.
   for (std::uint64_t i = 0; i < 300; ++i)
     EXPECT_TRUE((*file)->record(event(i * 30)));
   const auto reader = TraceReader::open(path_);

@@ -215,9 +215,9 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
                           " did not sign this certificate for a member (" + why +
                           "), so others would refuse this member");
   }
-  // A certificate authority may be listed both for members and for clients.  If one that has so far
-  // stood for clients signed this member's new certificate, it would become the members' authority,
-  // and its clients would count as members.
+  // The new certificate is refused if an authority that has so far stood for clients has signed it,
+  // which is possible when one authority is listed both for members and for clients.  That
+  // authority would become the members' authority, and its clients would count as members.
   const std::vector<X509*> own = pointers_to((*made)->own_);
   if (!(*made)->overlap().empty() && !members_vouch_for_clients() &&
       bearer_of(own, own) == Bearer::kClient) {
@@ -265,8 +265,9 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   return client == SIZE_MAX ? Bearer::kUnknown : Bearer::kClient;
 }
 
-// The clients' authority file may also contain the members' authority, so that members'
-// certificates work with gRPC.  That authority does not make a certificate a client's.
+// Returns the authorities whose signature marks a certificate as a client's.  The clients'
+// authority file may also contain the members' authority, so that members' certificates work with
+// gRPC.  That authority is then left out of the result.
 List Certificates::find_client_signers() const {
   List signers = clients_.all;
   const auto chain = chain_to(members_.store.get(), own_.front().get(), pointers_to(own_));
@@ -290,7 +291,8 @@ bool Certificates::members_vouch_for_clients() const {
   });
 }
 
-// Both purposes are checked, because a member both accepts and opens connections.
+// Returns why the members' authority does not vouch for this machine's certificate, or "".  It must
+// be valid for a TLS server and a TLS client, because a member both accepts and opens connections.
 std::string Certificates::why_untrusted() const {
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
     const auto chain = chain_to(members_.store.get(), own_[0].get(), pointers_to(own_), purpose);
@@ -307,13 +309,14 @@ Expiry Certificates::find_end() const {
   const auto add = [&dates](const std::optional<Expiry>& date) {
     if (date) dates.push_back(*date);
   };
-  // A client may lack the authority that signed its certificate, and then has no complete chain.
+  // If no chain up to a known authority can be built, as when a client lacks the authority that
+  // signed its certificate, the certificates in this machine's own file are used instead.
   const List chain =
       chain_to(members_.store.get(), own_.front().get(), pointers_to(own_)).value_or(own_);
   for (const auto& link : chain) {
     add(last_date_of(link.get(), members_.all, source_.files.authority));
-    // A root in the certificate's own file does not count, because peers ignore a root that is
-    // sent.
+    // The expiry date of a root certificate in this machine's own certificate file is left out,
+    // because peers ignore a root that is sent to them.
     if (::X509_self_signed(link.get(), 0) != 1)
       add(last_date_of(link.get(), own_, source_.files.certificate));
   }

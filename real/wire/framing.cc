@@ -32,7 +32,8 @@ Frame FrameDecoder::next(std::string_view& bytes) {
       return nullptr;
     }
     body_ = std::make_shared<std::string>();
-    // A peer that only announces a long frame gets no more memory than this.
+    // At most 32 KiB are reserved in advance, so that a peer cannot use up memory by announcing a
+    // long frame that it never sends.
     body_->reserve(std::min<std::size_t>(length_, 32 << 10));
   }
   const std::size_t taken = std::min(bytes.size(), length_ - body_->size());

@@ -30,7 +30,7 @@ void check_hello(std::string_view bytes) {
   if (const auto challenge = decode_proof(bytes)) HOLDFAST_CHECK(encode_proof(*challenge) == bytes);
 }
 
-// The frames must not depend on the size of the pieces in which the stream arrives.
+// Returns the frames that the decoder yields when `stream` arrives in pieces of `piece` bytes.
 std::vector<std::string> frames_of(std::string_view stream, std::size_t piece) {
   FrameDecoder decoder(kFrameBytesMax);
   std::vector<std::string> frames;
@@ -50,7 +50,8 @@ std::vector<std::string> frames_of(std::string_view stream, std::size_t piece) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast::real;
-  // Longer streams only contain more such frames, and are slow to feed byte by byte.
+  // Inputs longer than three frames of the maximum size are skipped (-1), because they test nothing
+  // new, and are slow to feed to the decoder byte by byte.
   if (size > 3 * kFrameBytesMax) return -1;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   check_hello(bytes);

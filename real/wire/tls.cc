@@ -244,8 +244,8 @@ std::string why_members_refuse(const Tls& tls) {
 }
 
 void renew_key_if_due(ssl_st* session, std::uint64_t records_per_key) {
-  // The number of TLS records under the current key is stored as the value of the session's
-  // app_data pointer.
+  // OpenSSL's app_data pointer of the session is used as an integer here.  It counts the TLS
+  // records that were encrypted with the current key, so that the key is renewed in time.
   auto records = reinterpret_cast<std::uintptr_t>(SSL_get_app_data(session));
   if (records >= records_per_key) {
     // OpenSSL refuses the update while an earlier write is unfinished.  The next call then retries.

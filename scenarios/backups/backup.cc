@@ -23,7 +23,8 @@ Retention draw_retention(const sim::KeyedRandom& key, const protocol_client::Bac
   const std::uint64_t positions = range.end.value - range.begin.value + 1;
   for (const char* const name : {"billing", "search"}) {
     // A hold keeps the log from being truncated past a reader's position.  That position may lie
-    // beyond the end of the log.
+    // beyond the end of the log, so it is drawn from the backup's positions and the four after
+    // them.
     if (sim::chance(key.at(name).draw(0), 500'000))
       retention.holds.push_back(
           {name, range.begin + sim::below(key.at(name).draw(1), positions + 4)});
@@ -127,8 +128,9 @@ std::string difference_from(const Backup& backup, const ReadEntry& entry) {
     return name + " has an entry, but the backup has none there";
   if (*kept->bytes != *entry.bytes || kept->key != entry.key)
     return name + " has other bytes or another key than in the backup";
-  // A restore raises an entry's timestamp if it is below an earlier entry's.  Such timestamps can
-  // occur in a backup that was merged from the votes on surviving disks.
+  // A restore raises an entry's timestamp to that of an earlier entry if it is below it, so such a
+  // difference is accepted.  Timestamps can be out of order in a backup that was pieced together
+  // from the disks that survived a disaster.
   const auto has_this_time = [&](const ReadEntry& each) { return each.time_ms == entry.time_ms; };
   const bool is_raised =
       entry.time_ms > kept->time_ms && std::any_of(backup.entries.begin(), kept, has_this_time);

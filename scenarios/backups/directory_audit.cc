@@ -20,7 +20,8 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr std::size_t kScrubBytes = 2 << 10;
-// Bits are flipped only in this many bytes of a MANIFEST, because the end of a block may be unused.
+// The audit flips bits only in the first 32,000 bytes of LevelDB's MANIFEST file, because the end
+// of its first 32 KiB block may be padding, where damage would go unnoticed.
 constexpr std::size_t kUsedManifestBytes = 32'000;
 
 // A private file system with a copy of a member's files, as a killed process would leave them.

@@ -17,7 +17,8 @@ namespace {
 using storage::Certainty;
 using storage::Rescue;
 
-// A coordinator never has more positions in flight than this.
+// The search for lost values looks this far beyond the last position known to be in use, because a
+// coordinator never has more positions in flight than this.
 constexpr std::uint64_t kPositionsAhead = 2000;
 
 class RecordsInMemory final : public storage::SurvivorRecords {

@@ -52,7 +52,8 @@ TEST(Orders, AgreeOnAllStates) {
   EXPECT_EQ(automata.executions(), 916u);
 }
 
-// With two servers that know nothing of each other, a client may not read what it wrote.
+// With two servers that know nothing of each other, a client can write to one and then read an old
+// value from the other.  The model checker must report that as a violation.
 TEST(Judges, FindThatTwoCopiesAreNoRegister) {
   const RegisterSystem system = single_copy_register(2, 2);
   explore::Automata automata(*system.behaviour, *system.judge);
@@ -80,7 +81,8 @@ TEST(Voting, RefusesWhatCouldGoWrong) {
   EXPECT_EQ(voting.raise(0, 1), std::nullopt);
   EXPECT_EQ(voting.raise(0, 1), "ballot 1 is not above 1");
   EXPECT_EQ(voting.vote(0, 0, 7), "it will not vote below ballot 1");
-  // No other acceptor has promised anything yet.
+  // The vote in ballot 1 must be refused, because only acceptor 0 has promised that ballot so far,
+  // and one acceptor of three is no quorum.
   const std::string unsafe =
       "no quorum shows that no other value can have been chosen in a lower ballot";
   EXPECT_EQ(voting.vote(0, 1, 7), unsafe);
@@ -91,7 +93,8 @@ TEST(Voting, RefusesWhatCouldGoWrong) {
   EXPECT_TRUE(voting.chosen().empty());
   EXPECT_EQ(voting.vote(1, 1, 7), std::nullopt);
   EXPECT_EQ(voting.chosen(), std::vector<Voting::Value>{7});
-  // Every quorum of a higher ballot includes an acceptor that voted for 7.
+  // Every quorum of a higher ballot includes an acceptor that voted for the value 7, so a vote for
+  // the value 8 in ballot 2 must be refused.
   EXPECT_EQ(voting.raise(2, 2), std::nullopt);
   EXPECT_EQ(voting.raise(1, 2), std::nullopt);
   EXPECT_EQ(voting.vote(2, 2, 8), unsafe);

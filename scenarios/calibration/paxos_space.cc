@@ -137,7 +137,9 @@ class Actions {
     });
   }
 
-  // As in TLC, each quorum and each vote that justifies the value gives one transition.
+  // Adds the transitions in which the ballot's leader proposes `value`.  Each quorum, and each
+  // promise in it that justifies the value, gives one transition, as the TLA+ model checker TLC
+  // counts them.
   void phase_2a(std::uint32_t ballot, std::uint32_t value) {
     if (now_.proposed[ballot] != 0) return;
     const auto majority = static_cast<int>(model_.acceptors / 2 + 1);

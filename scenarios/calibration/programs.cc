@@ -11,9 +11,10 @@ using explore::Program;
 using explore::Ready;
 using explore::Words;
 
-// A state holds the array, then the index that the search reads next (counted from 1, or 0 once it
-// has ended).  For each writer it also holds how many of its two steps the writer has taken, and
-// the value that the first step read.
+// In this program, one process searches an array backwards for a zero, while each writer j reads
+// element j - 1 and then writes element j.  A state holds the array, then the index that the search
+// reads next (counted from 1, or 0 once it has ended).  For each writer it also holds how many of
+// its two steps the writer has taken, and the value that it has read.
 class LastZero : public Program {
  public:
   explicit LastZero(std::uint32_t writers) : writers_(writers) {}

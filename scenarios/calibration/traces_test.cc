@@ -9,7 +9,8 @@
 namespace holdfast::scenarios {
 namespace {
 
-// Counts the program's traces, and checks that the slow TraceSpace finds the same number.
+// Counts the program's traces (classes of runs that differ only in the order of independent steps),
+// and checks that a slow, exhaustive search of TraceSpace finds the same number.
 explore::TraceCount traces_of(const explore::Program& program) {
   explore::TraceSpace space(program);
   const explore::Result all = search(space, explore::Order::kBreadthFirst, {});

@@ -79,9 +79,9 @@ std::vector<Voting::Value> Voting::chosen() const {
   return values;
 }
 
-// Let c be the highest ballot below `ballot` in which a member of the quorum has voted.  Returns
-// how many members voted for `value` in c, or 1 if there is no such ballot.  The result cannot
-// change later, because all members have promised not to vote below `ballot`.
+// Returns 0 unless all members of the quorum have promised not to vote below `ballot`.  Otherwise,
+// let c be the highest ballot below `ballot` in which one of them has voted.  Returns how many of
+// them voted for `value` in c, or 1 if there is no such ballot.
 std::size_t Voting::witnesses(Quorum quorum, Ballot ballot, Value value) const {
   std::optional<Ballot> highest;
   std::size_t count = 1;

@@ -76,7 +76,9 @@ void VotingSpace::initial(Transitions& out) {
 void VotingSpace::successors(Words state, Transitions& out) {
   const Voting now = voting_of(state, model_);
   explore::EventName event = 0;
-  // `ways` is the number of ways in which the action is allowed; TLC counts each as a transition.
+  // Adds the state after `action` once for each of the `ways` in which the action is allowed,
+  // because the TLA+ model checker TLC, whose counts must be matched, counts each way as a
+  // transition.
   const auto attempt = [&](std::size_t ways, const auto& action) {
     Voting next = now;
     if (!action(next)) {

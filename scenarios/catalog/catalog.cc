@@ -109,7 +109,8 @@ RunPlan draw_coordinator_crash(std::uint64_t seed, sim::Profile profile) {
     const int node = 1 + static_cast<int>(i % 5);
     plan.operations.push_back(operation(at, node, OperationKind::kElect));
     plan.operations.push_back(operation(at + 200, node, OperationKind::kAppend, 40));
-    // The coordinator crashes while its window is full.
+    // The coordinator crashes within 20 ms of getting 40 appends, while it has as many of them in
+    // flight as its limit (`window`, 8) allows.
     plan.faults.push_back({.kind = FaultKind::kCrashLost,
                            .at = ms(at + 200) + sim::uniform(key.at(i).draw(), Duration(), ms(20)),
                            .duration = ms(300),
@@ -185,8 +186,9 @@ RunPlan draw_standby(std::uint64_t seed, sim::Profile profile) {
          .at = ms(sim::uniform(one.draw(1), 100, 900)),
          .duration = ms(sim::uniform(one.draw(2), 10, 400)),
          .target = NodeId{3},
-         // For kFreeze, `arg` is the direction in which frames are held back.  For kCrashLost, it
-         // selects the step in which the member crashes.
+         // For kFreeze, `arg` says which of the member's frames are held back: outgoing (0),
+         // incoming (1) or both (2).  For kCrashLost, the member crashes at once (0), or while it
+         // handles its next event (1) or the one after that (2).
          .arg = kind == FaultKind::kIsolate ? 0 : sim::uniform(one.draw(3), 0, 2)});
   }
   return plan;
@@ -240,9 +242,9 @@ RunPlan draw_fill_no_quorum(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Two members hold different unlearned values at one position, because two coordinators in turn
-// reach only their own replicas.  A third coordinator then has to choose.  Mesos has only an empty
-// test for this case.
+// Two members hold different values at one position, neither known to be chosen, because two
+// coordinators in turn write only to their own disks.  A third coordinator then has to choose.
+// Mesos, from which holdfast's log derives, has only an empty test for this case.
 RunPlan draw_fill_inconsistent(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("fill_inconsistent", seed, profile, 3);
   plan.cluster.write_deadline = ms(300);
@@ -358,8 +360,8 @@ RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides&
     const sim::NetworkOptions& network = plan.world.network;
     const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
     plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
-    // Other seeds cover needless elections.  Here the members elect a coordinator automatically, so
-    // the workload forces an election rarely or never, as an operator would.
+    // In this run the members elect a coordinator automatically, so the workload forces an election
+    // rarely or never, as an operator would.  Runs without automatic elections may force many.
     const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
     workload.elections_every = never ? Duration() : plan.world.length;
   }
@@ -391,7 +393,8 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
   // A machine that catches up gets one batch of entries per round trip, which includes a read and a
   // write of a disk.  It must itself raise the batch size until it keeps up with the load.  A
-  // non-voting machine cannot ask for larger batches before format 3, so they are enlarged here.
+  // non-voting machine can do that only once the cluster uses version 3 of the storage and message
+  // format.  If the run may begin with an older version, the batches are therefore enlarged here.
   ClusterOptions& cluster = plan.cluster;
   const sim::NetworkOptions& network = plan.world.network;
   const auto& disk = plan.world.disk;
@@ -456,8 +459,8 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
 }
 
 // Each array lists the coverage points (marked rare code paths) that one scenario must reach.  The
-// first array needs a member to lose a replacement disk before it has voted with that disk, which
-// takes many lost disks.
+// points in kOfLostDisks are reached only if a member loses a replacement disk before it has voted
+// with that disk, so their scenario must lose many disks.
 constexpr std::array kOfLostDisks{
     Point::kRecoveryRenumbered, Point::kRenumberedVoting, Point::kOutnumbered};
 constexpr std::array kOfChanges{Point::kListLearned,

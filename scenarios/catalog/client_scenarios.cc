@@ -69,8 +69,9 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.store = sim::chance(key.at("store").draw(), 600'000) ? StoreKind::kMemory : StoreKind::kLevelDb;
   o.elections = Elections::kByElector;
   o.comparisons = Comparisons::kOn;
-  // These timeouts are short compared with the time that the simulated cluster gets to recover from
-  // a fault (ClientSettings::bound), as the default timeouts are compared with a client's deadline.
+  // These timeouts are much shorter than the time that the simulated cluster gets to recover from a
+  // fault (ClientSettings::bound).  That mirrors production, where the default timeouts are much
+  // shorter than a client's deadline.
   o.election_timeout = o.witness_deadline = o.resend_max = ms(200);
   o.heartbeat_interval = o.resend_min = ms(40);
   o.election_deadline = o.write_deadline = o.recovery_deadline = ms(500);
@@ -114,8 +115,8 @@ void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
     clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length);
 }
 
-// In some runs, disks have less free space than their reserve but still work, or they stall.  Both
-// faults last long.
+// In some runs, adds long-lasting disk faults.  A disk either stalls, or still works but has so
+// little free space (1 MB) that it is below the reserve that a member wants to keep free.
 void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
   if (plan.world.length < ms(600)) return;
   const std::int64_t members = members_in(plan.world, plan.cluster);
@@ -135,8 +136,8 @@ void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const 
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// In some runs the coordinator is cut off from the members, but not from the clients, and is
-// paused.  For a moment after the pause it does not know that it has a successor.
+// In some runs the coordinator is cut off from the members, but not from the clients, and is paused
+// for this long.  For a moment after the pause it does not know that it has a successor.
 constexpr Duration kDeposedPause = ms(700);
 
 std::optional<Duration> draw_deposition(const RunPlan& plan, const KeyedRandom& key) {
@@ -201,8 +202,8 @@ void add_rival_copies(std::vector<sim::Fault>& faults, const RunPlan& plan) {
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// While the deposed coordinator is paused, the operator changes a setting or the members through
-// the new coordinator, and changes that back around the end of the pause.
+// The coordinator is cut off and paused at `at`.  Meanwhile the operator changes a setting or the
+// members through its successor, and changes that back around the end of the pause.
 void add_reversal(std::vector<Operation>& operations,
                   const RunPlan& plan,
                   Duration at,
@@ -277,8 +278,8 @@ constexpr Share kShares[] = {
     {OperationKind::kShowRetention, 30, 4, 1},    {OperationKind::kBadRequest, 60, 12, 1000},
     {OperationKind::kRescue, 60, 4, 1000},        {OperationKind::kMemberCancel, 15, 2, 1}};
 
-// Newcomers join and other members leave.  Some of these changes are cancelled soon after they
-// start.
+// Adds commands with which non-voting machines become members, and other members leave.  Some of
+// these changes are cancelled soon after they start.
 void add_member_commands(std::vector<Operation>& operations,
                          const RunPlan& plan,
                          const KeyedRandom& key) {
@@ -289,7 +290,8 @@ void add_member_commands(std::vector<Operation>& operations,
     constexpr std::array kKinds{
         OperationKind::kMemberAdd, OperationKind::kMemberReplace, OperationKind::kMemberRemove};
     const OperationKind kind = kKinds[sim::below(one.draw(0), kKinds.size())];
-    // A machine that was removed can come back after it has lost its disk.
+    // A command that adds a machine usually names one that is not an initial member.  Sometimes it
+    // names any machine, because a removed member can come back after it has lost its disk.
     const bool names_any =
         kind == OperationKind::kMemberRemove || sim::chance(one.draw(1), 200'000);
     const std::int64_t node = sim::uniform(one.draw(2), names_any ? 1 : founders + 1, members);
@@ -315,8 +317,8 @@ KeyedRandom clients_key(std::uint64_t seed) {
 
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
-  // A member with a correct clock is down from the start, so that the others cannot tell which
-  // clock is wrong.
+  // In some runs with wrong wall clocks, member 3, whose clock is correct, is down for the first
+  // half of the run, so that the other members cannot tell which of their clocks is wrong.
   if (plan.cluster.clients.wrong_clocks != 0 &&
       sim::chance(clients_key(plan.world.seed).at("unread").draw(), 150'000)) {
     faults.insert(faults.begin(),

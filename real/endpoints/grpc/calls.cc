@@ -8,8 +8,8 @@
 namespace holdfast::real::grpc_api {
 namespace {
 
-// Limits the error texts in one response of AppendStream, because the response must fit into the
-// 4 MiB that clients accept by default.
+// Once the error texts in one response of AppendStream reach this size, further failures are sent
+// without a text, because the response must fit into the 4 MiB that clients accept by default.
 constexpr std::size_t kTextBytesMax = 1 << 20;
 
 }  // namespace

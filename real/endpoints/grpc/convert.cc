@@ -7,8 +7,8 @@
 namespace holdfast::real::grpc_api {
 namespace {
 
-// Returns the member's gRPC address, or an empty string if it has none.  `listed` has the current
-// members if they have changed, and takes precedence over the configuration.
+// Returns the member's gRPC address, or an empty string if it has none.  The address is looked up
+// first in `listed`, the member list stored in the log, and then in the configuration file.
 std::string address_of(NodeId id,
                        const Config& config,
                        const std::vector<ListedClient>& listed = {}) {
@@ -57,7 +57,8 @@ grpc::StatusCode code_of(ErrorKind kind) {
     case ErrorKind::kBroken:
       break;
   }
-  // Only the client library produces these kinds.  No member sends them.
+  // kUnreachable and kBroken arise only in the client library and never in a member, so they have
+  // no gRPC status code of their own.
   return grpc::StatusCode::INTERNAL;
 }
 

@@ -15,8 +15,8 @@
 namespace holdfast::real {
 namespace {
 
-// Wraps credentials of gRPC's C API, because the C++ API takes certificates either only once, or
-// from files that holdfast has not validated.
+// Wraps server credentials of gRPC's C API, which can fetch new certificates while the server runs.
+// The C++ API takes certificates either only once, or from files that holdfast has not validated.
 class FetchedCredentials final : public grpc::ServerCredentials {
  public:
 #if GRPC_CPP_VERSION_MINOR >= 64
@@ -48,7 +48,8 @@ std::string pem_of(Write write) {
   return {bytes, static_cast<std::size_t>(size)};
 }
 
-// gRPC ends a certificate chain only at a root, or at a certificate that is marked as trusted.
+// Writes the authority's certificate as PEM, marked as trusted for clients.  Without that mark gRPC
+// would accept only a root authority, and not an intermediate one.
 void write_as_trusted(BIO* out, const X509* authority) {
   const std::unique_ptr<X509, void (*)(X509*)> copy(::X509_dup(authority), ::X509_free);
   HOLDFAST_CHECK(copy != nullptr &&
@@ -82,7 +83,8 @@ void Credentials::use(TlsPtr checked) {
 }
 
 std::shared_ptr<grpc::ServerCredentials> Credentials::for_server() {
-  // gRPC does not start without certificates.  use() replaces these before the first connection.
+  // gRPC does not start without certificates, so they are read from the files here.  Before the
+  // first connection, use() replaces them with certificates that the member has validated.
   const std::lock_guard lock(mutex_);
   next_ = Certificates::read({config_.tls->files, config_.tls->client_authority}).value_or(nullptr);
   return std::make_shared<FetchedCredentials>(::grpc_ssl_server_credentials_create_with_options(

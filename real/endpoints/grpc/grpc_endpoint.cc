@@ -73,7 +73,8 @@ void take_start(const In& in, RpcReading& reading) {
 constexpr const char* kTlsGreeting = "\x16\x03";
 constexpr const char* kClearGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-// Every method takes and returns bytes (payload.h).
+// Every gRPC method is declared raw, so that it takes and returns unparsed bytes.  holdfast can
+// then limit a request's size while it decompresses and parses the request itself.
 using Writes = v1::Log::WithRawCallbackMethod_Append<
     v1::Log::WithRawCallbackMethod_AppendStream<v1::Log::WithRawCallbackMethod_Truncate<
         v1::Log::WithRawCallbackMethod_Hold<v1::Log::Service>>>>;
@@ -113,7 +114,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     builder.AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
         static_cast<int>(GrpcLog::kHandshakeMax.ns() / Duration::milliseconds(1).ns()));
-    // Many clients ping a silent Tail call more often than gRPC allows by default.
+    // Clients may send a keepalive ping every 5 seconds.  Many of them ping more often than gRPC
+    // allows by default while a Tail call (which follows the log) has nothing to send.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
@@ -205,8 +207,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
         if (!call->ended()) call->begin_if_meant();
       });
     } else {
-      // The loop no longer runs, and the server's shutdown waits for this call too, so it ends
-      // here.
+      // The member is stopping, and its event loop no longer runs.  The call is ended at once,
+      // because the gRPC server's shutdown would otherwise wait for it.
       call->stop();
     }
     return reactor;

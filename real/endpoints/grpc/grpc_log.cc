@@ -43,7 +43,8 @@ void redirect_errors(ErrorHandler handler) {
     }
 
     void Send(const absl::LogEntry& entry) override {
-      // These versions of gRPC log a failed handshake below the level of errors.
+      // From version 1.65 on, gRPC does not log a failed handshake as an error, so that message is
+      // recognised by its text and passed on too.
       const std::string_view text = entry.text_message();
       if (entry.log_severity() >= absl::LogSeverity::kError || text.starts_with("Handshake "))
         kHandler(entry.source_filename(), entry.source_line(), text);
@@ -82,7 +83,8 @@ GrpcLog::~GrpcLog() {
 void GrpcLog::hear(const std::string& place, const std::string& message) {
   if (message.find("Handshake ") != std::string::npos) {
     loop_.post([message] {
-      // The GrpcLog may be gone by now.  No lock is needed, because it is destroyed on this thread.
+      // This GrpcLog may be destroyed before the callback runs, so the callback uses the global
+      // pointer `current`.  It needs no lock, because a GrpcLog is destroyed on this same thread.
       if (current != nullptr) current->note_failed_handshake(message);
     });
     return;

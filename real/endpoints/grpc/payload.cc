@@ -22,12 +22,13 @@
 namespace holdfast::real::grpc_api {
 namespace {
 
-// A request may have this size, or more if the configuration allows a larger entry.
+// This is the size limit for a request, unless the configured size of an entry needs a higher one.
 constexpr std::size_t kRequestBytes = 4 << 20;
-// Members remember the idempotency keys of this many entries, so a client can repeat a whole
-// request without appending any entry twice.
+// A request may have at most this many entries.  Members remember as many idempotency keys, so a
+// client can repeat a whole request without appending any entry twice.
 constexpr std::size_t kRequestEntriesMax = 65'536;
-// An oversized request up to this size is refused with a Failure.  gRPC itself refuses larger ones.
+// gRPC receives requests up to this size, so that holdfast can refuse an oversized one with its own
+// error message.  gRPC itself refuses still larger requests.
 constexpr std::size_t kReceivedBytes = 64 << 20;
 constexpr std::size_t kHealthRequestBytesMax = 64 << 10;
 
