@@ -272,7 +272,8 @@ class Run {
   // failed in such a run proves nothing.
   bool is_cut_short() { return undecided_ || (objected() && hooks_.until_violation); }
 
-  // Call this only after the run has missed a goal.  Lost disks are the only excuse for a miss.
+  // Marks the run as undecided, instead of failed, if too many disks were lost for a quorum.  Call
+  // this only after the run has missed a goal.
   void excuse_if_disks_were_lost() {
     if (!cluster_.has_quorums(all_members()))
       undecided("more disks were lost than a quorum can tolerate");
@@ -300,8 +301,8 @@ class Run {
     return end_at_limit("in its first phase");
   }
 
-  // Draws the members that phase 2 heals.  They include a quorum of voters; if too few members
-  // vote, all members are healed.
+  // Draws the members whose faults are ended first, to test that a quorum can make progress.  They
+  // include a quorum of voters; if too few members vote, all members are drawn.
   NodeSet draw_core() const {
     const KeyedRandom key = KeyedRandom(plan_.world.seed).at("core");
     if (plan_.cluster.newcomers != 0 || plan_.cluster.clients.on != 0)
@@ -397,7 +398,7 @@ class Run {
     return rollout_ && rollout_->member(id) != nullptr && rollout_->member(id)->standing().ready;
   }
 
-  // Does what Cluster::with_application() does, for a member that runs the earlier release.
+  // Runs `action` on member `id` if it runs an earlier release and is not paused.
   void with_earlier(NodeId id, const std::function<void(EarlierMember&)>& action) {
     if (!rollout_ || rollout_->member(id) == nullptr || world_.paused(id)) return;
     world_.step(id, [&] { action(*rollout_->member(id)); });
@@ -407,7 +408,7 @@ class Run {
   // vote.
   bool wait_for(const std::vector<NodeId>& candidates) {
     const auto met = [&] {
-      // A change of the members that is still in progress may remove some of `must_vote_`.
+      // A machine need not come to vote if a change has meanwhile removed it from the member list.
       const NodeSet members = must_vote_ & cluster_.lists_in_use().front().members;
       return appended_ && (members - cluster_.voting()).size() == 0;
     };
@@ -416,7 +417,8 @@ class Run {
     const auto to_ask = [&](std::size_t i) {
       return !appended_ && is_ready(candidates[i]) && cluster_.life(candidates[i]) != asked_life[i];
     };
-    // A change in progress may lead to a member list of which too few members are healed.
+    // A change in progress may lead to a member list in which the machines without faults (`core_`)
+    // are no quorum.  The faults of all other machines are then ended too.
     const auto needs_others = [&] {
       return core_ != all_members() && !cluster_.has_quorums(core_);
     };
@@ -465,7 +467,8 @@ class Run {
         *silent, "a membership change makes no progress, and does not report what it waits for");
   }
 
-  // Every healed listener must get the entries that the healed members have now.
+  // Checks that every listener (a replica without a vote) whose faults have ended gets the entries
+  // that the members without faults have now.
   void feed_listeners() {
     if (plan_.cluster.newcomers == 0) return;
     Position end;
@@ -541,14 +544,14 @@ class Run {
 
   Application::ReadLevel read_level(NodeId id) const {
     using Level = Application::ReadLevel;
-    // Under Mesos' rule for catching up (`d8`), a member fetches nothing unless a reader asks it
-    // to.
+    // With `d8`, a member behaves as in Mesos and fetches nothing by itself, so the read has to ask
+    // for a catch-up.
     if (plan_.cluster.mesos_compat.d8) return Level::kCatchUp;
     constexpr std::array kLevels{Level::kLocal, Level::kAwait, Level::kCatchUp, Level::kBarrier};
     const std::uint64_t draw = KeyedRandom(plan_.world.seed).at("read level").draw(id.value);
     const Level level = kLevels[sim::below(draw, kLevels.size())];
-    // A member that was removed while it was away gets no more messages.  It finds out about its
-    // removal only by asking, which a local read does not do.
+    // If the member list can change, a local read is replaced by one that asks other members.  A
+    // member that was removed while it was away gets no messages, and finds out only by asking.
     return level == Level::kLocal && plan_.cluster.newcomers != 0 ? Level::kAwait : level;
   }
 
@@ -744,7 +747,7 @@ class Run {
   NodeSet core_;
   // The healed machines that are in the member list, and so must come to vote.
   NodeSet must_vote_;
-  // The members of an earlier release that are catching up in phase 3.
+  // The members of an earlier release that are catching up for the run's final read of the log.
   NodeSet catching_up_;
   // The result of the latest attempt at the commands that must work after all faults have ended
   // (cluster/last_commands.h).  It is empty until that attempt has ended.

@@ -264,7 +264,8 @@ RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   s.act(s.hops(59), first, OperationKind::kTruncate, later + s.number("kept", 0, open + 1));
   s.act(hears, victim, OperationKind::kCatchUp);
   s.links(FaultKind::kCut, {deaf, end}, victim, others, Direction::kBoth);
-  // The election makes the victim store a promise, and with it the positions that it has learned.
+  // An election makes `victim` store a promise.  That write also stores the positions that it has
+  // learned, before the crash below.
   s.act(released + s.hops(1), victim, OperationKind::kElect);
   s.suffer(s.sometimes("power", 70) ? FaultKind::kCrashLost : FaultKind::kRestart,
            {crash, crash + s.hops(1)},

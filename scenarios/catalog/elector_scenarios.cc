@@ -78,8 +78,8 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
       break;
     case 2:
       fault.kind = FaultKind::kDiskStall;
-      // The stall is short, because a coordinator hands over if its disk is silent for two
-      // timeouts.
+      // The disk stalls for only one election timeout, because a coordinator hands its role to
+      // another member after two.
       fault.duration = plan.cluster.election_timeout;
       break;
     case 3:

@@ -22,7 +22,7 @@ NodeId any_machine(std::uint64_t draw) {
   return sim::node_at(static_cast<unsigned>(sim::below(draw, kMachines)));
 }
 
-// Draws a fault of one machine.  The members also get the faults of the scenario `wipes`.
+// Draws a fault of any one machine, which may be a member or a listener (a replica without a vote).
 Fault draw_trouble(const KeyedRandom& key, Duration length) {
   constexpr std::array kKinds{FaultKind::kCrashLost,
                               FaultKind::kCrashTorn,
@@ -73,7 +73,8 @@ void add_storm(RunPlan& plan, const KeyedRandom& key) {
   }
 }
 
-// Draws a list of up to seven members.  More than half of the picks come from the founders.
+// Draws a member list of one to seven machines.  More than half of the picks come from the machines
+// that are members at the start of the run.
 NodeSet draw_members(const KeyedRandom& key) {
   const std::int64_t size = sim::uniform(key.draw(0), 1, 7);
   NodeSet members;
@@ -105,7 +106,8 @@ RunPlan draw_listeners(std::uint64_t seed, sim::Profile profile) {
   cluster.auto_initialise = AutoInitialise::kOff;
   cluster.preferred = 0;
   cluster.feeds_max = static_cast<std::size_t>(sim::uniform(key.at("feeds").draw(), 3, 8));
-  // The intervals are short, so that listeners send many requests in one run.
+  // The intervals are shortened, so that listeners (replicas without a vote) send many requests for
+  // entries in one run.
   const Duration turn = cluster.election_deadline / 40;
   cluster.chosen_interval = std::min(cluster.chosen_interval, turn);
   cluster.resend_min = std::min(cluster.resend_min, turn * 2);

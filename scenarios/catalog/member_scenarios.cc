@@ -49,7 +49,8 @@ RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
   ClusterOptions& cluster = plan.cluster;
   const Duration turn = cluster.election_deadline / 40;
   plan.world.length = plan.world.length * sim::uniform(key.at("length").draw(), 1, 4);
-  // The pauses are short, so that a change of the members can take a step between two elections.
+  // The pauses before retries are shortened, so that a change of the member list can make progress
+  // between two elections.
   cluster.resend_min = std::min(cluster.resend_min, turn * 2);
   cluster.recovery_pause = std::min(cluster.recovery_pause, turn);
   const std::int64_t rivalry = sim::uniform(key.at("rivalry").draw(), 0, 100);
@@ -58,7 +59,8 @@ RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
     return operation.kind == OperationKind::kElect && operation.at > turn &&
            !sim::chance(one.draw(), rivalry * 10'000);
   });
-  // A member that is silent for four election timeouts is considered dead.
+  // A change of the member list uses the election timeout to decide that a silent member is dead.
+  // So a short timeout is set even if the application holds the elections.
   if (cluster.elections == Elections::kByApplication) {
     cluster.election_timeout = turn * sim::uniform(key.at("timeout").draw(), 1, 3);
     cluster.heartbeat_interval = cluster.election_timeout / 4;

@@ -84,18 +84,19 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
   constexpr std::int64_t kEnd = 3000;
 
   add_operation_ms(plan, 10, 1, OperationKind::kElect);
-  // The write y is held on its way to n5.
+  // n1 appends a value, y.  Its write is delayed on the way to n5, and reaches no other member.
   during(plan, 300, 800, on_links(FaultKind::kFreeze, 1, {5}, Direction::kOut));
   during(plan, 300, 1000, on_links(FaultKind::kCut, 1, {2, 3, 4}, Direction::kBoth));
   add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   // n2 is elected without n1 and n5.
   during(plan, 350, 600, on_links(FaultKind::kCut, 5, {2, 3, 4}, Direction::kBoth));
   add_operation_ms(plan, 400, 2, OperationKind::kElect);
-  // x reaches n3 and n5.  Then n2 and n3 are cut off from the others.
+  // n2 appends a value, x, which reaches n3 and n5.  Then n2 and n3 are cut off from the others.
   during(plan, 600, 780, on_links(FaultKind::kCut, 4, {2, 3}, Direction::kBoth));
   add_operation_ms(plan, 700, 2, OperationKind::kAppend);
   during(plan, 780, kEnd, {.kind = FaultKind::kSplit, .group = {.nodes = nodes({2, 3})}});
-  // The write y reaches n5 at 800 ms, when the freeze ends.
+  // n1's delayed write has reached n5 at 800 ms and replaced n5's vote for n2's entry.  Now n4 is
+  // elected and reads the log.
   add_operation_ms(plan, 1500, 4, OperationKind::kElect);
   add_operation_ms(plan, 2500, 4, OperationKind::kRead);
   return plan;
@@ -145,7 +146,8 @@ RunPlan draw_mesos_g2b(std::uint64_t seed, sim::Profile profile) {
   add_operation_ms(plan, 310, 1, OperationKind::kAppend);
   during(plan, 400, kEnd, on_links(FaultKind::kCut, 1, {5}, Direction::kBoth));
   during(plan, 450, 550, {.kind = FaultKind::kWipe, .target = NodeId{5}});
-  // The write x reaches n2 at 1300 ms, when the freeze ends.
+  // n2 is cut off from n3, n4 and n5 before n1's delayed write reaches it at 1300 ms.  So these
+  // three do not hear of that write, and n4 appends another value at its position.
   during(plan, 1200, kEnd, on_links(FaultKind::kCut, 2, {3, 4, 5}, Direction::kBoth));
   add_operation_ms(plan, 1800, 4, OperationKind::kAppend);
   return plan;

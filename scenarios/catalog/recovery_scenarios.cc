@@ -91,7 +91,7 @@ class RecoveryPlanBuilder {
     fault(from_ms, to_ms, {.kind = FaultKind::kWipe, .target = who(part)});
   }
 
-  // Adds a fault on the links between the member that plays `part` and `others`.
+  // Adds a fault on the links between `others` and the member with the role number `part`.
   void links(std::int64_t from_ms,
              std::int64_t to_ms,
              FaultKind kind,
@@ -123,7 +123,7 @@ using sim::Direction;
 void tell_under_load(RecoveryPlanBuilder& t) {
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 2400, 1, 20);
-  // Now and then a second member takes over as the coordinator.
+  // A second member appends now and then, for which it has to take over as the coordinator.
   t.appends(1300, 2400, 2, 600);
   t.wipe(500, 500 + t.draw("down", 10, 400), static_cast<int>(t.draw("victim", 1, t.members())));
   t.ends(2500);
@@ -199,10 +199,11 @@ void tell_truncation(RecoveryPlanBuilder& t) {
   t.ends(2500);
 }
 
-// The victim loses its disk three times, and each recovery picks an incarnation number for the new
-// disk.  The first two numbers are registered only at n1, and the second is above the first.  The
-// third recovery cannot reach n1 and picks a number below the second.  The victim votes, and then
-// hears from n1 again.
+// One member, the victim, loses its disk three times.  Each recovery picks an incarnation number,
+// which tells the new disk from the earlier ones.  The first two numbers are registered only at the
+// first coordinator, and the second is above the first.  The third recovery cannot reach that
+// member and picks a number below the second.  The victim votes, and then hears from that member
+// again.
 void tell_outnumbered(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   const NodeSet others = t.parts(2, victim - 1);
@@ -218,7 +219,7 @@ void tell_outnumbered(RecoveryPlanBuilder& t) {
   t.wipe(1300, 1380, victim);
   t.links(1300, 2600, FaultKind::kCut, victim, {t.parts(1, 1), Direction::kBoth});
   t.appends(1500, 3900, 2, 100);
-  // The election makes n1 send messages, so that the victim hears from it.
+  // The first coordinator runs for election again, so that `victim` hears from it after the cut.
   t.act(2700, 1, OperationKind::kElect);
   t.appends(2800, 3900, 1, 100);
   t.ends(4000);
@@ -308,7 +309,8 @@ RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
 
 RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = recovery_plan("recovery_all_disks", seed, 3);
-  // The loss of all disks exceeds every fault budget, so the default profile is not possible.
+  // The default profile allows only faults that the log must survive.  This scenario loses all
+  // disks, so it uses kBeyond, which has no such limit.
   plan.world.profile = profile == sim::Profile::kDefault ? sim::Profile::kBeyond : profile;
   RecoveryPlanBuilder t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
   t.act(1, 1, OperationKind::kElect);
@@ -326,7 +328,7 @@ RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
 RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = recovery_plan("wipe_hour", seed, 5);
   plan.world.profile = profile;
-  // These settings keep the events so few that the hour is played in seconds.
+  // These settings keep the events so few that the simulated hour takes seconds of real time.
   plan.cluster.chosen_interval = Duration::seconds(2);
   plan.cluster.fetch_positions_max = 256;
   plan.cluster.fetches_in_flight = 3;

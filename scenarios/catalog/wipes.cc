@@ -256,8 +256,8 @@ void Wipes::draw_links(KeyedRandom key, Duration at) {
       fault.group.nodes = side(key.at(3));
       break;
     case 3:
-      // A fault of the kind kPhase freezes some links, and also makes a client perform the
-      // operation that `arg` selects.
+      // A fault of the kind kPhase freezes some links, and also starts a client operation.  `arg`
+      // is the seed from which that operation is drawn.
       fault.kind = FaultKind::kPhase;
       fault.group.links = some_links(key.at(3));
       fault.arg = sim::uniform(key.draw(4), 0, sim::kWhole);
@@ -371,7 +371,8 @@ Duration Wipes::draw_bridged(KeyedRandom key, Duration at) {
 Duration Wipes::draw_forgotten(KeyedRandom key, Duration at) {
   NodeSet victims = NodeSet::of(bystander(key.at(0)));
   if (sim::chance(key.draw(1), 400'000)) victims = victims | NodeSet::of(bystander(key.at(1)));
-  // `few` is so small that the other members still form a quorum.
+  // Only the members in `few` will hear of the first disks that a victim loses and replaces.  They
+  // are few enough that the other members form a quorum without them.
   const NodeSet few = some(key.at(2), plan_.world.quorum - 2, everybody() - victims);
   Duration wiped = at + turn_;
   std::vector<std::pair<NodeId, Duration>> votes;
@@ -438,7 +439,8 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
   const Rival next = writer == Rival::kFirst ? Rival::kSecond : Rival::kFirst;
   const NodeSet self = NodeSet::of(node_of(writer));
   const NodeSet near = self | NodeSet::of(victim) | NodeSet::of(node_of(next));
-  // Together with the victim and the writer, the late members form a quorum.
+  // The members in `late` get the coordinator's write late.  They form a quorum together with the
+  // coordinator and `victim`, the member that will lose its disk.
   NodeSet late;
   for (std::uint64_t i = 0; late.size() < plan_.world.quorum - 2; ++i)
     late = (late | NodeSet::of(anybody(key.at(2).at(i)))) - near;
@@ -484,7 +486,7 @@ Duration Wipes::draw_late(KeyedRandom key, Duration at) {
   return end;
 }
 
-// Most of these crashes hit a recovering member, and most happen within one of its steps.
+// Adds a crash, in most cases of a member that is recovering from a lost disk.
 void Wipes::draw_crash(KeyedRandom key, Duration at) {
   constexpr std::array kKinds{
       FaultKind::kCrashLost, FaultKind::kCrashPrefix, FaultKind::kCrashTorn, FaultKind::kRestart};
@@ -500,7 +502,7 @@ void Wipes::draw_crash(KeyedRandom key, Duration at) {
   plan_.faults.push_back(crash);
 }
 
-// Adds an operation of a randomly chosen rival.
+// Adds an operation at one of the members that compete to be the coordinator, chosen at random.
 void Wipes::act(KeyedRandom key, Duration at, OperationKind kind, std::uint32_t arg) {
   plan_.operations.push_back({.at = at, .node = rival(key), .kind = kind, .arg = arg});
 }

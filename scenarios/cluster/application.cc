@@ -53,7 +53,7 @@ Application::Application(Node& node, Ports ports, Notebook& notebook, const Sett
       reader_(node.log().reader()) {}
 
 void Application::spawn(std::function<void()> body) {
-  // The deleter lowers the count even if the fiber is cancelled and unwinds.
+  // The deleter of `counted` lowers `running_` when the fiber ends, even if it is cancelled.
   auto counted = std::shared_ptr<void>(nullptr, [this](void*) { --running_; });
   ++running_;
   node_.scheduler().spawn([counted = std::move(counted), body = std::move(body)] { body(); });
@@ -185,7 +185,8 @@ WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payl
   return result;
 }
 
-// A write that was refused as invalid does not mean that this member has stopped coordinating.
+// Clears `has_writer_` if the write's failure shows that this member may no longer coordinate.  A
+// write that was refused as invalid does not show that.
 void Application::note_outcome(const WriteResult& result) {
   if (result.failure == Failure::kTooLarge || result.failure == Failure::kBadTruncate) return;
   const bool lost = settings_.careless ? result.failure == Failure::kNotElected : !result.ok();
@@ -216,7 +217,7 @@ void Application::truncate(std::uint32_t keep) {
   const auto end = reader_.ending();
   const Position begin = reader_.beginning();
   if (!end) return;
-  // Now and then the target lies beyond what may be truncated, and the log must refuse it.
+  // If `keep` is 0, the target lies beyond what may be truncated, and the log must refuse it.
   const Position to =
       std::max(begin, Position{end->value + 2 - std::min<std::uint64_t>(keep, end->value)});
   const std::uint64_t op = notebook_.ids().next();
@@ -235,7 +236,7 @@ void Application::read_last(std::uint32_t count) {
   const std::uint64_t length = count == 0 ? ~std::uint64_t{0} : count;
   const Position from =
       length <= end->value ? Position{end->value + 1 - length} : reader_.beginning();
-  // Some reads go past the end of the log, and must be refused too.
+  // One value of `count` in eight makes the read go past the log's end, which the log must refuse.
   const Position to = count % 8 == 7 ? end->next() : *end;
   if (from <= to) read_range(from, to);
 }
@@ -286,7 +287,8 @@ void Application::read_acknowledged() {
   if (token && await(*token) && reader_.beginning() <= *token) read_range(*token, *token);
 }
 
-// Does what Log::Reader::copy() does, but records each step for the judges.
+// Catches up and reads the whole log, and starts again if a truncation overtakes the read.  Unlike
+// Log::Reader::copy(), it records each call for the invariant checks.
 void Application::copy() {
   const Instant deadline = node_.scheduler().now() + settings_.patience;
   while (node_.scheduler().now() < deadline) {
@@ -323,8 +325,8 @@ void Application::follow(std::uint32_t batches) {
   record_command("Follower", has_read ? Outcome::kOk : Outcome::kFailed);
 }
 
-// The read is recorded only after it has ended.  If its range has been truncated in the meantime,
-// it is left out, because the judges would object to it.
+// Records a finished read for the invariant checks, as if it happened now.  If its range has been
+// truncated in the meantime, the read is left out, because the checks would object to it.
 void Application::record_entries(Position from, Position to, const std::vector<Entry>& entries) {
   if (from < reader_.beginning()) return;
   const std::uint64_t op = notebook_.ids().next();

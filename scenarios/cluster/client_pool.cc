@@ -21,15 +21,16 @@ namespace {
 using protocol_client::ClientResult;
 using protocol_client::ErrorKind;
 
-// Timeouts and pauses are ClientSettings::bound divided by these numbers.
+// The clients' timeouts and pauses are ClientSettings::bound (the time that the cluster may take to
+// settle after a fault) divided by these numbers.
 constexpr std::int64_t kSilenceParts = 8;
 constexpr std::int64_t kPollParts = 12;
 constexpr std::int64_t kConnectParts = 20;
 // One writer in this many asks the members to forward its appends.
 constexpr std::uint64_t kForwardingParts = 3;
-// After one append in this many, a client that lacks the role for it tries to append too.
+// After one append in this many, a client without the permission to append tries to append too.
 constexpr std::uint64_t kUnentitledParts = 16;
-// One single append in this many has no idempotency key.
+// Of the appends that are sent outside a stream, one in this many has no idempotency key.
 constexpr std::uint64_t kKeylessParts = 8;
 
 }  // namespace
@@ -178,8 +179,8 @@ void ClientPool::append_until_revoked(NodeId first) {
   append_without_role(client);
 }
 
-// The append is recorded as failed whatever the answer is, so the judges object if its entry
-// appears in the log.
+// Tries an append without the permission for it.  The append is recorded as failed whatever the
+// answer is, so the invariant checks object if its entry appears in the log.
 void ClientPool::append_without_role(SimClient& client) {
   const Notebook::Attempt entry = calls_.new_entry();
   const std::uint64_t op = notebook_.ids().next();
@@ -217,7 +218,8 @@ void ClientPool::append_again(NodeId first, std::uint32_t count) {
   }
 }
 
-// This function drives the AppendQueue as real::AppendStream does.
+// Sends `count` appends as one stream, and reconnects until each has a result.  It uses the same
+// AppendQueue as the production client, real::AppendStream.
 void ClientPool::stream(NodeId first, std::uint32_t count) {
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
@@ -330,7 +332,8 @@ void ClientPool::follow(SimClient& client,
   }
 }
 
-// Returns true if the reader got a warning instead of entries.
+// Reads one page at `from`.  Returns true if the reader got no entries, but a warning that the
+// machine's log is stale.
 bool ClientPool::poll(protocol_client::TailSource& source, std::optional<Position>& from) {
   const bool is_late = from <= host_.overdue();
   const auto page = source.read(*from);

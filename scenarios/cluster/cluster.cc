@@ -63,7 +63,7 @@ bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultC
          !may_be_damaged(faults);
 }
 
-// Returns null while the member is down, or runs the current release.
+// Returns the member if it runs an earlier release of holdfast, and null if it is down or does not.
 EarlierMember* earlier_member(const Rollout* rollout, NodeId id) {
   return rollout == nullptr ? nullptr : rollout->member(id);
 }
@@ -251,7 +251,8 @@ class Cluster::Member final : public Process {
   // without such a bound would make a real member run out of stacks.
   void check_fibers() {
     const NodeOptions& options = node_.options();
-    // 16 of the member's own fibers serve barriers for other machines.
+    // The limit allows 10 fibers for the member's own tasks, 16 for other machines' linearizable
+    // reads, and one for each listener (replica without a vote) to which it sends the log.
     const std::size_t own = 10 + 16 + options.feeds_max;
     // A catch-up can be started by the member's own fibers, and by each operation or request that
     // runs.
@@ -278,7 +279,7 @@ class Cluster::Member final : public Process {
   std::unique_ptr<SecondProcess> stand_in_;
   // True if the member has coordinated since its disk last had no write waiting.
   bool coordinated_ = false;
-  // True once an exceeded limit has been reported, which happens at most once per boot.
+  // True once the member has exceeded a limit on its resources.  That is reported once per boot.
   bool too_much_ = false;
 };
 
@@ -385,7 +386,7 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
        .syncs_directories = options_.directory_sync != 0});
 }
 
-// Does what an operator does once, before the member's first start.
+// Creates the member's log on its disk, as an operator does once before the first start.
 void Cluster::initialise(NodeId id) {
   membership_.on_began_voting(id);
   Files& files = world_->disk(id).files();
@@ -647,7 +648,8 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
   if (watcher_ != nullptr && opened != nullptr) {
-    // The notes are only shown to people.  No judge and no fingerprint depends on them.
+    // The store's notes on data that it left out are added only to the copy of the event that is
+    // shown to people.  So they affect neither the invariant checks nor the hash of the run.
     const std::string notes = opened->store_notes();
     sim::TraceEvent told = event;
     told.bytes = notes;
@@ -741,7 +743,7 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   faults_.on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
-  // A fault of the kind kPhase freezes some links, and also starts one client operation.
+  // A fault of the kind kPhase freezes links and starts a client operation, which is done here.
   const Operation operation = phase_operation(nodes_, note.fault.arg);
   world_->at(note.at, [this, operation] { perform(operation); });
 }

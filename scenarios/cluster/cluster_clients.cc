@@ -160,7 +160,8 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   check_clocks_of(host_.membership.lists_in_use().front().members);
 }
 
-// The list that a restore or `init` writes has no addresses, so the configured ones apply.
+// Fills in the configured addresses where `list` has none.  The first member list, which a restore
+// or `holdfast init` writes, has no addresses.
 MemberList ClusterClients::with_addresses(MemberList list) const {
   for (ListedMember& member : list.members) {
     const bool began_with_list = host_.restored != nullptr || host_.options.first_format > kFormat2;
@@ -171,7 +172,8 @@ MemberList ClusterClients::with_addresses(MemberList list) const {
   return list;
 }
 
-// The promises about the times of entries hold only while a majority of members has correct clocks.
+// Switches off the check of entries' timestamps if half of `members` or more have wrong clocks.
+// The timestamps are guaranteed only while a majority of the clocks is correct.
 void ClusterClients::check_clocks_of(sim::NodeSet members) {
   const auto wrong = sim::NodeSet::first(static_cast<int>(host_.options.clients.wrong_clocks));
   if (judge_set_.times() != nullptr && 2 * (members & wrong).size() >= members.size())
@@ -270,8 +272,9 @@ void ClusterClients::watch() {
 std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t boot) {
   const auto probed = [this](bool acknowledged, bool status_says_yes) {
     if (!conditions_) return;
-    // A coordinator whose disk hangs is right to say that it is not ready, even while appends work.
-    // They do work if the other members form a quorum, and none of them has the space to take over.
+    // If an append was acknowledged, a member counts as ready even if it reports a hanging disk.  A
+    // coordinator with such a disk is right to say that it is not ready, but appends still succeed
+    // if the other members form a quorum and none of them has the disk space to take over.
     const auto is_ready = [&](NodeId id) {
       if (world_.paused(id)) return false;
       const SimServer& server = *host_.server(id);
@@ -326,18 +329,19 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                                                        Node& node,
                                                        std::uint64_t boot) {
   const NodeId id = node.options().self;
-  // A program that appends inside a member uses its own clock, which the manual requires to be
-  // right.
+  // Appends from inside the member's process get the true simulated time, even if the machine's
+  // clock is wrong.  The manual requires a correct clock of a program that appends in that way.
   node.log().take_time_from(
       [this] { return static_cast<std::uint64_t>(kWallAtZeroMs + world_.now().ns() / kNsPerMs); });
   const auto free_bytes = [this, id] {
     return world_.disk(id).files().free_bytes().value_or(std::numeric_limits<std::int64_t>::max());
   };
-  // Until the faults end, members use the same name server as the clients.
+  // Until the faults end, a member can resolve another member's host name only if the clients can.
   const auto finds_name_of = [this](NodeId other) {
     return faults_have_ended() || !world_.up(machine()) || client_pool_->finds_name_of(other);
   };
-  // The operator keeps the members in the configuration files up to date.
+  // The server is configured with the members that have joined since the start, as if an operator
+  // kept the configuration files up to date.
   std::vector<NodeId> later_members;
   for_each_node(host_.membership.lists_in_use().front().members - host_.membership.founders(),
                 [&](NodeId member) { later_members.push_back(member); });
@@ -456,8 +460,8 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
   }
 }
 
-// The other judges trust the entries that a directory held before the run, so this function
-// compares them with the backup.
+// Compares the entries in a response with the backup from which the log was restored.  The other
+// invariant checks accept any entries that were on the disks before the run.
 void ClusterClients::compare_with_backup(NodeId member, const protocol_client::Response& response) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr || host_.restored == nullptr) return;

@@ -24,7 +24,7 @@ bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
          copies_.would_be_noticed(id, copy, open_members(id));
 }
 
-// The judges treat the return of an older copy as the loss of the disk.
+// Replaces the member's disk by an older copy.  The invariant checks treat that as a lost disk.
 void Cluster::put_back(NodeId id, std::uint64_t copy) {
   copies_.put_back(id, copy, open_members(id), machine(id).image);
   machine(id).had_copy = true;
@@ -58,8 +58,9 @@ void Cluster::watch_copies(const sim::TraceEvent& event) {
       static_cast<Status>(*event.words.begin()) != Status::kVoting)
     copies_.clear(event.node);
   for (const NodeId id : copies_.impatient()) {
-    // Member `id` runs on an older copy of its disk.  No other member can stop it from starting its
-    // own ballots, which the invariant checks count as votes.
+    // Member `id` runs on an older copy of its disk, and has stopped waiting for the others to
+    // check it.  They cannot stop it from starting its own ballots, so the run then counts as
+    // beyond the faults that the log must survive.
     const bool proposes =
         event.node == id &&
         (event.kind == EventKind::kElecting ||
@@ -93,7 +94,8 @@ void Cluster::on_witness_missing(NodeId id) {
   const Instant now = world_->now();
   const Duration deadline = options_.witness_deadline;
   const Duration waited = now - machine(id).booted_at;
-  // A fault can affect frames and connections for a while after it has ended.
+  // Faults count from one `deadline` before the member's boot, because a fault can affect frames
+  // and connections for a while after it has ended.
   const Duration span = waited + deadline;
   const sim::NetworkOptions& network = world_->options().network;
   const Duration travel = network.delay_base + network.delay_spread + network.link_bias_max;
@@ -102,7 +104,7 @@ void Cluster::on_witness_missing(NodeId id) {
   const auto is_hidden = [&](const auto& witness) {
     return is_network_poor || faults_.had_fault_or_crash(witness.first, now, span);
   };
-  // The tolerance allows for a fast clock.  Without a fault, no clock gains more than that.
+  // A tenth of the deadline may be missing, because the member's clock may be fast by that much.
   const bool has_waited = waited >= deadline - deadline / 10;
   if (faults_.had_fault(id, now, span) ||
       (has_waited && std::ranges::all_of(copies_.witnesses_of(id), is_hidden)))

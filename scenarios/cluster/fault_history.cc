@@ -16,7 +16,7 @@ void FaultHistory::on_fault(const sim::FaultNote& note) {
   using enum sim::FaultClass;
   const sim::FaultKind kind = note.fault.kind;
   const sim::FaultClass group = info(kind).fault_class;
-  // Crashes are left to on_life(), which is called when they take effect.
+  // Crashes are not recorded here.  on_life() records them when the machine really goes down.
   const bool is_crash = group == kCrashes || group == kWipes || group == kBeyond ||
                         kind == sim::FaultKind::kStaleCopy;
   if (note.moment != sim::FaultMoment::kBegan || is_crash) return;

@@ -109,7 +109,8 @@ LastFailure LastCommands::change_settings() {
   return failure;
 }
 
-// The client knows only one machine, which must name the coordinator or forward the append.
+// Appends through a client that knows only one machine.  That machine must name the coordinator for
+// the first append, and forward the second append to it.
 LastFailure LastCommands::write_natively() {
   for (const bool forward : {false, true}) {
     const NodeId at = any_of(forward ? current_machines() : calls_.host().listed());
@@ -190,8 +191,8 @@ LastFailure LastCommands::use_rpc() {
   return rpc_.tail(at, 1) ? LastFailure{} : fails("Tail");
 }
 
-// While there are faults, a temporary error is accepted for a bad request.  Without this step, a
-// member could pass by answering every bad request with such an error.
+// Sends a forbidden or invalid request after the faults have ended, and expects its proper error.
+// During faults a temporary error is accepted too, so a member could pass by always giving one.
 LastFailure LastCommands::send_bad_request() {
   if (!bad_request_) bad_request_ = static_cast<std::uint32_t>(calls_.below(1 << 16));
   return {scenarios::send_bad_request(calls_, rpc_, any_of(calls_.host().listed()), *bad_request_),
@@ -208,7 +209,8 @@ LastFailure LastCommands::hand_over() {
     return wrong_report("`holdfast hand-over` chooses the coordinator as its successor");
   const std::optional<NodeId> coordinator = operator_.hand_over(*to);
   if (!coordinator) return failed_command();
-  // If a member is preferred, it may already have become the coordinator again.
+  // If the configuration prefers one member as the coordinator, that member may already have taken
+  // the role back, so any coordinator is accepted.
   if (coordinator == to || calls_.host().options.preferred != 0) return {};
   return {"a hand-over to " + node_text(*to) + " elects " + node_text(*coordinator)};
 }
@@ -279,8 +281,8 @@ LastFailure LastCommands::compare_status() {
   return must_tell && !is_told ? wrong("the clocks, of which one is far off") : LastFailure{};
 }
 
-// The report on retention is compared with a backup, whose entries the judge `no_holes` has
-// checked.
+// Checks the log's beginning, size and oldest timestamp in `holdfast retention show` against a
+// backup, whose entries are verified separately.
 LastFailure LastCommands::compare_retention() {
   const std::optional<Backup> backup = operator_.back_up();
   if (!backup) return failed_command();
@@ -335,7 +337,7 @@ LastFailure LastCommands::limit_size() {
   // The check of entries' times is told that any truncation is wanted.  Otherwise it would take the
   // truncation by size, which follows, for a wrong truncation by an earlier age limit.
   if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
-  // Each stream has as many entries as a member accepts at a time.
+  // Each stream has half as many entries as the member's limit on requests in progress.
   const auto count = static_cast<std::uint32_t>(options.clients.requests_max / 2);
   while (appended_bytes_ < kMebibyte + kMebibyte / 16) {
     calls_.allow_retention(calls_.acknowledged());
@@ -347,7 +349,8 @@ LastFailure LastCommands::limit_size() {
   return await_truncation(kMebibyte - options.entry_bytes_max, kMebibyte + kMebibyte / 64);
 }
 
-// A backup must succeed even if retention's age limit expires all its entries while it is paused.
+// Pauses a backup, and meanwhile sets an age limit that expires all entries of the log.  The backup
+// must still succeed.
 LastFailure LastCommands::back_up_slowly() {
   if (choice_ != 0 || calls_.host().options.clients.wrong_clocks != 0) return {};
   if (!operator_.set_age(0)) return failed_command();

@@ -77,7 +77,8 @@ void MembershipTracker::on_began_voting(NodeId id) {
 }
 
 void MembershipTracker::on_disk_lost(NodeId id) {
-  // Before the first start, a disk holds nothing that the others need.
+  // The disk counts as lost only if a member votes.  Before that, it holds nothing that others
+  // need.
   if (!voting_.empty()) lost_ = lost_ | sim::NodeSet::of(id);
   lost_while_joining_ = lost_while_joining_ | (changes_under_way().joining & sim::NodeSet::of(id));
   stored_versions_.erase(id);

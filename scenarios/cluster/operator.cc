@@ -148,7 +148,8 @@ bool Operator::change_limits(const std::string& text,
 }
 
 bool Operator::finish_upgrade() {
-  // Some clusters stay in format 2 for a while, as clusters of release 0.2.0 do.
+  // The operator sometimes upgrades only to storage format 2 and stays there for a while, as
+  // clusters of release 0.2.0 do.
   if (format_ == kNewestFormat || (format_ && calls_.below(4) != 0)) return true;
   const std::uint32_t format = !format_ && calls_.below(3) == 0 ? kFormat2 : kNewestFormat;
   const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = format};
@@ -355,13 +356,15 @@ bool Operator::move_all(sim::NodeSet moved) {
       wanted,
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
-        // The list that a restore or `init` writes has no addresses.  So the addresses in the
-        // configuration files apply, and any later change may store them.
+        // The first member list, which a restore or `init` writes, has no addresses, and any later
+        // change may store the configured ones.  So the check of settings is told to expect the new
+        // addresses from a separate operation that never ends, instead of from this command.
         if (list && list->version == 1 && judge() != nullptr) {
           judge()->began(calls_.host().notebook.ids().next(), wanted);
           judge()->began(op, {});
         }
-        // The command leaves out the members that do not answer, and says so.
+        // The command leaves out members that do not answer, so an incomplete list counts as a
+        // failure.
         const auto is_listed = [&](const auto& one) {
           return std::ranges::count(list->members, one) != 0;
         };
@@ -402,7 +405,8 @@ void Operator::mistype(NodeId machine, std::uint32_t which) {
          wanted);
 }
 
-// No judge checks the replies to these commands, but the listeners must still get the log.
+// Disconnects one listener (a replica without a vote) from `machine`.  If it has none, changes the
+// list of machines from which `machine` may fetch the log.  The replies are not checked.
 void Operator::steer_listeners(NodeId machine) {
   SimClient client = calls_.connect(machine, Certificate::kOperator);
   const protocol_link::Address at = calls_.machine().addresses.client_address(machine);
@@ -413,7 +417,8 @@ void Operator::steer_listeners(NodeId machine) {
     maybe(client.kick_listener(at, address, calls_.timeout()).has_value());
     return;
   }
-  // A listener without a list of upstreams gets all other machines.  Otherwise its list is cleared.
+  // If `machine` has no configured sources of the log ("upstreams"), all other machines become its
+  // sources.  Otherwise its list of sources is cleared.
   std::vector<std::string> upstreams;
   for (int i = 0; branch->upstreams.empty() && i < calls_.host().machines; ++i)
     if (sim::node_at(i) != machine) upstreams.push_back(member_address_of(sim::node_at(i)).text());

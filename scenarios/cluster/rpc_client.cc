@@ -82,7 +82,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
     for (const auto& [position, failed] : exchange->results[i])
       results.push_back(failed ? ClientResult<Position>(tl::unexpected(*failed)) : position);
   }
-  // The status of a stream applies to all entries without a result.
+  // The appends without a result of their own fail with the stream's final gRPC status.
   const auto failed = failure_of(*exchange);
   if (!failed && exchange->results.size() != requests.size())
     calls_.object(properties::kReports, "AppendStream succeeds without a response to each request");
@@ -169,8 +169,8 @@ bool RpcClient::read(const std::string& method,
   };
   std::optional<Position> next = reading.from;
   for (const protocol_client::Entries& page : exchange->pages) {
-    // A member that lags starts before the requested time, and sends empty pages for the older
-    // entries.
+    // In a read from a given time, leading empty pages are skipped.  A member that lags starts
+    // before that time, and sends empty pages for the older entries.
     if (reading.since_ms && !next && page.entries.empty()) continue;
     for (const protocol_client::ReadEntry& entry : page.entries) {
       // Entries whose time is flagged as unsure are exempt.  The invariant checker `times` has

@@ -13,10 +13,12 @@
 namespace holdfast::scenarios {
 namespace {
 
-// A disk counts as silent after ClientSettings::bound divided by this number.
+// A disk counts as hanging if it does not answer within ClientSettings::bound (the time that the
+// cluster may take to settle after a fault) divided by this number.  Some other timeouts use it
+// too.
 constexpr std::int64_t kDiskSilenceParts = 6;
-// A member must welcome another member as its client within ClientSettings::bound divided by this
-// number.
+// A member that calls another member's client port waits for ClientSettings::bound (the time that
+// the cluster may take to settle after a fault) divided by this number.
 constexpr std::int64_t kWelcomeParts = 20;
 // The sender of the frames with which a machine calls its own ports.
 constexpr NodeId kLoopback{255};
@@ -353,7 +355,8 @@ std::string SimServer::excess() const {
       pages > max) {
     return over(pages, max, "bytes of pages wait for readers");
   }
-  // One frame of any size may always wait, even if it exceeds the queue's limit.
+  // A send queue may exceed its limit by one frame of any size, so the check adds room for the
+  // largest frame: an answer with fetched entries, or a whole window of writes.
   const std::size_t queue_max = mesh_.options().limits.queue_bytes_max +
                                 std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
                                 node.window * (node.entry_bytes_max + kEntryOverheadBytes);

@@ -36,7 +36,7 @@ constexpr std::uint64_t kNever = ~0ULL;
 struct Setup {
   DirectoryModel directories = DirectoryModel::kStrictPosix;
   DirectorySyncs syncs = DirectorySyncs::kAdded;
-  // Nullopt means that only the process dies.
+  // The kind of power loss at the crash.  With nullopt only the process dies, and no data is lost.
   std::optional<PowerLoss> loss = PowerLoss{};
   std::uint64_t seed = 1;
   std::size_t log_padding = 0;
@@ -307,7 +307,8 @@ TEST(CrashMatrix, PaddedLogsLoseNothing) {
   }
 }
 
-// The simulated disk must expose the directory syncs that stock LevelDB lacks.
+// Stock LevelDB omits some syncs of its directory.  The simulated disk must turn that into lost
+// writes, or the other tests could not show that the added syncs work.
 TEST(CrashMatrix, StockLevelDbLosesAcknowledgedWritesInStrictDirectories) {
   const Tally lost = crash_everywhere(
       {.syncs = DirectorySyncs::kStock,
@@ -321,7 +322,7 @@ TEST(CrashMatrix, StockLevelDbLosesAcknowledgedWritesInStrictDirectories) {
   EXPECT_GT(reopened.lost + reopened.unopened, 0) << print(reopened);
 }
 
-// Any sector of the write in flight may be missing.
+// A power loss that drops any sectors of the unsynced write must lose no acknowledged write.
 TEST(CrashMatrix, LostSectorsTakeNothingAcknowledged) {
   for (const UnsyncedData data : {UnsyncedData::kSectors, UnsyncedData::kStretched}) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {

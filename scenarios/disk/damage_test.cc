@@ -23,7 +23,7 @@ class DamagedStore : public testing::Test {
 
   ~DamagedStore() override { kill(); }
 
-  // Returns the error's text, or an empty string.
+  // Opens the store.  Returns the error's text, or an empty string on success.
   std::string start() {
     store_ = storage::make_durable_store(port_,
                                          "/log",
@@ -194,12 +194,12 @@ TEST_F(DamagedStore, ADirectoryWithOnlySyncedLeftIsNotNew) {
 TEST_F(DamagedStore, AScrubFindsEachKindOfDamageAndAStartKnowsIt) {
   struct Place {
     const char* file;
-    // The distance back from the file's last byte that is not zero.
+    // The damage is this number of bytes before the file's last byte that is not zero.
     std::size_t back;
   };
 
-  // The places in a table are the footer's magic number, the footer's zeros, the index and the
-  // records.
+  // The four places in a LevelDB table (".ldb") are, in order, the footer's magic number, the
+  // footer's zeros, the index and the records.
   for (const Place place : {Place{"CURRENT", 2},
                             Place{"MANIFEST", 0},
                             Place{".log", 0},
@@ -243,7 +243,8 @@ TEST_F(DamagedStore, RemovedTablesAndRecycledLogsAreNoDamage) {
   fill();
   append(40, 1000);
   const sim::FileSystemImage sound = files_.snapshot();
-  // The loop stops the scrub after each of its steps in turn, and then replaces all files.
+  // The loop pauses the scrub (the background check of the files) after 1, 2, ... steps, and then
+  // has LevelDB replace the files.  The scrub must not report the missing files as damage.
   bool is_in_round = true;
   for (int steps = 1; is_in_round; ++steps) {
     reset_to(sound);

@@ -104,7 +104,8 @@ TEST_F(FileEnvTest, ByLargeWritesItGrowsAsItIs) {
   EXPECT_TRUE(has_zeros()) << "only small ones come now";
 }
 
-// LevelDB passes a batch on in pieces of at most 32 KiB, and flushes after each piece.
+// LevelDB appends a batch in pieces of at most 32 KiB, and flushes after each piece.  The pieces
+// must reach the file as one write, at the sync.
 TEST_F(FileEnvTest, ABatchIsWrittenWhole) {
   const auto log = open(kLog);
   const std::uint64_t before = port_.changes();
@@ -175,7 +176,8 @@ TEST_F(FileEnvTest, WhereZerosDoNotFitWhatIsWrittenMay) {
   EXPECT_TRUE(read(kLog).starts_with(written_));
 }
 
-// LevelDB begins a new log, and then removes the previous one.
+// When LevelDB removes a write-ahead log, the file is kept under another name and reused for a
+// later log.  Its old contents must then read as zeros.
 TEST_F(FileEnvTest, ALogIsWrittenOverAnOlderOne) {
   std::vector<std::string> names;
   write(*open("/000003.log"), std::string(1'500'000, 'x'));

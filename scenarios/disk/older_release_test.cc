@@ -51,7 +51,8 @@ void expect_equal(const Restored& found, const Restored& stored) {
   EXPECT_EQ(found.unlearned, stored.unlearned);
 }
 
-// Returns false if the first start was over before the change with this number.
+// Cuts the power after `change` file changes of the first start, and checks that the store then
+// opens with `stored`.  Returns false if the start needed fewer changes and was not interrupted.
 bool fail_at(std::uint64_t change, const Contents& contents, const Restored& stored) {
   constexpr std::uint64_t kKinds = 5;
   StoreMachine machine;

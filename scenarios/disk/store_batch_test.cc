@@ -28,7 +28,8 @@ WriteBatch batch(Status status, std::uint64_t from, std::uint64_t to) {
   return batch;
 }
 
-// Returns false if the whole write was done before the change with this number.
+// Cuts the power after `change` file changes of a batch's write, and checks that all or none of the
+// batch survives.  Returns false if the write was not interrupted.
 bool fail_batch_at(std::uint64_t change, const sim::PowerLoss& loss) {
   StoreMachine machine;
   EXPECT_EQ(machine.files().make_directory(StoreMachine::kDirectory), 0);

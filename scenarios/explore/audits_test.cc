@@ -201,7 +201,8 @@ TEST(Audits, FindAStateThatIsNotDeclared) {
   EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
-// This node hashes the state of its fibers, but leaves out which operation they were given.
+// This node has a deliberate bug: the hash of its state leaves out which operation each of its
+// fibers performs.
 class WithForgottenLocal final : public Toy, private StateWatch {
  public:
   explicit WithForgottenLocal(const Ports& ports) : Toy(ports), scheduler_(ports.clock) {}
@@ -242,7 +243,8 @@ TEST(Audits, FindALocalThatIsNotNoted) {
   EXPECT_THAT(result.violation.text, HasSubstr("the same state for two histories"));
 }
 
-// Audits the log itself, wherever two paths lead to the same state.
+// Searches the real log with the option `audit`, which verifies that two sequences of events with
+// the same state hash lead to the same behaviour.
 void audit(const Configuration& configuration) {
   ExploreOptions options;
   options.terms.audit = true;

@@ -57,7 +57,7 @@ Bounds blank_bounds() {
 // Adds configurations of five members, of which one or two lose their disks while a position is
 // undecided.  They run with the rules of incarnations, or without them as in Mesos.
 void add_lost_disks(std::vector<Configuration>& all) {
-  // Member 5's vote, which no other follower shares, is lost with its disk.
+  // Member 1 appends, and only member 5 (node 4) receives the write.  It votes and loses its disk.
   std::vector<Command> lost_vote = running_script(5, 0);
   lost_vote.push_back(perform_command(LogOperation::kAppend, 0));
   lost_vote.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = 4});
@@ -72,8 +72,8 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .node_factory = {.members = 5},
                  .script = lost_vote,
                  .bounds = lost});
-  // Member 1 is the coordinator and knows the most.  With it down, there are fewer orders of events
-  // to search.
+  // In this variant the coordinator, member 1, crashes and stays down.  That leaves fewer orders of
+  // events to search.
   std::vector<Command> ghost_vote = lost_vote;
   ghost_vote.push_back(command(What::kCrash, 0));
   Bounds few = bounds(1, 1);
@@ -91,7 +91,8 @@ void add_lost_disks(std::vector<Configuration>& all) {
                  .node_factory = {.members = 5, .compat = {.d2 = true}},
                  .script = std::move(ghost_vote),
                  .bounds = few});
-  // One of the members that confirmed member 5's new incarnation loses its disk as well.
+  // Member 5 recovers from its lost disk with the help of members 2 to 4.  Then member 3 loses its
+  // disk as well.
   constexpr std::uint32_t kOthers = 0b11110;
   std::vector<Command> lost_votes = std::move(lost_vote);
   lost_votes.push_back(command(What::kBoot, 4));
@@ -146,8 +147,8 @@ void add_split_runs(std::vector<Configuration>& all) {
   std::vector<Command> script = running_script(3, 0);
   script.push_back(perform_command(LogOperation::kAppend, 0));
   Bounds rival = bounds(1, 1);
-  // The links keep their order, because the fills of one election could be reordered in too many
-  // ways.
+  // The links keep their order, because the messages with which a new coordinator decides the open
+  // positions could be reordered in too many ways.
   rival.links = explore::Links::kConnections;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b010;
   rival.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b010;
@@ -164,7 +165,8 @@ void add_split_runs(std::vector<Configuration>& all) {
                  .bounds = rival});
 }
 
-// Adds the gaps of Mesos, each without holdfast's repair, and the last one also with it.
+// Adds configurations that reproduce the safety bugs of Mesos' replicated log (G1 to G3 in
+// docs/operate/mesos.md), and one that runs the case of G3 with holdfast's fix.
 void add_gaps(std::vector<Configuration>& all) {
   all.push_back({.name = "mesos_g1",
                  .text = "as 'elected', but a vote does not raise the promise (gap G1; D1)",
@@ -217,7 +219,8 @@ void add_special(std::vector<Configuration>& all) {
                  .node_factory = {.in_pieces = true},
                  .script = running_script(3, 3),
                  .bounds = trimmed});
-  // The frames to member 3 stay in flight.
+  // This command delivers all frames between members 1 and 2.  The frames to member 3 stay in
+  // flight.
   const Command settle_1_and_2{
       .what = What::kSettle, .node = 0, .operation = 0, .to = 0, .among = 0b011};
   std::vector<Command> truncated = running_script(3, 1);
@@ -255,8 +258,8 @@ std::vector<Command> two_lists() {
     script.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = member});
     script.push_back({.what = What::kDeliver, .node = member, .operation = 0, .to = 0});
   };
-  // Member 1 asks the others who they are, asks member 2 whether it has the whole log, and sends it
-  // the list.
+  // Each ask() delivers one request of member 1 and its answer.  Member 1 asks members 3 and 2 who
+  // they are, asks member 2 whether it has the whole log, and sends member 2 the new member list.
   ask(2);
   for (unsigned i = 0; i < 3; ++i)
     ask(1);

@@ -61,8 +61,8 @@ StoreResult<Restored> FileStore::open() {
 }
 
 StoreResult<void> FileStore::write(const WriteBatch& batch) {
-  // The model decides whether the write fails.  Its contents show whether a failed write took
-  // effect.
+  // The model checker's abstract disk, `model_`, decides whether the write fails.  LevelDB gets the
+  // write too, unless it failed without changing that disk.
   const explore::Image before = model_.disk().bytes();
   auto wanted = model_.write(batch);
   if (!wanted && model_.disk().bytes() == before) return wanted;

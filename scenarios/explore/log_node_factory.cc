@@ -156,8 +156,8 @@ class LogActor final : public explore::Actor {
         append(op, 0);
         return;
       case LogOperation::kOverreach:
-        // The truncation names a position far beyond all appends in flight, of which no client can
-        // have been told.
+        // The truncation names a position far beyond all appends in flight, so the log must refuse
+        // it.
         truncate(op, Position{last_.value + 100});
         return;
       case LogOperation::kTrim:
@@ -213,7 +213,8 @@ class LogActor final : public explore::Actor {
                          {op, word(result.outcome), result.position.value});
   }
 
-  // The change needs no events of its own: the oracle checks the events that the members record.
+  // Asks for a change of the member list.  The result is ignored, because the safety checks look at
+  // the events that the members record.
   void change_members() {
     const auto anybody = [](NodeId) { return true; };
     maybe(node_
@@ -319,7 +320,8 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
   options.window = 4;
   // Without a pause between fetches, a catch-up needs no alarms.
   options.fetch_pause = Duration{};
-  // The number is small, because the table of keys is the most expensive part of a boot.
+  // Members remember few idempotency keys, because their table is the most expensive part of a
+  // boot.
   options.key_positions = 64;
   if (options_.in_pieces) options.fetch_bytes_max = 1;
   if (options_.impatient) options.write_deadline = Duration::milliseconds(300);

@@ -107,7 +107,7 @@ class Trial {
     }
   }
 
-  // Runs the checks that are due at the end of the step.
+  // Runs the checks that are due after all events from one input to the member have been seen.
   std::string finish() {
     if (found_ && self().version < self().stored_version) {
       return about("monotonic",
@@ -153,7 +153,7 @@ class Trial {
     self().may_be_copy = self().may_be_copy && says_voting;
     self().voting = says_voting && !self().may_be_copy;
     self().version = 0;
-    // Later events of this step report the incarnations that the member finds on its disk.
+    // `found_` will collect each member's incarnation (its disk's number) as read from this disk.
     self().known = self().stored;
     found_.emplace(self().stored.size());
     if (std::string problem = begins(w[2], w[3]); !problem.empty()) return problem;
@@ -232,14 +232,15 @@ class Trial {
         fmt::format("stored position {}, though its log begins at {}", position, begin_before_));
   }
 
-  // The member may have stored a vote, and crashed before it reported the vote.
+  // Counts a vote found on the disk at a restart, in case a crash kept its event from being
+  // recorded.
   std::string restored_action(const std::vector<std::uint64_t>& w) {
     if (w[2] == 0 || !is_in(memory_.lists.at(self().version), member_)) return {};
-    // Once a value is chosen at a position, the oracle no longer knows which votes were reported
-    // there.
+    // Votes below the ballot that chose a value are skipped: the oracle no longer keeps track of
+    // them.
     const auto chosen = memory_.chosen.find(w[0]);
     if (chosen != memory_.chosen.end() && w[2] < chosen->second.ballot) return {};
-    // A vote that was reported before keeps counting under the member list of that time.
+    // A vote that the oracle already has is not added again, so it keeps its original member list.
     const Memory::Vote* const said = vote_at(spot(w[0]), w[2]);
     if (said != nullptr && said->value == w[4]) return {};
     return accepted(w[0], w[2], w[3], w[4]);
@@ -252,7 +253,7 @@ class Trial {
     self().voting = static_cast<Status>(w[0]) == Status::kVoting;
     self().may_be_copy = false;
     acceptor().promised = std::max(acceptor().promised, w[2]);
-    // The incarnations that the member took over from the others are now on its disk too.
+    // The incarnations (numbers of members' disks) that it has heard of now count as stored too.
     for (std::size_t i = 0; i < self().stored.size(); ++i)
       self().stored[i] = std::max(self().stored[i], self().known[i]);
     if (!self().voting) return {};
@@ -275,8 +276,8 @@ class Trial {
 
   std::string members_changed(const std::vector<std::uint64_t>& w) {
     const Memory::Version version = w[0];
-    // The event has four words with one bit for each id, from id 0 on.  The first word holds all
-    // ids of a search.
+    // w[2] has bit n set for member n, and the shift moves member 1 to bit 0.  The event's later
+    // words are for higher ids than the model checker uses.
     const Memory::List list{.members = w[2] >> 1, .digest = w[1]};
     self().version = version;
     const auto [known, is_new] = memory_.lists.try_emplace(version, list);
@@ -502,7 +503,8 @@ class Trial {
         lower, [&](Memory::Ballot c) { return another_can_be_chosen(position, c, value); });
   }
 
-  // Checks each member list under which a member voted in ballot `c`, or all lists if none voted.
+  // Returns true if a value other than `value` can still be chosen in ballot `c`, under a member
+  // list that a voter of `c` had, or under any list if `c` has no votes.
   bool another_can_be_chosen(Memory::Position position,
                              Memory::Ballot c,
                              Memory::Digest value) const {
@@ -512,7 +514,7 @@ class Trial {
       under.insert(version);
       voted_for_value = voted_for_value || voter.vote->value == value;
     });
-    // All votes of one ballot are for the same value.
+    // All votes of one ballot are for the same value, so a vote for `value` rules out any other.
     if (voted_for_value) return false;
     return std::ranges::any_of(memory_.lists, [&](const auto& list) {
       const bool may_be = under.empty() || under.contains(list.first);
@@ -559,8 +561,8 @@ class Trial {
     return is_there ? &vote->second : nullptr;
   }
 
-  // The quorum must consist of different members, none of which knew of a newer incarnation of
-  // another when it voted.
+  // Returns true if a quorum of different members has voted for `value`.  Two votes do not count
+  // together if one voter knew that the other's vote came from a disk that was since lost.
   bool has_quorum(Memory::Position position,
                   const Memory::VoteKey& booth,
                   Memory::Digest value) const {
@@ -698,7 +700,7 @@ class Trial {
                             Memory::Position from,
                             Memory::Position to) {
     const std::map<Memory::Position, Memory::Digest> entries = std::exchange(read_, {});
-    // A truncation may overtake any read.
+    // A read may fail if a truncation has meanwhile removed its first position.
     const bool overtaken = from < memory_.begin;
     if (outcome != Outcome::kOk && operation_of(op) == LogOperation::kElect && !overtaken) {
       return about("election_completeness",

@@ -119,7 +119,8 @@ class MovedCopy final : public explore::StateSpace {
     return true;
   }
 
-  // Takes the next step of `member move` at one member.
+  // Takes the next step of `member move` at `proposer`: it first records the moved member's copy if
+  // `rule_` demands that, and then calls the copy instead of the original.
   bool move(State& state, Proposer& proposer) const {
     if (state.directories[kCopy].boots == 0) return false;
     if (rule_ != Rule::kFollowAnnounced && std::exchange(proposer.has_marked_copy, 1) == 0)

@@ -166,7 +166,8 @@ TEST_F(OracleTest, AVoteThatAnotherQuorumMayHaveChosenBinds) {
   promise(2, 6);
   promise(3, 6);
   EXPECT_THAT(vote(3, 6, 8), IsEmpty());
-  // Only member 1 has voted for 7, and member 3 has voted for 8.
+  // Member 2 may vote for value 8 as well, because value 7 has only member 1's vote and cannot be
+  // chosen.
   EXPECT_THAT(vote(2, 6, 8), IsEmpty());
 }
 
@@ -279,7 +280,8 @@ TEST_F(OracleTest, ANewDiskKeepsWhatTheOldOneHadPromised) {
   EXPECT_THAT(become_voting(3, 1, 4), HasSubstr("could overwrite the value accepted for"));
 }
 
-// This is gap G2(b) of Mesos: member 1 may still count the lost vote of member 3.
+// Member 3 votes and loses its disk.  Until member 1 hears of the loss, it may still count that
+// vote, so a vote for another value is unsafe (gap G2(b) in docs/operate/mesos.md).
 TEST_F(OracleTest, ALostVoteCountsWithThoseWhoDoNotKnow) {
   promise(1, 5);
   promise(3, 5);
@@ -310,7 +312,8 @@ class Changing : public OracleTest {
     EXPECT_THAT(say(member, EventKind::kSettled, {ballot, 0, 1}), IsEmpty());
   }
 
-  // `members` is shifted by one, because in events id 1 is bit 1.
+  // Tells the oracle that `member` has this member list.  `members` has member 1 at bit 0, and is
+  // shifted because events have it at bit 1.
   std::string have_list(std::uint32_t member,
                         std::uint64_t version,
                         std::uint64_t members,
@@ -371,7 +374,7 @@ TEST_F(Changing, a_list_takes_effect_after_a_quorum_has_confirmed) {
   const std::string before = memory_;
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), HasSubstr("written before a quorum confirmed"));
   memory_ = before;
-  // This confirmation is for another coordinator's ballot.
+  // Member 2 confirms under ballot 6 and member 1 under ballot 5, so they do not form a quorum.
   confirm(2, 6);
   EXPECT_THAT(have_list(1, 1, kOneAndTwo), HasSubstr("written before a quorum confirmed"));
   memory_ = before;
@@ -455,7 +458,7 @@ TEST_F(Changing, a_list_that_was_stored_is_there_after_a_restart) {
 
 class Truncated : public OracleTest {
  protected:
-  // Positions 0 and 1 are NOPs, and 2 may be a TRUNCATE.
+  // Makes NOPs chosen at positions 0 and 1.  The tests may put a TRUNCATE entry at position 2.
   void SetUp() override {
     for (const std::uint32_t member : {1u, 2u})
       promise(member, 5);
@@ -500,7 +503,8 @@ TEST_F(Truncated, BeginStaysOverRestarts) {
   EXPECT_THAT(restart(1, 0, kNoPosition), IsEmpty());
 }
 
-// The power failed before the member could report that it had learned the TRUNCATE.
+// A member may restart with a log that begins where a chosen TRUNCATE says, even if a power failure
+// kept it from telling the oracle that it had learned that entry.
 TEST_F(Truncated, WhatARestartBringsOfAChosenTruncateHolds) {
   choose(2, kTruncate, 9);
   EXPECT_THAT(restart(1, 2, 2), IsEmpty());

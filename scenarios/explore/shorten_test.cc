@@ -38,8 +38,8 @@ Explored walked(const char* name, Engine engine, std::uint32_t bug_depth) {
 }
 
 #ifndef __SANITIZE_ADDRESS__
-// A breadth-first search finds no counterexample with fewer than ten events (see the certificate of
-// mesos_g1).
+// A counterexample from a random walk must shrink to ten events.  An exhaustive breadth-first
+// search of the configuration "mesos_g1" finds no shorter one.
 TEST(Shorten, AWalkBecomesAsShortAsTheShortest) {
   const Explored found = walked("mesos_g1", Engine::kReplay, 4);
   ASSERT_EQ(found.result.ending, Ending::kViolation);

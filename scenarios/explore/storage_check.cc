@@ -97,7 +97,8 @@ class Check {
     return machine;
   }
 
-  // Computes the allowed contents with the checker's model of the disk.
+  // Computes what the store may hold after a power failure during the change at `place`, by
+  // replaying the changes on the model checker's abstract disk.
   Allowed allowed(StoreTrace::Place place) const {
     const std::vector<StoreTrace::Place> way = trace_.way_to(place);
     CheckedStore model(trace_.step(way.front()).change.image);

@@ -23,12 +23,14 @@ properties::Members members_of(const LogNodeFactoryOptions& node_factory) {
   return members;
 }
 
-// The properties `progress` and `steady` apply only to a cluster without faults.
+// Returns true if a replay checks `property`.  `progress` and `steady` are left out, because they
+// apply only to a cluster without faults.
 bool is_tried(std::string_view property) {
   return property != "progress" && property != "steady";
 }
 
-// If the search may lose more disks than the log survives, fewer properties are promised.
+// Returns kBeyond, under which fewer properties are checked, if the search may lose more disks than
+// the log is designed to survive.
 properties::Profile profile_of(const Configuration& configuration) {
   const unsigned survives = (configuration.node_factory.members - 1u) / 2;
   return configuration.bounds.budget.wipes > survives ? properties::Profile::kBeyond
@@ -45,7 +47,8 @@ class JudgedReplay {
     const NodeId node = explore::id_of(happened.observed.node);
     const Kind kind = happened.event.kind;
     if (kind == Kind::kBoot) {
-      // The previous process may have stopped by itself, of which the judges have not been told.
+      // end() tells the invariant checks that the previous process is gone, in case it stopped by
+      // itself.
       end(node);
       alive_.insert(node);
       judge_set_.on_boot(node);

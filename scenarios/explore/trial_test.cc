@@ -73,8 +73,8 @@ TEST_P(Walks, AreInOrder) {
   }
 }
 
-// The counts in `operations` are elections, appends, truncations, catch-ups and reads.  The last
-// count is for changes of the members.
+// The first five counts in `operations` are elections, appends, truncations, catch-ups and reads.
+// The ninth is for changes of the member list.
 const Budgeted kBudgets[] = {
     {.name = "appends", .budget = {.operations = {2, 3, 0, 0, 1}, .duplicates = 1}},
     {.name = "crashes", .budget = {.operations = {2, 3}, .crashes = 3}},
@@ -106,7 +106,7 @@ TEST(Trial, SeesAGap) {
   std::vector<SystemEvent> events = explore::events_of(explored.counterexample);
   const ReplayVerdict tried = try_events(configuration, options, events);
   ASSERT_FALSE(tried.violations.empty());
-  // Two values are proposed under one ballot.
+  // The schedule proposes two values under one ballot, which violates the property `monotonic`.
   EXPECT_TRUE(tried.violations.front().starts_with("monotonic: ")) << tried.violations.front();
   EXPECT_EQ(tried.wrong_after, events.size());
   EXPECT_EQ(tried.problem, "");

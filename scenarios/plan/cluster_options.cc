@@ -114,7 +114,8 @@ template <typename Options, typename Visit>
 void visit_members(Options& o, Visit& visit) {
   for (const Setting& setting : NodeOptions::settings()) {
     if (!setting.is_in(Setting::Place::kSimulator)) continue;
-    // Plan files list these two settings at this place, before `heartbeat_interval`.
+    // Two settings that the loop does not cover are visited here, because plan files list them just
+    // before `heartbeat_interval`.
     if (setting.name == "heartbeat_interval") {
       visit(count("log.comparisons", 0, 1, "1: members compare what they have learned"),
             o.comparisons);

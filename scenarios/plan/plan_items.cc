@@ -12,7 +12,7 @@ NodeId moved(NodeId node, NodeId member) {
   return {static_cast<std::uint8_t>(node.value - (node.value > member.value ? 1 : 0))};
 }
 
-// The nodes above `member` move down by one.
+// Returns `nodes` without `member`, and with each higher id lowered by one to close the gap.
 sim::NodeSet without(const sim::NodeSet& nodes, NodeId member) {
   sim::NodeSet fewer;
   for_each_node(nodes - sim::NodeSet::of(member),
@@ -29,7 +29,8 @@ sim::LinkSet without(const sim::LinkSet& links, NodeId member) {
   return fewer;
 }
 
-// Returns nullopt if the fault concerned only `member`.
+// Returns the fault for a cluster from which `member` is removed, or nullopt if the fault concerned
+// only that member.
 std::optional<sim::Fault> without(sim::Fault fault, NodeId member) {
   if (NodeId* target = std::get_if<NodeId>(&fault.target)) {
     if (*target == member) return std::nullopt;

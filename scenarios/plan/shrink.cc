@@ -17,9 +17,11 @@ namespace {
 using Edit = std::function<void(RunPlan&)>;
 using Edits = std::vector<Edit>;
 
-// With more items than this, there are too many pairs to try.
+// The shrinker tries to remove faults and operations in pairs only if the plan has at most this
+// number of them.
 constexpr std::size_t kItemsForPairs = 24;
-// The shrinker tries to cut durations, and the gaps between items, down to these lengths.
+// The shrinker tries to cut the durations of faults, and the gaps between faults and operations,
+// down to these lengths.
 constexpr std::array kLengths{Duration::microseconds(100),
                               Duration::milliseconds(1),
                               Duration::milliseconds(10),
@@ -95,7 +97,7 @@ std::vector<sim::LinkSet> parts_of(const sim::LinkSet& links) {
   return parts.take();
 }
 
-// The set never becomes empty, because an empty set would mean all nodes or links.
+// Removes `some` from `set`, unless nothing would be left: an empty set means all nodes or links.
 template <typename Set>
 void take_out(Set& set, const Set& some) {
   Set rest = set - some;
@@ -226,7 +228,8 @@ class Shrinker {
     try_each("classes", edits);
   }
 
-  // Items are removed from the end, so that the indexes of the items still to be tried stay valid.
+  // Tries to remove faults and operations in ever smaller chunks.  It works from the end, so that
+  // the indexes still to be tried stay valid.
   void items() {
     for (std::size_t chunk = std::max<std::size_t>(item_count(plan_) / 2, 1);; chunk /= 2) {
       Edits edits;

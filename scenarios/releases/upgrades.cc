@@ -49,8 +49,8 @@ void use_format3_features(RunPlan& plan, const KeyedRandom& key) {
   add_shares(plan.operations, kShares, plan, key.at("shares"));
 }
 
-// Half of the changes are restarts.  In the others the release is installed and the machine
-// crashes, so that the other release opens what the crash has left.
+// Adds an upgrade or downgrade of one member.  Half of them are clean restarts.  In the others the
+// machine crashes, so that the newly installed release opens what the crash has left.
 void change_release(RunPlan& plan, Operation change, const KeyedRandom& key, Duration every) {
   constexpr std::array kCrashes{FaultKind::kCrashLost,
                                 FaultKind::kCrashPrefix,
@@ -82,7 +82,8 @@ RunPlan draw_upgrades(const Release& release, std::uint64_t seed, sim::Profile p
                      .kind = upgraded[index] ? OperationKind::kUpgrade : OperationKind::kDowngrade};
   };
 
-  // Most clusters are founded by the earlier release, some by today's, and some by both.
+  // Each value is a probability that a member runs the current release from the start.  So most
+  // clusters start on the earlier release, some on the current one, and some on both.
   constexpr std::array<std::int64_t, 5> kFoundersUpgradedPpm{0, 0, 0, 500'000, 1'000'000};
   const std::int64_t share =
       kFoundersUpgradedPpm[sim::below(key.at("founders").draw(), kFoundersUpgradedPpm.size())];
@@ -92,8 +93,8 @@ RunPlan draw_upgrades(const Release& release, std::uint64_t seed, sim::Profile p
     plan.operations.back().arg = 0;
   }
 
-  // The members change in turn, as the manual says, or in any order.  The last change leaves most
-  // clusters mixed, so mixed clusters must make progress when they are healed.
+  // The members switch releases in turn, as the manual says, or in any order.  Most clusters end up
+  // with both releases, and must make progress in that state after the faults.
   const bool in_turns = sim::chance(key.at("turns").draw(), 500'000);
   const std::uint64_t first = sim::below(key.at("first").draw(), nodes);
   const std::int64_t changes = sim::log_uniform(key.at("changes").draw(), 2, kChangesMax);

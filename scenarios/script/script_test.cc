@@ -123,7 +123,8 @@ TEST(ScriptTest, WhatMakesNoSenseIsRefusedByLine) {
   EXPECT_THAT(error_of("cluster\n"), StartsWith("line 1: a command without ----"));
 }
 
-// The judges watch scripts too: a reply before the sync loses an acknowledged entry.
+// Scripts run under the invariant checks too.  `canary=1` plants a bug, a reply before the sync,
+// which loses an acknowledged entry here and must be reported.
 TEST(ScriptTest, TheJudgesObjectWhateverIsExpected) {
   const auto played = play(
       "cluster canary=1 disk.commit.base=20ms\nrun 100ms\nelect n1\nappend n1 a\n"

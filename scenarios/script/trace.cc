@@ -38,7 +38,8 @@ std::string word_text(WordType type, std::uint64_t value) {
 // for the event's bytes.
 struct Sentence {
   std::string_view text;
-  // The line is left out if a message of the same step contains this text.
+  // The line is left out if the member sends a message with this text while it handles the same
+  // input.
   std::string_view covered_by = "";
 };
 
@@ -94,7 +95,8 @@ Sentence sentence_of(const sim::TraceEvent& event) {
     case EventKind::kRegistered:
       return {"is registered incarnation={incarnation} begin={begin} end={end}"};
     default:
-      // The other events already show in the messages, in `show`, or in the client's result.
+      // The other events get no line, because they already show in the messages, in the output of
+      // the command `show`, or in the client's result.
       return {};
   }
 }

@@ -26,8 +26,8 @@ void HeardVotes::on_event(const sim::TraceEvent& event, std::uint64_t life, std:
     heard = std::max(heard, std::pair(life, number));
   };
   if (event.kind == kAccepted) {
-    // Only the votes up to a quorum are surely on a disk.  A later voter may have learned the
-    // chosen value already, and then answers without writing a vote.
+    // A vote is recorded as stored only if its proposal has no quorum yet.  A later voter may have
+    // learned the chosen value already, and then answers without writing a vote.
     if (std::cmp_less(proposal.voters.size(), quorum))
       voted_[event.node] = std::max(voted_[event.node], proposal.number_for(event.node));
     proposal.voters = proposal.voters | sim::NodeSet::of(event.node);

@@ -27,7 +27,8 @@ bool SecondProcess::votes() const {
 }
 
 SentFrames SecondProcess::run_alone() {
-  // These steps are enough for the requests of a start, and for one attempt at an election.
+  // Each step finishes one disk job or fires one alarm.  This number of steps is enough for the
+  // process to send its requests at start-up, and to make one attempt at an election.
   constexpr int kSteps = 40;
   for (int step = 0; step < kSteps; ++step) {
     if (finish_job() || clock_.alarm() == Instant::never()) continue;
