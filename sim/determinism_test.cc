@@ -50,8 +50,9 @@ TEST(Determinism, TheFirstDifferingEventIsNamedWithTheTwentyBefore) {
   play_ball(follower, 50, 40);
   const auto divergence = follower.finish();
   ASSERT_TRUE(divergence.has_value());
-  // The 40th frame is the first that differs.  It is sent while event 38 (counted from 0) is
-  // handled, so both runs have the same input in that event, but another output.
+  // The 40th frame is the first that differs.  It is sent in reply to the 39th, whose delivery is
+  // the event with the index 38.  So both runs have the same input in that event, but another
+  // output.
   EXPECT_EQ(divergence->first->index, 38u);
   EXPECT_EQ(divergence->second->index, 38u);
   EXPECT_EQ(divergence->first->content, divergence->second->content);

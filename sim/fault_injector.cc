@@ -54,7 +54,8 @@ CrashChoice draw_crash(FaultKind kind, KeyedRandom key) {
     choice.power = PowerLoss{*data, static_cast<UnsyncedEntries>(below(key.draw(4), 4))};
   }
   if (kind != FaultKind::kCrashInWrite) return choice;
-  // A commit consists of a write and a sync, so it is cut before one of these two operations.
+  // The crash interrupts the disk job that commits a batch.  That job is a write and then a sync,
+  // so it is stopped either before the write (0) or before the sync (1).
   choice.commit = {JobFate::Kind::kCut, below(key.draw(5), 2), choice.commit.tear};
   choice.first = Lane::kCommit;
   constexpr std::array kData{UnsyncedData::kLost, UnsyncedData::kPrefix, UnsyncedData::kTorn};
@@ -296,7 +297,8 @@ void FaultInjector::begin_on_links(const ScheduledFault& scheduled) {
   } else if (fault.kind == FaultKind::kClog) {
     network_.clog(scheduled.links, now(), fault.arg);
   } else {
-    // Some of the cut connections are reported as ended, although no process has ended.
+    // For about half of the cut links, the receiver is told that its connection has ended, although
+    // the sender's process still runs.
     constexpr std::int64_t kNoticedPpm = 500'000;
     const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect.cut").at(identity(fault));
     for_each_link(scheduled.links, [&](NodeId from, NodeId to) {
@@ -371,7 +373,8 @@ void FaultInjector::end_on_node(ScheduledFault& scheduled) {
   if (fault.kind == K::kSlow) {
     host_.set_lag(scheduled.node, machine.lag() - Duration::nanoseconds(fault.arg));
   } else if (fault.kind == K::kPause) {
-    // A crash ends all pauses, so this fault must not end a pause of a later boot.
+    // The node is resumed only if it has not rebooted since this fault paused it (life() counts its
+    // boots).  A crash ends a pause, so a pause after a reboot belongs to another fault.
     if (machine.node().life() == scheduled.life && machine.paused())
       host_.end_pause(scheduled.node);
   } else {

@@ -53,7 +53,8 @@ class WorldHarness final : public PortsHarness {
 
   std::string directory(NodeId) override { return "/data"; }
 
-  // There is nothing to do, because a job's latency is drawn and does not depend on its work.
+  // The suite calls this to make a disk job last a while.  There is nothing to do here, because the
+  // simulator draws a job's duration at random, whatever the job does.
   void linger() override {}
 
   bool repeatable() const override { return true; }

@@ -35,7 +35,8 @@ Instant SimClock::reaches(Instant local, Instant world) const {
   const std::int64_t wanted = (local - shown_).ns();
   const __int128 scaled = static_cast<__int128>(wanted) * kWhole / (kWhole + drift_ppm_);
   if (scaled >= (Instant::never() - since_).ns() / 4) return Instant::never();
-  // The floor in shown_after() moves the exact answer by two nanoseconds at most.
+  // `scaled` estimates the time until the clock shows `local`.  Rounding makes it wrong by at most
+  // two nanoseconds, so the search for the exact time starts that much earlier.
   auto elapsed = static_cast<std::int64_t>(scaled) - 2;
   while (shown_after(elapsed, drift_ppm_) < wanted)
     ++elapsed;

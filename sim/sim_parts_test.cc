@@ -100,7 +100,8 @@ TEST(Topology, SetsNameWhatIsInThem) {
 TEST(Topology, InARingEverybodyHearsAMajorityAndNoTwoTheSame) {
   for (int count = 2; count <= 7; ++count) {
     for (const RingKind kind : {RingKind::kSymmetric, RingKind::kOneWay}) {
-      // A symmetric ring this small cuts too few links, or none.
+      // With up to four nodes, a ring in which each node hears its neighbours on both sides cuts
+      // too few links to test, so these cases are skipped.
       if (kind == RingKind::kSymmetric && count <= 4) continue;
       for (std::uint64_t key = 0; key < 20; ++key) {
         const LinkSet cuts = ring_of_majorities_cuts(count, kind, key);
@@ -160,7 +161,7 @@ TEST(SimClock, NeverIsNever) {
             Instant::never());
 }
 
-// --- Budget.
+// --- The fault budget, which limits how many nodes and disks may be faulty at once.
 
 WorldOptions budget_options(Profile profile) {
   WorldOptions options = quiet_options(5);

@@ -13,8 +13,8 @@
 namespace holdfast::sim {
 namespace {
 
-// Returns the number that a frame adds to the fingerprint.  A sealed frame begins with the checksum
-// of its other bytes, so its first eight bytes stand for the whole frame.
+// Returns the number that a frame adds to the hash of the run.  The protocol's frames begin with a
+// checksum of their other bytes, so the first eight bytes stand for the whole frame.
 std::uint64_t digest_of(const std::string& frame) {
   if (frame.size() < 8) return hash_bytes(frame);
   std::uint64_t checksum = 0;
@@ -278,8 +278,9 @@ bool World::disconnect(QueuedEvent& event) {
   return true;
 }
 
-// A member usually notices the end of a TCP connection, about as soon as it gets the last frames
-// that were sent on it.  In a scripted run only the script decides what a member receives.
+// Schedules the notice to `to` that its connection from `from` has ended, after about the delay of
+// a frame.  One in eight ends goes unnoticed.  No notice is sent if the link is not open, or if a
+// script (`courier_`) decides what the nodes receive.
 void World::plan_disconnect(NodeId from, NodeId to, std::uint64_t key) {
   constexpr std::int64_t kUnnoticedPpm = 125'000;
   const KeyedRandom random(key);
@@ -386,8 +387,8 @@ void World::send(NodeId from, Requests::Send& send) {
 
 void World::transmit(NodeId from, NodeId to, Frame frame, Duration travel) {
   HOLDFAST_REQUIRE(exists(from) && exists(to), from, to);
-  // send() applies the link's state and updates the counters.  The travel time that it draws is
-  // ignored.
+  // send() is called only to update the counters and to learn whether the link lets the frame pass.
+  // The frame arrives after `travel`, not after the delay that send() draws.
   if (network_.send(from, to, now()).copies == 0) return;
   QueuedEvent event;
   event.kind = WorldEventKind::kDelivery;

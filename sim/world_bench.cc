@@ -88,8 +88,8 @@ void ping_pong(benchmark::State& state) {
 
 BENCHMARK(ping_pong);
 
-// Every kind of random network fault is on.  Duplicates more than make up for the lost frames,
-// until the queues are full.
+// Measures the same exchange of frames with random delays, losses, duplicates and corruption.  More
+// frames are duplicated than lost, so the traffic never dies out; `queue_frames` limits its growth.
 void ping_pong_in_trouble(benchmark::State& state) {
   WorldOptions options = bench_options();
   options.network.tail_ppm = 1'000;

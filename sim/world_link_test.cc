@@ -319,7 +319,8 @@ Told told_in(std::uint64_t seed, const std::function<void(World&)>& happens) {
   return told;
 }
 
-// Returns the union of told_in() for the seeds 1 to `seeds`.
+// Applies `happens` to a new world for each of the seeds 1 to `seeds`.  Returns each pair {from,
+// to} for which, in any of these runs, `to` was told that its connection from `from` had ended.
 Told told(std::uint64_t seeds, const std::function<void(World&)>& happens) {
   Told all;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed)

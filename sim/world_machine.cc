@@ -60,7 +60,8 @@ bool WorldMachine::park_if_paused(QueuedEvent& event) {
 }
 
 void WorldMachine::requeue_parked() {
-  // The order of arrival is the tie-break, because a socket keeps that order.
+  // The events that arrived during the pause are all queued for the present instant.  Their rising
+  // numbers keep them in the order of their arrival, as a socket would.
   std::uint64_t number = 0;
   for (QueuedEvent& event : std::exchange(parked_, {}))
     queue_.push(queue_.now(), number++, std::move(event));

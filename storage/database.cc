@@ -267,8 +267,8 @@ StoreResult<void> Database::leave_out_unfinished(const std::string& name, const 
 }
 
 StoreResult<void> Database::leave_out_unfinished(const std::string& name) {
-  // LevelDB has reported corruption.  If an unfinished write at the end of this file is already
-  // hidden from it, the error had another cause.
+  // This function is meant to hide an unfinished write at the end of the file from LevelDB.  If the
+  // file is already shortened for that purpose, nothing is left to do.
   if (view_.is_shortened(name)) return {};
   LogScan scan;
   const leveldb::Status status = scan_log_file(view_, name, scan);
@@ -310,7 +310,8 @@ StoreResult<void> Database::check_synced() {
   return {};
 }
 
-// Only the newest log can end in an unfinished write.
+// Checks the write-ahead logs whose record lengths do not add up at their end.  In the newest log
+// that may be an unfinished write, which is left out.  In an older log it is damage.
 StoreResult<void> Database::check_log_tails(const std::map<std::uint64_t, WrittenLog>& logs) {
   for (const auto& [number, log] : logs) {
     if (log.adds_up) continue;
@@ -369,8 +370,9 @@ StoreResult<std::unique_ptr<Database>> Database::open(leveldb::Env& env,
   if (auto sound = database->check_tails(); !sound) return tl::unexpected(sound.error());
   leveldb::Status status = database->open_leveldb(options);
   if (status.IsCorruption()) {
-    // The record lengths were consistent, but LevelDB found bad contents.  That is still an
-    // unfinished write if no intact batch follows it.
+    // The checks above look only at record lengths, and LevelDB has now found bad contents.  If
+    // these are an unfinished write at the end of the newest log, it is hidden and the opening is
+    // retried.
     const auto logs = database->logs();
     if (!logs) return tl::unexpected(logs.error());
     if (!logs->empty()) {

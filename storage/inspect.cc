@@ -112,7 +112,8 @@ class Inspector {
     LogScan scan;
     if (parse_file_name(manifest) && scan_manifest(files_, full(manifest), scan, in_use_).ok())
       check_log(manifest, scan, Tail::kMayBeUnfinished);
-    // Only the newest log can end in an unfinished write, and an empty one may follow it.
+    // Only the newest write-ahead log that is not empty may end in an unfinished write.  So each
+    // log is judged only when it is known whether another such log follows it.
     std::string newest;
     LogScan newest_scan;
     const auto check_newest = [&](Tail tail) {
@@ -175,8 +176,9 @@ class Inspector {
 
   void read_records() {
     OverlayEnv overlay(&files_);
-    // A write-ahead log that is shorter than the file SYNCED says is already reported.  Hiding
-    // SYNCED lets the database open anyway, so that the remaining records can be shown.
+    // The file SYNCED lists how many bytes of each write-ahead log are durable, and a shorter log
+    // keeps the database from opening.  If damage is already reported, SYNCED is hidden, so that
+    // the remaining records can be shown.
     if (result_.worst() != Severity::kNote && files_.FileExists(full("CURRENT")))
       maybe(overlay.RemoveFile(full(kSyncedName)).ok());
     auto database = Database::open(overlay, path_, DatabaseOptions{});

@@ -105,8 +105,9 @@ Json list_json(const MemberList& list) {
   return json;
 }
 
-// Returns the metadata's fields from number 109 on, under their names in log.proto.  The text is
-// made from this object too, so a field that is added here appears in both forms.
+// Returns the metadata's fields whose protobuf field numbers in log.proto are 109 or higher, under
+// their names there.  The text report is made from this JSON object too, so a field that is added
+// here appears in both reports.
 Json later_fields(const Metadata& metadata) {
   Json json = Json::object();
   if (metadata.list) json["list"] = list_json(*metadata.list);

@@ -20,8 +20,9 @@ void LearnedMark::restore(const std::vector<Action>& votes,
                           Position below) {
   HOLDFAST_REQUIRE(votes_.empty() && !end_);
   HOLDFAST_REQUIRE(below <= (end ? end->next() : Position{0}), below);
-  // Truncated votes are not in `whole`, so they get a placeholder without a value.  Until such a
-  // vote is erased, the mark (the position below which all stored votes are chosen) cannot pass it.
+  // `whole` has the votes with their payloads, but lacks the truncated ones, so every vote first
+  // gets a placeholder without a value.  Until a truncated vote is erased, the mark (the position
+  // below which all stored votes are chosen) cannot pass it.
   for (const Action& vote : votes)
     votes_.emplace(vote.position, Action{.position = vote.position});
   for (const Action& action : whole)
@@ -107,7 +108,8 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     const bool replaces = end_before && p <= *end_before;
     if (replaces || (carries && p == *carrier)) one.mark.learned_below = std::min(below_, p.next());
   }
-  // An action may be left out only if a written record or a note says that its vote is chosen.
+  // A batch with actions must write something: at least one record, or else a note (a small
+  // bookkeeping record) that says that the stored votes are chosen.
   HOLDFAST_CHECK(needs_note_ || written_.empty() == batch.actions.empty(), batch.actions.size());
   // `batch.count` numbers the directory's synced batches, so that an older copy can be recognised.
   // Only the highest record stores it.  It cannot get lost, because a batch that replaces or

@@ -12,9 +12,9 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
   const std::optional<Position> made_at =
       action.value->type == ValueType::kTruncate ? action.position : action.value->begin_at;
   Begin& known = state_.begin;
-  // Of the records that truncate the log to the same `begin`, the lowest one that knows the
-  // position of the TRUNCATE entry wins.  The order of the calls must not matter, because a vote is
-  // added late, when a later record shows that it is chosen.
+  // Several records may truncate the log to the same `begin`.  Among the ones that know the
+  // position of the TRUNCATE entry (`made_at`), the record at the lowest position is used.  This
+  // makes the result independent of the order of the calls, in which votes can come late.
   const bool same = begin == known.position && made_at;
   if (begin > known.position || (same && (!known.made_at || action.position < state_.begin_from))) {
     known = {begin, made_at};
@@ -32,8 +32,8 @@ void LearnedState::add(const Action& action) {
   state_.filled.note(action);
   state_.last_stamp.note(action.position, value.stamp);
   if (value.type == ValueType::kAppend) return;
-  // A tombstone is a NOP that stands for a truncated prefix.  If it replaces the entry from which
-  // `last_stamp` took its time and size, these are forgotten.
+  // `last_stamp` holds the time and cumulative size of the newest entry.  It is cleared if a
+  // tombstone (a NOP that stands for a truncated prefix) replaces that entry.
   if (value.tombstone && state_.last_stamp.position == action.position) state_.last_stamp = {};
   if (const auto begin = begin_from(action)) raise_begin(action, *begin);
 }

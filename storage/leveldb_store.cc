@@ -51,7 +51,8 @@ struct LevelDbStore::Erasing {
   leveldb::WriteBatch batch{};
   std::size_t records = 0;
   std::size_t bytes = 0;
-  // No record is left below this position.
+  // Once `batch` is written, no record is left below this position, so the next deletion starts
+  // here.
   Position next = bound;
 };
 
@@ -104,7 +105,9 @@ void LevelDbStore::bypass_cache(bool is_on) const {
 }
 
 StoreResult<void> LevelDbStore::check_noted_damage() {
-  // A directory without CURRENT needs no check here, because Database::open() refuses it.
+  // The directory is checked only if an earlier process has recorded damage in it.  Without
+  // LevelDB's file CURRENT the check is skipped too, because Database::open() refuses such a
+  // directory.
   if (!noted_damage(device_, path_) || !device_.FileExists(path_ + "/CURRENT")) return {};
   const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
   bypass_cache(true);
@@ -250,7 +253,8 @@ ScrubPlace LevelDbStore::scrub_place() const {
 // been replaced.
 StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& budget) {
   RecordCursor records = cursor();
-  // At the beginning of a check the cursor does not seek, so that the metadata record is read too.
+  // A check that is under way resumes at the first unchecked position.  A new check starts at the
+  // very first key instead, so that it also reads the metadata record, which precedes position 0.
   if (place.rest->first > Position{0}) records.seek(place.rest->first);
   while (true) {
     const auto next = records.next({.has_payloads = false});
@@ -295,7 +299,8 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     auto checked = scrub_on(place, bytes_max);
     if (is_failed_read(checked)) checked = scrub_on(place, bytes_max);
     bypass_cache(false);
-    // FailStopEnv hides a failed read of the newest table from LevelDB, so it is asked directly.
+    // LevelDB never sees a failed read of its newest table, because our file layer (FailStopEnv)
+    // then serves a copy from memory.  outcome() asks that layer whether such a read has failed.
     if (const leveldb::Status status = outcome({}); checked && !status.ok())
       checked = tl::unexpected(store_error(status, path_, "checking its files"));
     if (is_failed_read(checked)) maybe(note_damage(device_, path_, checked.error().text));
@@ -343,7 +348,8 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
     status = outcome(database_->db().Write(synced(), &erasing.batch));
     if (!status.ok()) return die(status, "deleting records");
   }
-  // `erase_from_` advances only if no write has lowered it meanwhile.
+  // The position at which the next deletion starts (`erase_from_`) advances, unless a concurrent
+  // write has lowered it meanwhile.
   erase_from_.compare_exchange_strong(from, erasing.next.value);
   erased_since_compaction_ += erasing.records;
   return {};

@@ -234,7 +234,7 @@ Retention retention_among(const std::vector<Survivor>& survivors) {
   const KnownLists lists(survivors);
   const KnownList* const latest = lists.latest();
   Retention kept = latest == nullptr ? Retention() : latest->list.retention;
-  // A limit of 0 means no limit, so it is wider than any other.
+  // Returns the retention limit (an age or a size) that keeps more entries.  0 means no limit.
   const auto wider = [](std::uint64_t a, std::uint64_t b) {
     return a == 0 || b == 0 ? 0 : std::max(a, b);
   };

@@ -47,7 +47,8 @@ StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
   // Truncated votes from `learned_below` on are read too, because that position (below which all
   // stored votes are chosen) cannot advance past them until they are deleted.
   const Position from = std::min({garbage_bound(summary.begin), summary.learned_below, at});
-  // The record at `at` is always read, because it may be the last one of the log.
+  // The positions that the summary does not list as learned are read.  So is the record at `at`,
+  // where the summary is stored, because it may be the last one of the log.
   std::vector<Interval> gaps = summary.learned.absent(from, at, SIZE_MAX);
   gaps.push_back({at, at});
   scanned.restorer = Restorer(std::move(summary));

@@ -18,13 +18,15 @@ constexpr std::uint64_t kPositions = 100'000;
 constexpr std::size_t kSmallEntryBytes = 32;
 constexpr NodeId kSleeper{3};
 
-// The three members use the default settings of protocol/replica/options.h.
+// Returns options for three members that fetch missed entries with the production defaults
+// (protocol/replica/options.h).  If `compat_d8` is not 0, they use the method of Mesos instead.
 ClusterOptions catchup_members(std::int64_t compat_d8) {
   const NodeOptions usual;
   ClusterOptions options = usual_members();
   options.window = 512;
   options.rounds_per_reservation = usual.rounds_per_reservation;
-  // This deadline is also the time that a reader waits for its catch-up.
+  // The election deadline also limits how long a reader waits for its catch-up, so it is set long
+  // enough for the slowest measurement.
   options.election_deadline = Duration::seconds(3600);
   options.mesos_compat.d8 = compat_d8 != 0;
   return options;

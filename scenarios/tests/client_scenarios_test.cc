@@ -24,7 +24,8 @@ constexpr Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// Counts the events and the outcomes of the clients' appends, until the faults are healed.
+// Counts the trace events and the outcomes of the clients' appends, until the simulator ends the
+// faults for the last phase of the run.
 class Tally final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {

@@ -210,7 +210,8 @@ void PrintTo(const Search& search, std::ostream* out) {
 
 class RandomRuns : public testing::TestWithParam<Search> {};
 
-// Prints the first seed that loses an entry.
+// Searches for the first seed that loses an entry under the faulty rule of Mesos, and prints it.
+// The same run must pass with our rule.
 TEST_P(RandomRuns, FindThatEntriesAreLostAndNoneWithTheRepair) {
   std::uint64_t objected = 0;
   for (std::uint64_t seed = 1; seed <= GetParam().seeds_max; ++seed) {

@@ -36,7 +36,8 @@ bool can_be(WordType type, std::uint64_t word) {
     case WordType::kPositionOrNone:
       return word < kBallots || word == kNoPosition;
     case WordType::kBallot:
-      // Restoring a backup writes the ballot 1, which is below kBallots.
+      // A ballot from an election is at least kBallots.  The only lower ones are 0 (no ballot) and
+      // 1, which restoring a backup writes.
       return word >= kBallots || word <= 1;
     case WordType::kFlags:
       return word >> 8 <= static_cast<std::uint64_t>(ValueType::kTruncate) && (word & 0xf8) == 0;
@@ -114,14 +115,15 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
   for (const Scenario& scenario : scenarios()) {
     if (!scenario.planted) play(scenario.draw(1, sim::Profile::kDefault));
   }
-  // The general random scenario may have drawn a run with simulated clients for seed 1, so a run
-  // with members only is added.
+  // For seed 1, the scenario that draws all options at random may have chosen simulated clients.  A
+  // run in which operations are called directly on the members is therefore added.
   play(draw_members_only(1, sim::Profile::kDefault));
   RunPlan noticed = find_scenario("restored_backup")->draw(1, sim::Profile::kDefault);
   noticed.cluster.witness_deadline = Duration::milliseconds(200);
   play(noticed);
   for (const EventInfo& event : all_events()) {
-    // The tests in tools/testing/machines cover the events of users' state machines.
+    // The kinds from kAsked on are the events of users' state machines.  They are skipped here,
+    // because the tests in tools/testing/machines cover them.
     if (event.kind >= EventKind::kAsked) continue;
     EXPECT_TRUE(comparison.seen().contains(event.name)) << event.name << " was never recorded";
   }

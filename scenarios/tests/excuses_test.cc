@@ -1,4 +1,5 @@
-// Tests the conditions under which a run is undecided instead of failed.
+// Tests the conditions under which a simulated run counts as undecided (neither passed nor failed),
+// for example because its faults exceeded what the log promises to survive.
 
 #include <gtest/gtest.h>
 

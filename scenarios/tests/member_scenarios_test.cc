@@ -1,5 +1,5 @@
-// The members change in every way while all other faults occur too.  `holdfast-sim run
-// change_members` runs this scenario with many more seeds.
+// Tests runs in which the cluster's membership changes while faults of all kinds occur.
+// `holdfast-sim run change_members` runs this scenario with many more seeds.
 
 #include "scenarios/catalog/member_scenarios.h"
 
@@ -52,7 +52,8 @@ TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
   EXPECT_EQ(lists, 1u);
 }
 
-// Such a plan must be invalid, so that it is never tried while a failing plan is being minimised.
+// A plan that changes the members but has no spare machines (newcomers) must be invalid, so that it
+// is never tried while a failing plan is being minimised.
 TEST(MemberScenarios, a_change_needs_newcomers) {
   RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
   ASSERT_EQ(validate(plan), "");

@@ -32,7 +32,8 @@ namespace {
 // Machines 1 to 3 are the founders.  The third is removed, and its id goes to the fourth.
 constexpr NodeId kRemoved{3};
 constexpr NodeId kNewcomer{4};
-// This machine calls the others as member 1, and runs no Node.
+// This machine connects to the others with the id of member 1, as a copy of that member would.  It
+// only makes connections, and does not run the replication protocol.
 constexpr NodeId kClone{5};
 constexpr Duration kTurn = Duration::milliseconds(100);
 

@@ -148,8 +148,8 @@ Fixture of_0_17() {
           {"one", "two"}};
 }
 
-// Member 3 was killed during its recovery.  It has no incarnation, which it needs before it may
-// vote in holdfast.
+// Member 3 was killed during its recovery.  Before it may vote in holdfast it must get an
+// incarnation, the number that tells a member's successive disks apart, which Mesos does not store.
 Fixture recovering() {
   const std::vector<Entry> whole{metadata(kVoting, 4),
                                  learned(0, 1, nop()),
@@ -162,7 +162,8 @@ Fixture recovering() {
           {"one", "two"}};
 }
 
-// Since 0.19 a cluster can initialise itself.  Member 3 was killed between the two phases of that.
+// Since Mesos 0.19, a new cluster can initialise itself: each member goes from the status EMPTY to
+// STARTING, and then to VOTING.  Member 3 was killed while it was STARTING.
 Fixture of_0_19() {
   return {"of_0_19",
           {{metadata(kVoting, 1), learned(0, 1, nop()), learned(1, 1, append("one"))},
@@ -221,7 +222,8 @@ Fixture of_1_11_at_its_last_key() {
   return {"of_1_11_at_its_last_key", {all, all, all}, kLast - 3, kLast, {"last but one", "last"}};
 }
 
-// Since 2021, the master branch of Mesos has keys of both widths in one log.
+// Since 2021, the master branch of Mesos gives high positions longer keys.  This log has records on
+// both sides of the position at which the length changes.
 Fixture of_master_at_the_wide_keys() {
   // This is the first position whose key has 21 characters.
   constexpr std::uint64_t kWide = 9'999'999'999;
@@ -254,7 +256,7 @@ std::optional<std::string> nobody(const std::string&) {
   return std::nullopt;
 }
 
-// ---- Each of these directories is used like one of ours.
+// ---- Members must be able to run on each of the directories that Mesos left.
 
 class MesosDirectory : public testing::TestWithParam<Fixture> {
  protected:
@@ -421,7 +423,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Wrapped{"over_another_position", "0000000005", 4'294'967'300}),
     [](const auto& test) { return std::string(test.param.name); });
 
-// Before 0.17 a replica that had promised nothing kept no record that says it votes.
+// Before Mesos 0.17, a replica that had promised nothing stored no record that shows it to be a
+// voter.  Such a directory must open with the status EMPTY, and keep its entries.
 TEST(OldMesos, RecordsWithoutAStatusAreThoseOfAnEmptyReplica) {
   OverlayEnv env;
   put_all(env, {learned(0, 1, nop()), learned(1, 1, append("one"))});

@@ -21,12 +21,13 @@ namespace {
 constexpr std::size_t kEntryBytes = 16 << 10;
 constexpr std::size_t kWindow = 64;
 constexpr std::uint64_t kPrefix = 1'000'000;
-// Of the kPrefix truncated positions, a run really appends and truncates only the last kTruncated.
-// The log is created with a first position that skips the rest.
+// The measurements with a truncated prefix use a log that begins at kPrefix.  To save time, the log
+// is created kTruncated positions below that, and only these are really appended and truncated.
 constexpr std::uint64_t kTruncated = 512;
 constexpr NodeId kVictim{3};
 
-// The three members use the default settings of protocol/replica/options.h.
+// Returns options for three members whose log starts at `first_position`.  Their timers for
+// resending and recovery have the production defaults (protocol/replica/options.h).
 ClusterOptions members(std::uint64_t first_position) {
   const NodeOptions usual;
   ClusterOptions options = usual_members();
@@ -210,7 +211,8 @@ class RecoveryCost : public testing::Test {
   static void truncate(Cluster& cluster, std::uint64_t begin) {
     const LogImage& image = cluster.node(kWriter)->image();
     write(cluster, begin - image.first_missing(Position{}).value);
-    // With `arg` 1 the truncation's target is its own position, which is `begin`.
+    // The TRUNCATE entry is written at the position `begin`.  `arg` 1 makes it remove all positions
+    // below its own.
     cluster.perform({.at = {}, .node = kWriter, .kind = OperationKind::kTruncate, .arg = 1});
     run(cluster, [&] { return image.begin().position >= Position{begin}; });
   }

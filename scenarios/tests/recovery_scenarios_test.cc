@@ -1,5 +1,5 @@
 // After one recovery scenario, or several in a row, the log must work: an append is acknowledged,
-// and all healed members vote.
+// and every member that the simulator frees of faults at the end of the run votes.
 
 #include "scenarios/catalog/recovery_scenarios.h"
 
@@ -17,7 +17,8 @@ namespace holdfast::scenarios {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-// ASan makes these tests eight times as slow, and fewer seeds find the same memory errors.
+// The numbers of seeds are divided by kThinning under ASan, which makes these tests much slower.
+// Fewer seeds find the same memory errors.
 constexpr std::uint64_t kThinning = 6;
 #else
 constexpr std::uint64_t kThinning = 1;
@@ -32,7 +33,8 @@ std::string name_of(const Chain& chain) {
   return name;
 }
 
-// The coverage points that all runs of a test have reached together.
+// Counts the runs of a test, and how often they reached each coverage point (a marker on a rare
+// path of the code).
 struct Account {
   std::uint64_t runs = 0;
   PointCounts points{};
@@ -70,7 +72,8 @@ TEST(RecoveryScenarios, TheLogWorksAfterEach) {
   EXPECT_EQ(account.runs, 8 * kSeeds);
 }
 
-// A scenario that does not reach its code path does not test that path.
+// Each scenario must reach the rare code paths that it is written for.  `points` lists the markers
+// on these paths.
 TEST(RecoveryScenarios, ReachWhatTheyAreAbout) {
   struct Case {
     RunPlan (*draw)(std::uint64_t, sim::Profile);
@@ -114,8 +117,8 @@ TEST(RecoveryScenarios, TheLogWorksAfterACrashAtEveryStepOfARecovery) {
     expect_passes(
         draw_recovery_crash_steps(seed, sim::Profile::kDefault), "recovery_crash_steps", account);
   EXPECT_TRUE(account.reached(Point::kRecoveryResumed));
-  // The bound is lower than kRuns, because in some runs the recovering member is not among the
-  // machines that the simulator frees of faults at the end.
+  // The recovery must finish in nearly all runs.  Ten exceptions are allowed, because in some runs
+  // the recovering member is not among the machines that the simulator frees of faults at the end.
   EXPECT_GE(account.points[static_cast<std::size_t>(Point::kRecoveryDone)], kRuns - 10);
 }
 

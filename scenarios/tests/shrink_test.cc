@@ -104,8 +104,8 @@ TEST(Shrink, EndsWhenItIsToldToWithWhatThereIs) {
 RC_GTEST_PROP(Shrink, WhatComesOutFailsAndIsNoLargerWhateverTheRule, ()) {
   const RunPlan plan =
       draw_members_only(*rc::gen::inRange<std::uint64_t>(1, 200), sim::Profile::kDefault);
-  // The predicate looks at the low bits of the faults' times, which the shrinker's rounding
-  // changes.
+  // Whether a plan fails depends on the low bits of its faults' times.  The shrinker changes these
+  // bits when it rounds the times, so it must check that the rounded plan still fails.
   const auto mask = *rc::gen::inRange<std::int64_t>(1, 64);
   const auto fails = [mask](const RunPlan& p) {
     return std::ranges::count_if(
@@ -144,7 +144,8 @@ TEST(PlanItems, AreTakenOutByTime) {
                  {.kind = FaultKind::kSlow, .at = Duration::milliseconds(1)}};
   plan.operations = {{.at = Duration::milliseconds(1), .kind = OperationKind::kAppend},
                      {.at = Duration::milliseconds(9), .kind = OperationKind::kRead}};
-  // In the order of time, the items are slow, append, pause and read.
+  // In the order of time, the items are slow (index 0), append, pause and read.  Erasing the
+  // indexes [1, 3) therefore removes the append and the pause.
   RunPlan less = plan;
   erase_items(less, 1, 3);
   ASSERT_EQ(less.faults.size(), 1u);

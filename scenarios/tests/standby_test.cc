@@ -1,4 +1,5 @@
-// Tests a standby that reads while the log is truncated all the time.
+// Tests a standby, a member that appends nothing and keeps copying the log, while the log is
+// truncated all the time.
 
 #include <array>
 

@@ -19,7 +19,8 @@ constexpr std::uint64_t kWipeSeeds = 400;
 constexpr std::uint64_t kWipeSeeds = 5000;
 #endif
 
-// The coverage points must be reached within this number of seeds.
+// The rare paths of a recovery that the test checks must all be reached within this number of
+// seeds.
 constexpr std::uint64_t kSeedsToReach = 2000;
 
 TEST(Wipes, PassAndReachEveryPathOfARecovery) {

@@ -11,7 +11,8 @@
 namespace holdfast::sim {
 namespace {
 
-// A thread that can continue does so within a few turns, so this many idle turns mean a deadlock.
+// If the simulated threads get this many turns in a row without any making progress, they are
+// deadlocked.  A thread that can continue does so within a few turns.
 constexpr std::uint32_t kIdleTurnsMax = 1000;
 
 }  // namespace

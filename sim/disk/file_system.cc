@@ -329,7 +329,8 @@ void FileSystem::record(Change change) {
 void FileSystem::commit(const Change& change) {
   if (change.from) {
     const auto found = change.from->durable.find(change.from_name);
-    // By now the name may durably belong to another file, whose entry must stay.
+    // The old name is removed only if it still refers to this entry, because another file may have
+    // durably taken the name in the meantime.
     if (found != change.from->durable.end() && found->second == change.entry) {
       change.from->durable.erase(found);
     }

@@ -220,7 +220,8 @@ class ModelledFileSystem {
     if (path.empty()) return;
     File& file = *names_.at(path);
     ModelFile& content = contents_.at(names_.at(path));
-    // Beyond the end, a write leaves a hole.
+    // The offset may lie beyond the end of the file, so that writes that leave a hole are tested
+    // too.
     const std::size_t at = below(3) == 0 ? file.bytes.size() : below(3 * kSectorBytes);
     if (kind < 5) {
       const std::string data(1 + below(2 * kSectorBytes), static_cast<char>('a' + below(26)));

@@ -59,7 +59,8 @@ bool is_cut(const Undone& change) {
   return change.written.empty();
 }
 
-// The kernel may have dropped a page whose sync failed, and read the old page from the disk again.
+// Undoes, at random, about half of the writes whose sync has failed (the "forgotten" ones).  The
+// kernel may have dropped such a page from its cache, and read the old page from the disk again.
 void drop_forgotten(File& file, std::uint64_t key) {
   for (const File::Change& change : file.unsynced) {
     if (!change.forgotten || change.written == 0 || !coin(mix(key, change.at), Draw::kForgotten)) {
@@ -176,8 +177,9 @@ bool is_one_overwritten_sector(const File& file) {
          });
 }
 
-// Leaves only the contents that survive the power loss.  Returns true if readable bytes were lost
-// in the way that `kind` names.
+// Reduces the file to the contents that survive a power loss, where `kind` says what happens to
+// unsynced data.  Returns true if the contents changed.  For the kinds that destroy single sectors,
+// a file that is just one overwritten sector does not count.
 bool settle(File& file, UnsyncedData kind, std::uint64_t key) {
   if (file.unsynced.empty()) return false;
   const bool takes_sectors = kind == UnsyncedData::kSectors || kind == UnsyncedData::kStretched;

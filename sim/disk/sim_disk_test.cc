@@ -161,7 +161,8 @@ TEST_F(SimDiskTest, WakeupsOfADeadLifeCompleteNothing) {
 
 TEST_F(SimDiskTest, ACutJobStopsAtItsOperationInEitherLane) {
   for (const Lane lane : {Lane::kCommit, Lane::kBulk}) {
-    // The job has eight operations: a creation, five appends, a sync and a directory sync.
+    // The job has eight operations (0 to 7): a creation, five appends, a sync and a directory sync.
+    // The crash is also planned at 8 and 9, where it must find the job finished.
     for (std::uint64_t operation = 0; operation <= 9; ++operation) {
       const std::string path = "/f" + std::to_string(operation);
       bool answered = false;

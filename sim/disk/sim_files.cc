@@ -13,7 +13,8 @@
 namespace holdfast::sim {
 namespace {
 
-// These kinds of changes are hashed into the digest.
+// Each change of a file or directory is added to a running hash of the disk's activity, with one of
+// these numbers for its kind.
 enum Change : std::uint64_t {
   kWritten = 1,
   kSynced,

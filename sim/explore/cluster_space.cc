@@ -93,7 +93,8 @@ bool ClusterSpace::take(Named event) {
   return false;
 }
 
-// The oldest frame is delivered first, because messages are numbered in the order of their sending.
+// Advances the initial state by delivering frames and finishing disk jobs until none is left, but
+// only among the nodes whose bits are set in `among`.  The oldest frame is delivered first.
 void ClusterSpace::settle(std::uint32_t among) {
   const auto takes_part = [&](Node node) { return (among >> node & 1) != 0; };
   while (true) {
@@ -318,7 +319,7 @@ void ClusterSpace::add(
 }
 
 // Returns true if the new state `next_` differs from `before` at most by frames that are no longer
-// in flight.  Losing these frames could just as well happen later.
+// in flight.  The search can skip such a transition, because the frames can also be lost later.
 bool ClusterSpace::only_lost(Words before) const {
   const auto flying = static_cast<std::ptrdiff_t>(first_flying_);
   return std::equal(before.begin(), before.begin() + flying, next_.begin()) &&
@@ -384,7 +385,8 @@ Fingerprint ClusterSpace::fingerprint(Words state) {
   return sum += worths_of_rulings_[now.ruling];
 }
 
-// The result is cached, because consecutive states mostly have the same budget.
+// Returns the term that `budget` (the faults and operations that may still happen) adds to a
+// state's hash.  The last result is cached, because consecutive states mostly have the same budget.
 const Fingerprint& ClusterSpace::worth_of(const Budget& budget) {
   if (!worth_of_last_ || last_budget_ != budget) {
     last_budget_ = budget;

@@ -24,7 +24,8 @@ class Counter {
   }
 
  private:
-  // The search keeps one frame for each prefix of the current run.
+  // The search's stack has one Frame for each step of the current run.  It holds the choices of
+  // which process takes that step.
   struct Frame {
     std::vector<Ready> ready;
     std::vector<Process> backtrack;  // The processes to try here; in the end, a source set.
@@ -80,8 +81,8 @@ class Counter {
     HOLDFAST_UNREACHABLE("processes are ready until they end");
   }
 
-  // If `next` depends directly on a step of another process, the two race and could also run in the
-  // other order.
+  // Finds each step of another process on which `next` depends directly, not just through later
+  // steps.  Such a pair is a race, and the search is made to try it in the other order too.
   void reverse_races(const Ready& next, const Steps& before) {
     Steps covered;
     for (std::size_t i = run_.size(); i-- > 0;) {

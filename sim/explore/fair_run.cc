@@ -13,7 +13,8 @@ namespace {
 constexpr std::uint32_t kRoundsMax = 300;
 constexpr std::uint32_t kStepsOfRoundMax = 20'000;
 
-// An operation is requested again if it has not ended after this number of rounds.
+// An operation is requested again if it has not ended after this number of rounds.  In a round, all
+// frames are delivered and all disk jobs finish, and then the nodes' timers fire.
 constexpr std::uint32_t kPatience = 8;
 
 // The operations that this liveness check requests get a serial number above those of all
@@ -117,8 +118,8 @@ void FairRun::work(Now& now) {
     execute(now, node, LocalEvent::of({.kind = kind, .serial = kSerial}));
     return;
   }
-  // No node can perform the operation any more, so the run goes back to the previous operation in
-  // `goal_.works`.
+  // No node can perform the present operation, so the run repeats the preceding one in
+  // `goal_.works`, the list of operations that must succeed in turn.  `now.work` counts from 1.
   now.work = std::max<std::size_t>(now.work - 1, 1);
   ring(now);
 }

@@ -68,7 +68,8 @@ Message Members::number_of(Node from, std::uint32_t life, const Sent& sent) {
   const Fingerprint name = fingerprint_of_frame(sent.to, *sent.frame);
   const auto [place, fresh] =
       known_messages_.try_emplace(name, static_cast<Message>(messages_.size()));
-  // The message's number must fit into an EventName.
+  // The message's number must fit into an EventName, the packed number that identifies an event
+  // such as the delivery of this message.
   HOLDFAST_CHECK(place->second < kMessagesMax, place->second);
   const std::uint32_t link = life << 16 | from << 8 | sent.to;
   if (!fresh && messages_[place->second].link != link) messages_[place->second].shared = true;
@@ -101,7 +102,8 @@ Fingerprint Members::name_of(LocalEvent event) const {
   HOLDFAST_UNREACHABLE("happening");
 }
 
-// The boot count is part of the fingerprint, because two boots from the same disk may differ.
+// Returns the hash of the node's state after `event`.  It includes the number of boots, because two
+// boots from the same disk may behave differently.
 Fingerprint Members::name_of(const NodeProcess& life, LocalState before, LocalEvent event) const {
   const Local& was = locals_[before];
   BootHistory past = was.past;

@@ -94,8 +94,8 @@ void ReplaySpace::successors(Words state, Transitions& out) {
     const bool frame = event.kind == Kind::kDeliver || event.kind == Kind::kDuplicate;
     const bool nothing = frame && after.silent() && after.differs_in_frames_only(before);
     const bool later = nothing || (reductions_.dead_frames && after.lost_frames_only(before));
-    // On ordered links a delivery without effect cannot be skipped, because its frame blocks the
-    // frames behind it.
+    // An event that only removes frames or changes nothing (`later`) is left out of the search, but
+    // only on unordered links.  On an ordered link, an undelivered frame blocks those behind it.
     if (later && reductions_.idle_deliveries && bounds_.links == Links::kUnordered) continue;
     std::vector<std::uint32_t> path(state.begin(), state.end());
     append(event, after.died(), path);

@@ -107,7 +107,8 @@ class Search {
     if (limits_.resumption != nullptr) restore(*limits_.resumption);
     std::vector<Open> path;
     std::size_t open = 0;
-    // The elements of `path` are reused when the search returns, which saves allocations.
+    // Only the first `open` elements of `path` are in use.  The others stay when the search
+    // backtracks, and are reused here, which saves allocations.
     const auto enter = [&](Visited::Number number, Words state) {
       if (open == path.size()) path.emplace_back();
       expand(number, state, path[open++]);
@@ -220,7 +221,8 @@ class Search {
     Words state;
   };
 
-  // Requires: !open.done().
+  // Follows the next untried transition in `open`, which must have one, and records the state that
+  // it leads to as visited.
   Met meet_next(Open& open) {
     const Open::Way& way = open.ways[open.next++];
     const Words state = open.out.next(way.index);
@@ -261,7 +263,9 @@ class Search {
     }
   }
 
-  // `path` is the current path of a depth-first search, and is empty in a breadth-first search.
+  // At intervals, reports the progress to the callback `go_on`, and stops the search if it returns
+  // false.  `path` is the current path of a depth-first search, and is empty in a breadth-first
+  // one.
   void ask(std::uint64_t frontier_bytes, std::span<const Open> path) {
     if (!running_ || !limits_.go_on || progress().expanded < next_question_) return;
     next_question_ = progress().expanded + kAskEvery;

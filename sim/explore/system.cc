@@ -121,7 +121,8 @@ std::vector<SystemEvent> System::enabled() const {
   return all;
 }
 
-// Returns true if the event can happen now.  Its variant is not checked.
+// Returns true if the event can happen now.  The event's variant, which selects one of the possible
+// outcomes of a crash, is not checked.
 bool System::is_enabled(const SystemEvent& event) const {
   if (is_delivery(event.kind)) {
     const auto found = std::ranges::find(flying_, event.frame, &Flying::origin);
@@ -173,7 +174,8 @@ Node System::receiver_of(const Origin& frame) const {
   return found->sent.to;
 }
 
-// `flying_` holds the frames in the order in which they were sent.
+// Returns true if no older frame on the same link must be delivered before `frame`.  `flying_`
+// holds the frames in the order in which they were sent.
 bool System::is_next(const Flying& frame) const {
   if (bounds_.links == Links::kUnordered) return true;
   const auto first =
@@ -304,7 +306,8 @@ void System::execute_at_node(const SystemEvent& event) {
   take(event.node, input_of(given));
 }
 
-// Runs the step that the caller has just appended to the machine's `past`.
+// Lets the node handle one input, and sends the resulting frames.  The caller has just appended the
+// function that does so to `past`, the machine's list of steps since its boot.
 void System::take(Node node, const Fingerprint& input) {
   Machine& machine = machines_[node];
   const Fingerprint before = machine.past.size() == 1
@@ -437,7 +440,8 @@ Fingerprint System::name_of_node(Node node) const {
   return name_of_up(node, machine.lived, machine.life->state_name());
 }
 
-// A frame is dead if it has no effect now, and its receiver declares that it never will have one.
+// Returns true if the frame can be dropped from the state: delivering it now would have no effect,
+// and its receiver declares that it never will have one.
 bool System::is_dead(const Flying& frame) const {
   const bool succeeded = frame.life <= machines_[frame.origin.sender].lived.lost;
   const Losses losses = explore::losses(bounds_, budget_, succeeded);

@@ -9,7 +9,8 @@
 namespace holdfast::explore {
 namespace {
 
-// Takes one walk, until no event is possible or a property is violated.
+// Follows one random path through the state space, until no event is possible or a property is
+// violated.
 void walk_once(StateSpace& space, std::uint64_t key, Chooser& chooser, Violation& path) {
   Transitions out;
   space.initial(out);

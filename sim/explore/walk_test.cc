@@ -78,7 +78,8 @@ TEST(Walk, ByPrioritiesMeetsWhatNeedsOneOrder) {
   EXPECT_EQ(found.violation.states.size(), 32u);
 }
 
-// The second thread must interrupt the first at one exact step, which takes a change of priorities.
+// The violation needs the second thread to interrupt the first at one exact step.  A walk finds
+// that only if it changes the threads' priorities once: with a depth (last argument) of 2, not 1.
 TEST(Walk, ByPrioritiesMeetsWhatNeedsAChange) {
   Threads space(2, 30);
   space.wrong = {17, 13, 0};

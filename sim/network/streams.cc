@@ -21,7 +21,8 @@ constexpr Duration kResendMin = Duration::milliseconds(30);
 constexpr Duration kResendMax = Duration::milliseconds(200);
 // After this time, an idle connection asks whether the other side is still there.
 constexpr Duration kProbeAfter = Duration::milliseconds(700);
-// A stream's id holds the port from this bit on.
+// A stream's id contains the number of the port that was dialled, shifted left by this many bits.
+// The bits below count the connections that the caller has dialled.
 constexpr int kPortShift = 24;
 
 }  // namespace
@@ -121,8 +122,9 @@ class Streams::End final : public protocol_link::Connection,
       life_ = head.life;
       if (events_.connected) events_.connected();
     }
-    // A different `life` means that the other side has restarted, and has accepted a late duplicate
-    // of the connection request.
+    // A segment is ignored if its `life`, the boot count of the called process, is not this
+    // connection's.  That process has then restarted, and accepted a late duplicate of the request
+    // to connect.
     if (is_over_ || life_ == 0 || (head.kind != SegmentKind::kOpen && head.life != life_)) return;
     heard_ = streams_.loop_.now();
     if (head.kind == SegmentKind::kAck) return acknowledged(head.number);

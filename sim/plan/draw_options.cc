@@ -106,7 +106,8 @@ Style draw_style(const Knobs& knobs) {
 ScheduleOptions draw_schedule(const Knobs& knobs, Profile profile, Duration length) {
   ScheduleOptions schedule;
   schedule.style = draw_style(knobs);
-  // A run gets between two and about thirty faults of each class.
+  // Draws the mean time between the faults of one class, so that a run gets about 2 to 30 of them.
+  // For `off_ppm` of a million seeds, the class is switched off instead.
   const auto every = [&](std::string_view name, std::int64_t off_ppm) {
     return knobs.time_or_off(name, off_ppm, length / 30, length / 2);
   };

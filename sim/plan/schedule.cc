@@ -75,7 +75,8 @@ std::span<const WeightedKind> kinds_of(FaultClass fault_class) {
   HOLDFAST_UNREACHABLE("a fault class without kinds");
 }
 
-// Each random decision about a fault uses its own counter under the fault's key.
+// Each random decision about a fault uses its own number from this list to draw from the fault's
+// random key, so that the decisions are independent.
 enum Decision : std::uint64_t {
   kGap,
   kKind,
@@ -225,7 +226,8 @@ Fault Drawing::draw_fault(FaultKind kind, Duration at, KeyedRandom key) const {
   return fault;
 }
 
-// Some crashes hit all machines at the same time.
+// Adds the crash to the schedule, in 7 % of the cases for all machines at once.  Some crashes get
+// an `arg` above 0, which makes them happen while the node is handling an event.
 void Drawing::add_crash(Fault fault, KeyedRandom key) {
   if (chance(key.draw(kMode), options_.schedule.step_cut_ppm)) {
     fault.arg = log_uniform(key.draw(kArg), 1, 32);

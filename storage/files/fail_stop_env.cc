@@ -45,8 +45,9 @@ class FailStopEnv::Writer final : public leveldb::WritableFile {
   const Bytes table_;
 };
 
-// Reads from the file until the first error, so that a scrub sees what the device holds.  After an
-// error the file may be incomplete or missing, so reads use the copy in memory.
+// Reads a table from its file until the store's first I/O error, so that the background check for
+// damage sees what the device holds.  After an error the file may be incomplete or missing, so
+// reads use the copy in memory.
 class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
  public:
   // `file` is null if it could not be opened.
@@ -59,8 +60,9 @@ class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
   Status Read(std::uint64_t at, std::size_t bytes, Slice* result, char* scratch) const override {
     const Bytes table = table_.lock();
     if (!table) return file_->Read(at, bytes, result, scratch);
-    // LevelDB must not see an error while it verifies the table that it has just written.  As in a
-    // scrub, a read counts as failed only if it fails twice.
+    // LevelDB must not see an error while it verifies the table that it has just written.  So a
+    // failed read is tried once more, and if it fails again, the bytes come from the copy in
+    // memory.
     const auto read = [&] { return file_->Read(at, bytes, result, scratch); };
     env_.change([&] { return read().ok() ? Status::OK() : read(); });
     if (!env_.failed_) return Status::OK();
@@ -99,7 +101,8 @@ leveldb::WritableFile* FailStopEnv::begin(const std::string& name, Open open) {
   if (name.ends_with(".ldb")) {
     table = std::make_shared<std::string>();
     const std::lock_guard lock(mutex_);
-    // Tables have about the same size, so reserving that much saves the copies of a growing string.
+    // Tables have about the same size, so the in-memory copy of the new table reserves the size of
+    // an earlier one, plus an eighth.  That saves reallocations while it grows.
     if (!tables_.empty()) table->reserve(tables_.begin()->second->size() / 8 * 9);
     if (!failed_) tables_.clear();
     tables_[name] = table;

@@ -59,7 +59,8 @@ Status scan_whole(leveldb::Env& env,
   return status;
 }
 
-// Returns the offsets at which the two indexes and the footer begin.  They follow each other.
+// Parses the footer of a LevelDB table, found at the offset `at`.  Returns the offsets of the
+// metaindex block, the index block and the footer, or nullopt unless these three are adjacent.
 std::optional<std::array<std::uint64_t, 3>> parse_footer(std::string_view footer,
                                                          std::uint64_t at) {
   std::string_view places = footer.substr(0, kFooterBytes - kTableMagicBytes);

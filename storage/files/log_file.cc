@@ -204,7 +204,8 @@ LogScan scan_log(std::string_view file, LogScanner::OnBatch on_batch) {
   return scanner.result();
 }
 
-// Comparing the bytes with their neighbours, which uses memcmp, is many times faster than a loop.
+// All bytes are zero if the first is, and each equals the next.  That comparison uses memcmp, which
+// is many times faster than a loop.
 bool all_zeros(std::string_view bytes) {
   return bytes.empty() || (bytes[0] == '\0' && bytes.starts_with(bytes.substr(1)));
 }

@@ -29,7 +29,8 @@ Status absent(const std::string& name) {
   return Status::NotFound(name, "No such file or directory");
 }
 
-// `Held` shares the ownership of the file's data.
+// Reads a file that is held in memory.  `Held` is a shared pointer to the file's data, which keeps
+// the data alive as long as the reader.
 template <typename Held>
 class MemoryReader : public leveldb::SequentialFile, public leveldb::RandomAccessFile {
  public:

@@ -11,8 +11,9 @@
 namespace holdfast::storage {
 namespace {
 
-// The file has six words: the number and the length of each log, `is_closed`, and a checksum of
-// these.  They fit into one sector, which a disk writes as a whole.
+// The file SYNCED has six words: the file number and the durable length of each of two write-ahead
+// logs, the flag `is_closed`, and a checksum of these five.  They fit into one sector, which a disk
+// writes as a whole.
 constexpr std::size_t kWordBytes = 8;
 constexpr std::size_t kCheckedBytes = 5 * kWordBytes;
 constexpr std::size_t kSyncedBytes = kCheckedBytes + kWordBytes;

@@ -177,12 +177,13 @@ TEST(Inspect, TruncatedFilesAreReported) {
       auto damaged = files;
       damaged[name].resize(part);
       const Inspection inspection = inspect_files(damaged);
-      // A shortened log looks like an unfinished write, and a cut between two batches leaves no
-      // trace at all.
+      // Shortening a file must be reported, or leave all records intact.  Write-ahead logs are
+      // exempt, because a cut there looks like an unfinished write, or leaves no trace at all.
       const bool log = name.ends_with(".log");
       EXPECT_TRUE(log || !inspection.findings.empty() || dump(inspection) == whole)
           << name << " cut to " << part;
-      // A table that was still being written is not part of the database.
+      // A shortened table may go unreported, because a table that was still being written is not
+      // part of the database.  If it is reported, the finding must name the end of the table.
       if (!name.ends_with(".ldb") || inspection.findings.empty()) continue;
       ++tables_reported;
       EXPECT_THAT(inspection.findings,

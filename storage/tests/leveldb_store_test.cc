@@ -390,7 +390,8 @@ TEST_F(Tail, ALogInZerosWithANewerOneBehindItIsWhole) {
   OverlayEnv env;
   for (const auto& [file, bytes] : files)
     env.put(file, file == name ? log + std::string(100'000, '\0') : bytes);
-  // LevelDB leaves a second log if it ends while it is writing out a memtable.
+  // The test adds a second, newer write-ahead log, as LevelDB leaves one if the process ends while
+  // a memtable is being written out.
   env.put("log/000999.log", log + std::string(50'000, '\0'));
   const auto restored = open(env);
   ASSERT_TRUE(restored.has_value()) << restored.error().text;
@@ -522,7 +523,8 @@ TEST(Store, SpaceOfErasedRecordsComesBack) {
       ASSERT_TRUE(store.write(batch_of({learned({next++}, text(std::string(1000, 'v')))})));
     ASSERT_TRUE(store.erase_below({next - 10}, 1000).has_value());
   }
-  // The test wrote 2,000 records of 1 KB, of which at most 600 may still take up space.
+  // The test wrote 2,000 records of 1 KB, of which at most 600 may still take up space.  The bound
+  // is twice their size.
   EXPECT_LT(bytes_in(env), 1'200'000u);
 }
 
@@ -618,7 +620,8 @@ void write_two_runs(LevelDbStore& store, bool apart) {
   }
 }
 
-// A table with both a member's last fetched entries and its first votes would overlap every range
+// A member that catches up writes old, fetched entries at low positions and votes at high ones.
+// They must go into separate LevelDB tables, because a table with both would overlap every range
 // that the member has yet to fetch.
 TEST(Store, VotesGoIntoAnotherTableThanWhatWasFetchedBefore) {
   CountingEnv env;

@@ -62,7 +62,8 @@ TEST(LogScan, ZerosAtTheEndAreNoPartOfIt) {
   EXPECT_FALSE(scan_log(std::string(70'000, '\0')).damage.has_value());
 }
 
-// The log may be torn at any byte, and has only zeros from there on.
+// A log that is cut at any byte must yield the same batches, whether the file ends there or
+// continues with preallocated zeros.
 TEST(LogScan, ATornLogInZerosLosesItsTailOnly) {
   const std::string log = log_of(directory());
   for (std::size_t size = 0; size < log.size(); size += 13) {

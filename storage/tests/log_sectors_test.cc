@@ -48,7 +48,8 @@ class LogSectorsTest : public ::testing::Test {
     return write(generation, writer, pieces);
   }
 
-  // Returns the file's generation, or an errno value as a negative number.
+  // Returns the file's generation, the number that rises each time the file is reused for a new
+  // log, or an errno value as a negative number.
   int generation() const {
     Generation found = 0;
     const int error = generation_of(file_, &found);

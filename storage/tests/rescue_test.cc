@@ -273,8 +273,8 @@ TEST(Rescue, AQuorumIsToBeStarted) {
   EXPECT_THAT(quorum({directory_of(1, 3, records), listener(records)}), IsEmpty());
   EXPECT_THAT(quorum({directory_of(1, 4, records), directory_of(3, 4, records)}), IsEmpty());
 
-  // The latest list decides.  A newcomer that the list names counts, because it votes as soon as it
-  // hears of the list.
+  // The latest member list decides which directories are a quorum.  A machine without a vote counts
+  // if that list names its directory, because it votes as soon as it hears of the list.
   auto seated = seats({1, 2});
   seated.push_back({.id = NodeId{3}, .first_life = {1}, .directory = {77}});
   const std::vector<Action> changed{learned({1}, members(2, seated))};

@@ -59,7 +59,8 @@ TEST(MemoryImage, PowerFailureUndoesASuffixOfTheDeletions) {
     const auto restored = store->open();
     const std::vector<Action> found = *store->read({0}, {9}, 100);
     left.insert(found.size());
-    // The records have no hole, because the deletions that are undone are the most recent ones.
+    // The power failure undoes only the most recent deletions, so the remaining entries must be
+    // consecutive.  The last record, the TRUNCATE at position 9, is not compared.
     for (std::size_t i = 1; i + 1 < found.size(); ++i)
       EXPECT_EQ(found[i].position, found[i - 1].position.next());
   }
@@ -226,8 +227,8 @@ class Twins {
     same_restored(*a, *b);
   }
 
-  // The real store syncs its deletions at once.  The model's become durable only with a write, so
-  // both stores get one first.
+  // Cuts the power of both stores.  The LevelDB store syncs its deletions at once, but those of the
+  // in-memory model become durable only with a write, so both stores get a write first.
   void power_fail(const Step& step) {
     WriteBatch batch;
     batch.metadata.emplace().promised = {step.key};

@@ -1,5 +1,6 @@
-// `made-up-backup FILE ENTRIES` writes a backup with that many small entries, each with a key.
-// Restoring it makes a long log much faster than appends do (limits.py).
+// `made-up-backup FILE ENTRIES` writes a backup with that many small entries, each with an
+// idempotency key.  The benchmark limits.py restores it to get a long log, which is much faster
+// than appending the entries.
 
 #include <cstdint>
 #include <cstdio>

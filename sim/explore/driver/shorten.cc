@@ -61,7 +61,8 @@ class Shortening {
   }
 
  private:
-  // The last faults are tried first, because fewer events depend on them.
+  // Tries to remove each fault from the failing sequence.  It begins with the last fault, because
+  // fewer events depend on a late one.
   void leave_out_faults() {
     for (std::size_t i = best_.events.size(); i-- > kept_;)
       if (i < best_.events.size() && is_fault(best_.events[i].event.kind)) leave_out(i, 1);

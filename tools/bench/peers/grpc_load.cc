@@ -151,7 +151,8 @@ class Line {
     take(*opened);
   }
 
-  // Requests stay in `unsealed_` until the handshake is complete.
+  // Encrypts the waiting requests in `unsealed_` and passes the TLS output to the socket.  The
+  // requests keep waiting until the handshake is complete.
   void seal() {
     if (tls_->established() && !unsealed_.empty()) {
       if (const auto done = tls_->seal(unsealed_); !done) fail("TLS: " + done.error());

@@ -71,7 +71,7 @@ class Connection {
 
   void put(std::string_view bytes) { socket_.put(bytes); }
 
-  // Passes each message that has arrived to `use`, and sends what was put.
+  // Passes each message that has arrived to `use`, and sends the bytes that put() has queued.
   template <typename Use>
   void progress(const Use& use) {
     socket_.receive([&](std::string_view bytes) {

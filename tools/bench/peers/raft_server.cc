@@ -132,7 +132,8 @@ class Server {
       waiting_.emplace_back(++index, client);
     auto* const request = new Apply{};
     request->data = this;
-    // The callback reports only the batch's first entry, so the state machine sends the answers.
+    // C-raft calls this callback only for the batch's first entry, so it handles only failures.
+    // Successful entries are answered one by one in on_applied().
     const auto on_done = [](Apply* done, int status, void*) {
       if (status != 0) static_cast<Server*>(done->data)->fail_all();
       delete done;
@@ -148,7 +149,8 @@ class Server {
     gathered_for_.clear();
   }
 
-  // Called while the entry after raft_last_applied() is being applied.
+  // Tells the waiting client that its entry is applied (the answer 1).  C-raft has not yet counted
+  // this entry, so its index is raft_last_applied() + 1.
   void on_applied() {
     if (waiting_.empty() || waiting_.front().first != raft_last_applied(&raft_) + 1) return;
     waiting_.front().second->answer(1);
@@ -182,7 +184,8 @@ class Server {
       self->to_flush_.clear();
     };
     need(uv_prepare_start(&flush_, on_turn), "prepare");
-    // The check handle submits the batch after all reads of this turn.
+    // libuv runs a check handle after all reads of a turn of its loop, so the entries from these
+    // reads are submitted to C-raft as one batch.
     need(uv_check_init(&loop_, &submit_), "check");
     submit_.data = this;
     need(uv_check_start(&submit_,
