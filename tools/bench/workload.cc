@@ -75,7 +75,8 @@ Work SteadyAppends::run(std::int64_t seconds) {
   const std::uint64_t sent_before = sent_;
   world.run_until(world.now() + Duration::seconds(seconds));
   require_no_violation(cluster_);
-  // Every append must be in the log, except for at most one window of appends in flight.
+  // Every append that was sent must be in the writer's log, except for those still in flight, whose
+  // number the option `window` limits.
   const Node& writer = *cluster_.node(kWriter);
   HOLDFAST_CHECK(writer.coordinating() &&
                  writer.image().voting_end().value + writer.options().window >= sent_);

@@ -13,7 +13,8 @@
 namespace holdfast::tools {
 namespace {
 
-// The system's libraries are left out, so that one program has one hash on all machines of a sweep.
+// Returns the paths of the loaded shared libraries, which go into the hash that identifies this
+// build.  The system's libraries are left out, so that the hash is the same on all machines.
 std::vector<std::string> own_shared_libraries() {
   std::vector<std::string> paths;
   const auto add = [](dl_phdr_info* library, std::size_t, void* found) {

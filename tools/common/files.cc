@@ -46,7 +46,7 @@ std::string make_folder_of(const std::string& path) {
   return problem_with(folder.string(), "make the folder", problem.value());
 }
 
-// Returns 0 or an errno value.
+// Writes all of `bytes`.  Returns 0 on success, or else an errno value.
 int write_all(int file, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(file, bytes.data(), bytes.size());
@@ -57,13 +57,15 @@ int write_all(int file, std::string_view bytes) {
   return 0;
 }
 
-// The result of close() counts, because a network file system may report a full disk only then.
+// Closes the file, and returns the earlier `error`, or else the errno value of close().  A network
+// file system may report a full disk only when the file is closed.
 int close_after(int file, int error) {
   if (::close(file) != 0 && error == 0) error = errno;
   return error;
 }
 
-// Writes directly to a terminal, a pipe or /dev/null, which renaming a file would replace.
+// Writes directly to a terminal, a pipe or /dev/null.  The usual way, renaming a temporary file to
+// `path`, would replace the device.
 std::string write_to_device(const std::string& path, std::string_view content) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
   if (file < 0) return problem_with(path, "write", errno);
@@ -82,7 +84,8 @@ void sync_folder_of(const std::string& path) {
   ::close(file);
 }
 
-// The name is random, because other processes, even on other machines, may write the same file.
+// Returns the name of the temporary file that is written and then renamed to `path`.  The name is
+// random, because other processes, even on other machines, may write the same file.
 std::string draft_name(const std::string& path) {
   std::random_device device;
   return fmt::format("{}.part{:08x}{:08x}", path, device(), device());

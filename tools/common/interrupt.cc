@@ -7,7 +7,8 @@ namespace {
 
 volatile std::sig_atomic_t received_signal = 0;
 
-// Installs `handler` for one signal only.  The next signal has its default action.
+// Installs `handler` for the next delivery of `signal` only.  After that, the signal has its
+// default action again.
 void handle_once(int signal, void (*handler)(int)) {
   struct sigaction action = {};
   action.sa_handler = handler;

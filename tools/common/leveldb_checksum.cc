@@ -1,8 +1,8 @@
 // Computes LevelDB's checksum of records and blocks, CRC-32C, with processor instructions.
 //
-// Debian builds LevelDB without the crc32c library, and its fallback takes 8 % of the time of three
-// members and their load with entries of 1 KiB.  Programs link this file before LevelDB's archive,
-// so that it replaces the archive's util/crc32c.cc.
+// Debian builds LevelDB without the crc32c library, and LevelDB's portable code took 8 % of the
+// time in a benchmark of three members with entries of 1 KiB.  Programs link this file before
+// LevelDB's archive, so that it replaces the archive's util/crc32c.cc.
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,6 @@
-// Runs an entry point of a fuzzing engine without the engine: every file of the corpus, random
-// mutations of them, and noise, the same in each run.  NAME CORPUS-DIRECTORY MUTATIONS
+// Runs a fuzz target without a fuzzing engine, on every file of the corpus, on mutations of those
+// files, and on random bytes.  Every run uses the same inputs.  The arguments are the target's
+// name, the corpus directory, and the number of mutations.
 //
 // ./dev fuzz runs the same entry points under libFuzzer.
 

@@ -31,7 +31,7 @@ constexpr const char* kUseFullProgram =
     "use build/release/bin/holdfast-sim with the same arguments, which ./dev builds at its first "
     "call";
 
-// The help of a user's protocol shows the most needed commands with their flags.
+// A program that tests a user's protocol shows these examples of the main commands in its --help.
 constexpr const char* kProtocolUsage = R"(examples:
   {0} run [--seed FIRST] [--seeds COUNT] [--with SWITCH] [--out FOLDER] [--html FILE]
   {0} explore [--states MOST] [--with SWITCH] [--out FOLDER] [--html FILE]
@@ -125,7 +125,8 @@ const char* purpose_of(SubjectKind kind) {
   HOLDFAST_UNREACHABLE("kind of subject");
 }
 
-// Throws a CLI::ParseError if the command line is wrong, or asks for help.
+// Parses the command line, and returns the name of the subcommand.  Throws a CLI::ParseError if the
+// command line is wrong, or asks for help.
 std::string parse_command_name(CommandLine& line, int argc, char** argv) {
   line.app.parse(argc, argv);
   if (line.app.get_subcommands().empty()) {

@@ -169,7 +169,8 @@ std::function<int()> add_explore(CLI::App& app, Explorables subjects, std::strin
   explore.add_flag("--list", command.list, "describe the " + info.noun + "s");
   for (const ModelSetting& setting : common_settings())
     add_model_setting(explore, setting, command.settings);
-  // add_walks() adds --seed for every subject.
+  // The setting "seed" is skipped, because the flags for random walks (add_walks()) always include
+  // --seed.
   for (const ModelSetting& setting : info.settings)
     if (setting.name != "seed") add_model_setting(explore, setting, command.settings);
   add_choice(explore,

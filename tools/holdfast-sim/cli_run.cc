@@ -72,8 +72,9 @@ void add_coverage(CLI::App& run, RunCommand& command) {
 void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, CommandLine& line) {
   add_scenario(app, name, campaign.choice, line);
   campaign.program = line.program;
-  // A program that tests a user's protocol repeats seeds only within this process.  It may pass
-  // protocol_main() other arguments than its own, so a new process might not run `replay`.
+  // Some seeds are run twice to check determinism.  A program that tests a user's protocol does
+  // that only within this process: its main() may not pass its command line on to protocol_main(),
+  // so a new process might not run the command `replay`.
   if (campaign.choice.subject->kind() == scenarios::Subject::Kind::kProtocol)
     campaign.repeats = Repeats::kSomeHere;
   add_jobs(app, campaign.jobs);
@@ -188,8 +189,8 @@ void add_run(CommandLine& line, RunCommand& command) {
       seeds,
       is_fixed ? "default 1" : "default: chosen at random and printed, or 1 for a planted bug",
       is_fixed ? "default 1000" : "default 1000, or 1 with --seed");
-  // The default seeds depend on the scenario, so they are set by a step in `line.later`, after the
-  // earlier step that looks the scenario up by its name.
+  // The default seeds depend on the scenario.  `line.later` lists functions that run in order after
+  // parsing, so this one is appended behind the function that looks the scenario up by its name.
   run.callback([&line, &run, &command, is_fixed] {
     line.later.push_back([&run, &command, is_fixed] { set_default_seeds(run, command, is_fixed); });
     // With a report file, a run of holdfast's own code goes on after the first failure, because the

@@ -12,7 +12,7 @@ constexpr std::string_view kNoTls = "seeds do not run TLS";
 
 // The test sim_guarantees checks that all names in this table exist.
 constexpr Guarantee kGuarantees[] = {
-    // Outcomes of writes
+    // The following guarantees concern the outcomes of writes.
     {.statement = "An append is acknowledged only after a quorum has accepted it.",
      .page = "docs/start/concepts.md#entries-and-positions",
      .judge = "durability",
@@ -63,7 +63,7 @@ constexpr Guarantee kGuarantees[] = {
      .why_no_seed =
          "seeds do not encode gRPC messages; the judge `access` checks the size of entries"},
 
-    // Order
+    // The following guarantees concern the order of entries.
     {.statement =
          "The appends of a writer inside a member get positions in the order of the calls.",
      .page = "docs/program/cpp.md#writing",
@@ -81,7 +81,7 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "grpc_stream_is_reversed",
      .test = "grpc"},
 
-    // Keys
+    // The following guarantees concern idempotency keys, which make it safe to repeat an append.
     {.statement =
          "An append with a known key adds nothing, and returns the position of the first entry.",
      .page = "docs/program/cpp.md#keys",
@@ -109,7 +109,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "once_per_key",
      .mutant = "keys_form_no_spans"},
 
-    // Reads
+    // The following guarantees concern reads.
     {.statement = "A read returns only chosen entries.",
      .page = "docs/start/concepts.md#entries-and-positions",
      .judge = "no_holes",
@@ -152,7 +152,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "reports",
      .mutant = "grpc_read_skips_the_barrier"},
 
-    // Truncation, times and retention
+    // The following guarantees concern truncation, the times of entries, and retention.
     {.statement = "A truncation beyond the acknowledged entries is refused.",
      .page = "docs/program/cpp.md#errors",
      .judge = "truncation",
@@ -191,7 +191,8 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "times",
      .mutant = "every_time_is_unsure"},
 
-    // Holds and other settings
+    // The following guarantees concern the log's settings, such as holds, which protect entries
+    // from automatic removal.
     {.statement = "Retention does not remove a position that a hold keeps.",
      .page = "docs/operate/retention.md#holds",
      .judge = "settings",
@@ -219,7 +220,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "settings",
      .mutant = "begun_change_is_called_refused"},
 
-    // Roles
+    // The following guarantees concern roles, which say what each client is allowed to do.
     {.statement =
          "An append without the role writes nothing, also at a member that passes writes on.",
      .page = "docs/operate/access.md#roles",
@@ -253,7 +254,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "access",
      .mutant = "holds_have_no_owners"},
 
-    // Changes of the members
+    // The following guarantees concern changes of the cluster's membership.
     {.statement = "A change of the members puts no acknowledged entry at risk.",
      .page = "docs/operate/maintenance.md#members-change",
      .judge = "lists",
@@ -306,7 +307,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "progress",
      .mutant = "seeds_are_not_asked"},
 
-    // Listeners
+    // The following guarantees concern listeners, which copy the log but do not vote.
     {.statement = "A listener learns only chosen entries.",
      .page = "docs/start/concepts.md#members-listeners-and-clients",
      .judge = "learned_is_chosen",
@@ -372,7 +373,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "backups",
      .mutant = "backup_pins_nothing"},
 
-    // Failures
+    // The following guarantees concern the behaviour under failures.
     {.statement = "Appends work while a quorum runs and can communicate.",
      .page = "docs/start/concepts.md#members-listeners-and-clients",
      .judge = "progress",
@@ -431,7 +432,7 @@ constexpr Guarantee kGuarantees[] = {
      .judge = "progress",
      .mutant = "vouching_remembered"},
 
-    // Backups, restores and rescues
+    // The following guarantees concern backups, restores, and the command `holdfast rescue`.
     {.statement = "A backup has every entry that was acknowledged before it began.",
      .page = "docs/operate/maintenance.md#backups",
      .judge = "backups",
@@ -478,7 +479,7 @@ constexpr Guarantee kGuarantees[] = {
      .test = "rescue",
      .why_no_seed = "disks within the fault budget never contradict each other"},
 
-    // Other exit codes, and upgrades
+    // The following guarantees concern the exit codes of the remaining commands, and upgrades.
     {.statement = "`holdfast status` says correctly whether appends work.",
      .page = "docs/reference/commands.md#holdfast-status",
      .judge = "truthful",
@@ -534,7 +535,7 @@ constexpr Guarantee kGuarantees[] = {
              "Dispatcher.the_upgrade_is_not_finished_while_a_member_runs_the_first_release",
      .why_no_seed = "runs with an earlier release have no clients"},
 
-    // Services
+    // The following guarantees concern services, which are state machines replicated by the log.
     {.statement = "A service applies a command once, however often it is repeated.",
      .page = "docs/program/services.md#clients",
      .mutant = "service_snapshot_without_ids",

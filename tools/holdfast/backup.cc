@@ -75,7 +75,8 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
-  // `format` is the backup's file format, 1 or 2.  With 0, it is chosen by the log's own format.
+  // `format` is the backup's file format, 1 or 2.  The default, 0, selects 2 if the log is stored
+  // in format 3 or later, and otherwise 1.
   int format = 0;
 
   bool to_pipe() const { return output == "-"; }
@@ -196,7 +197,7 @@ class BackupOutput {
   const Call& call_;
   const BackupArguments& arguments_;
   real::BackupHead head_;
-  // The writer is null until begin().  After a failure, this holds the error instead.
+  // `out_` writes the backup, and is null until begin().  After a failure, it holds the error.
   real::BackupResult<std::unique_ptr<BackupWriter>> out_;
   std::optional<ProgressLine> line_;
 };

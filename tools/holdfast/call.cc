@@ -133,8 +133,8 @@ void learn_members(Call& call) {
 }
 
 std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag) {
-  // The cluster is asked first, because the id may have belonged to another machine when the
-  // configuration was written.
+  // The current member list is fetched from the cluster first, because the id may have belonged to
+  // another machine when the configuration file was written.
   learn_members(call);
   std::string ids;
   for (const real::ClientOptions::Member& member : call.client.members) {

@@ -106,7 +106,8 @@ real::ClientResult<std::optional<Position>> catch_up_visibly(Client& client,
   ProgressLine line;
   if (!line.is_on_terminal()) return client.catchup(at, patience);
   std::promise<void> over;
-  // The destructor of `showing` waits for the thread.
+  // A second thread shows the progress until `over` is set.  The destructor of `showing` waits for
+  // that thread.
   const auto showing =
       std::async(std::launch::async, [&, options = client.options(), until = over.get_future()] {
         show_progress(options, at, until, line);

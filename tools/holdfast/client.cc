@@ -161,9 +161,9 @@ void print_answer(const real::Answered& answered,
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
 
-// Returns a function that submits commands.  A command with an unknown outcome ends the program,
-// which prints --key and --after for a retry.  So --after applies only to the retry's first
-// command: the later ones were never sent.
+// Returns a function that submits commands to a replicated service.  If a command's outcome is
+// unknown, the program ends and prints the flags --key and --after for a retry.  In that retry,
+// --after is used only for the first command, because the later ones were never sent.
 Write submitter(Client& client,
                 const Call& call,
                 LineKeys keys,
@@ -328,8 +328,8 @@ int truncate(const TruncateArguments& arguments) {
 
 constexpr Duration kShortLook = Duration::milliseconds(500);
 
-// Waits for at most half of the remaining time, so that a silent member leaves time for the
-// hand-over itself.
+// Asks a member for its status.  It waits for at most half of the time until `end`, so that a
+// silent member leaves time for handing the coordinator's role over.
 real::ClientResult<real::MemberStatus> status_before(Client& client, NodeId member, Instant end) {
   return client.status(member, (end - client.dialer().now()) / 2);
 }

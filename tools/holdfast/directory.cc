@@ -90,7 +90,8 @@ void add_inspection(CLI::App& app,
 
 // Returns the evidence that the cluster has been in use, or "" if no other member reports any.  In
 // such a cluster, an empty data directory may mean lost data, and initialising it again would
-// forget the member's promises.  A member that is refused wrongly recovers from the voters.
+// forget the member's promises.  Refusing to initialise a member that is really new does no harm,
+// because it then recovers the log from the voting members.
 std::string evidence_of_use(const real::Config& config, const real::ClientOptions& options) {
   std::string voters;
   std::size_t voting = 0;
@@ -104,9 +105,9 @@ std::string evidence_of_use(const real::Config& config, const real::ClientOption
   return voting >= quorum ? voters + " already vote, which is a quorum" : "";
 }
 
-// Changes the owner of a directory of root's and of its contents.  The new owner can rename things
-// in `parent`, so this function follows no links, and changes a directory only after its contents.
-// Returns 0 or an errno value.
+// Gives a directory that root owns, and its contents, to the user and group of `owner`.  That user
+// can rename things in `parent`, so this function follows no links, and changes a directory only
+// after its contents.  Returns 0 or an errno value.
 int give_away(int parent, const char* name, const struct stat& owner) {
   const int folder = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (folder < 0) return errno;
@@ -152,8 +153,9 @@ int init(const std::string& file) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Returns an exit code unless every member reports by `end` that it has no log.  The members check
-// that again (real/member/first_start.h), but this check tells the operator why no log would begin.
+// A new cluster may start only if no member has a log.  Returns an exit code unless every member
+// confirms that by the time `end`.  The members check it themselves too
+// (real/member/first_start.h), but this check tells the operator why the cluster would not start.
 std::optional<int> refuse_first_start(const real::Config& config,
                                       real::Client& client,
                                       Instant end) {

@@ -49,8 +49,9 @@ std::optional<real::Config> companion_of(const real::Config& config) {
   return found.size() == 1 ? std::optional(std::move(found.front())) : std::nullopt;
 }
 
-// The cluster is examined with a client's file if needed, because the client port may not accept a
-// member's certificate.
+// Examines this machine and the cluster.  If the client port trusts another authority than the
+// members do, it may refuse a member's certificate, so a client's configuration file from the same
+// folder is used to reach the cluster.
 Findings examine(const real::Config& config, Duration patience) {
   const std::optional<real::Config> companion = companion_of(config);
   const real::Config& of_member = config.self || !companion ? config : *companion;
@@ -98,7 +99,8 @@ std::string findings_text(const Findings& findings) {
   return text;
 }
 
-// This command does not call prepare(), because an unusable certificate is a finding, not an error.
+// Unlike other commands, `doctor` does not set up a client with prepare() first, because it must
+// list an unusable certificate among its findings instead of exiting with an error.
 int doctor(const CommonArguments& arguments) {
   const auto file = arguments.config.empty() ? default_config_or_complain() : arguments.config;
   const auto config = file ? load_or_complain(*file) : std::nullopt;

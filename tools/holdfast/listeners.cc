@@ -50,8 +50,8 @@ constexpr Duration kBranchLook = Duration::milliseconds(200);
 
 // A machine, and the listeners that learn from it.
 struct Machine {
-  // This is the address at which other machines reach it.  For a root of the tree, it may be the
-  // client address instead.
+  // `address` is where other machines reach this one.  For a machine at the root of the tree of
+  // listeners, it may be the address for clients instead.
   std::string address;
   std::optional<Address> clients{};
   ClientResult<Branch> branch;
@@ -234,8 +234,8 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   const std::vector<Machine> roots = look(client, forest, patience);
   const Machine* upstream = nullptr;
   const Machine* const listener = find(roots, arguments.listener, upstream);
-  // A listener that no machine feeds was not found above, so the command's argument is then taken
-  // as the listener's address for clients.
+  // A listener that copies the log from no machine was not found in the trees above.  The command's
+  // argument is then taken as the address at which that listener serves clients.
   const auto at = listener != nullptr && listener->clients ? *listener->clients
                                                            : Address::parse(arguments.listener);
   if (!at) return complain(arguments.listener + ": " + at.error(), ExitCode::kUsage);
@@ -254,8 +254,9 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   }
   const Instant deadline = real::monotonic_now() + patience;
   const NodeId id = branch->member;
-  // This loop waits until the listener has a machine to learn from, or another member id.  Errors
-  // are retried, because a member that has lost its disk restarts when it gets its id back.
+  // This loop waits until the listener has a machine to copy the log from, or has become a member
+  // under a new id.  Errors are retried, because the listener may be a member that has lost its
+  // disk, and such a member restarts when it gets its id back.
   while ((!branch || (!branch->upstream && branch->member == id)) &&
          real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);

@@ -167,7 +167,8 @@ int bench(Arguments arguments) {
   LoadOptions options;
   options.client = call->client;
   options.patience = call->patience;
-  // An open loop ignores --outstanding, so that flag must not fail the check against --connections.
+  // With --rate, appends are sent at a fixed rate and --outstanding is ignored.  It is raised here
+  // only to pass the later check that it is at least --connections.
   if (arguments.rate > 0)
     arguments.outstanding = std::max(arguments.outstanding, arguments.connections);
   if (const auto wrong = fill_load_options(arguments, options); !wrong.empty()) {

@@ -23,8 +23,8 @@ namespace {
 using real::monotonic_now;
 
 constexpr Duration kTick = Duration::milliseconds(200);
-// In an open loop, more appends in flight than this mean that the cluster does not keep up, and
-// this process would only grow.
+// When appends are sent at a fixed rate, more than this many in flight mean that the cluster does
+// not keep up.  Sending more would only use up this process's memory.
 constexpr std::size_t kUnderWayMax = 200'000;
 
 Duration processor_time() {
@@ -148,7 +148,8 @@ void LoadRun::append_due(Instant now) {
   for (std::size_t count = under_way(); count <= most && due_at(sent_) <= std::min(now, to_);
        ++count, ++sent_)
     append(*streams_[sent_ % streams_.size()].appends, due_at(sent_));
-  // The streams send only now, so that all due appends of one connection leave together.
+  // The loop above only queued the appends.  Each connection sends now, so that all its due appends
+  // leave together.
   for (std::uint64_t i = first; i < std::min(sent_, first + streams_.size()); ++i)
     progress(i % streams_.size());
   result_.overloaded = under_way() > most;
@@ -167,7 +168,7 @@ void LoadRun::wait(Instant until) {
   const int count = ::epoll_wait(ready_, events.data(), events.size(), 0);
   if (count == 0) {
     // ppoll() does the sleeping, because epoll_wait() sleeps whole milliseconds, which is too
-    // coarse for an open loop.
+    // coarse for sending appends at a fixed rate.
     pollfd any{.fd = ready_, .events = POLLIN, .revents = 0};
     ::ppoll(&any, 1, &time, nullptr);
   }

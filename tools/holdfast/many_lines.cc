@@ -56,8 +56,8 @@ class Feeder {
       written += line.result->has_value() ? 1 : 0;
       is_unknown |= !*line.result && line.result->error().kind == real::ErrorKind::kUnknown;
     }
-    // Every failure code but kUnknown tells the caller that neither the first failed line nor any
-    // later line is in the log.
+    // The exit code becomes kUnknown if a line after the first failed one was appended, or a line's
+    // outcome is unknown.  Any other code would promise that none of these lines is in the log.
     if (written > 0 || is_unknown) code = static_cast<int>(ExitCode::kUnknown);
     fmt::print(
         stderr,

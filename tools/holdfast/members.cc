@@ -46,7 +46,7 @@ struct MemberArguments : CommonArguments {
   unsigned id = 0;
   std::string address;
   std::string client_address;
-  // These are the files of `member config --write`.
+  // `holdfast member config --write` puts the member list into these configuration files.
   std::vector<std::string> write;
   bool instead = false;
   bool two = false;
@@ -196,8 +196,8 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
                      .two = arguments.two});
 }
 
-// Asks for confirmation before only one member is left.  Scripts written for release 0.2.0 do that
-// without a flag, so a script gets only the warning afterwards.
+// Removes members, and first asks a person at a terminal for confirmation if only one would be
+// left.  A script is not asked, because scripts written for release 0.2.0 do not pass --yes.
 int remove_members(const MemberArguments& arguments) {
   if (!arguments.yes && has_person_at_terminal()) {
     const auto call = prepare(arguments);
@@ -323,9 +323,8 @@ int show_list(const MemberArguments& arguments) {
   };
   std::string text = line("member", "address", "client address", "status", "learned");
   for (const ListedClient& member : list->members) {
-    // A member is asked for its status only if the client knows an address for it.  If the
-    // cluster's list has an invalid one, the address can only come from the client's configuration
-    // file.
+    // A member is asked for its status only if the client knows a valid address for it, from the
+    // cluster's member list or from the configuration file.  Otherwise it is shown as "no answer".
     const auto& known = client.options().members;
     const auto status = known[real::place_of(client.options(), member.id)].id == member.id
                             ? client.status(member.id, std::min(call->patience, kAnswer))
@@ -346,7 +345,8 @@ int show_list(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Returns the value of cluster.founders.
+// Formats the ids of the members with which the log began as a TOML array, for the setting
+// cluster.founders.
 std::string founders_of(const ListOfMembers& list) {
   std::string ids;
   for (const NodeId id : list.founders)
@@ -369,7 +369,8 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
   if (own == members->end()) text.set("member", "id", "");
   if (text.has("member", "address")) return text.as_file(config.file);
   if (own == members->end()) {
-    // A removed machine is no longer in [[members]], so [member] must hold its addresses.
+    // This machine was removed from the cluster, so the file's list [[members]] no longer has its
+    // addresses.  They are written into the file's section about this machine, [member], instead.
     const auto value = [](const std::optional<real::Address>& address) {
       return address ? toml_text(address->text()) : "";
     };
@@ -463,8 +464,8 @@ void say_finished(std::uint32_t format) {
       format == kFormat2 ? "0.1.0" : "0.1.0 and of 0.2.0");
 }
 
-// Returns a warning for each listener that cannot read `format`, because its upstream will refuse
-// it once the upgrade is finished.
+// Returns a warning for each listener (a non-voting copy of the log) that cannot read `format`.
+// Once the upgrade is finished, the machine that it copies from will refuse to send it entries.
 std::vector<std::string> older_listeners(Client& client, Duration patience, std::uint32_t format) {
   std::vector<std::string> lines;
   for (const auto& listener : real::survey(client, patience).listeners) {

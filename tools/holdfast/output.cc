@@ -104,7 +104,8 @@ void Output::print_unescaped(std::string_view text) {
 
 bool Output::flush() {
   std::fflush(stdout);
-  // The pipe is polled, because a command that prints nothing would not notice that it is closed.
+  // This checks whether the reader has closed the output pipe, because a command that currently
+  // prints nothing would otherwise not notice.
   if (error_ == 0 && reader_is_gone()) error_ = EPIPE;
   return error_ == 0;
 }

@@ -1,5 +1,5 @@
-// A load on ZooKeeper, as grpc-load is one on etcd: a closed loop that sets the data of one node
-// for each connection, by ZooKeeper's own C client without threads.
+// Benchmarks ZooKeeper, as grpc-load does etcd.  Each connection overwrites the data of its own
+// znode, and sends a new request for each answer.  It uses ZooKeeper's C client without threads.
 //
 // zookeeper-load HOST PORT OUTSTANDING CONNECTIONS BYTES SECONDS WARM-UP-SECONDS
 

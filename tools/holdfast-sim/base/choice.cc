@@ -43,15 +43,15 @@ std::string apply_all(const Choice& choice, RunPlan& plan) {
 }
 
 bool suits(const Choice& choice, const RunPlan& drawn) {
-  // --sim-time needs a plan with simulated clients, because only such a plan's faults and
-  // operations can be generated again for another length of the run.
+  // With --sim-time, a generated plan is rejected unless it has simulated clients, because only
+  // then can its faults and operations be generated again for another length of the run.
   if (choice.sim_time && drawn.cluster.clients.on == 0) return false;
   RunPlan plan = drawn;
   for (const auto& [name, value] : choice.settings)
     if (!scenarios::suits_every_run(name, value)) apply(plan, name, value);
   if (plan != drawn) return false;
-  // A generated plan is also rejected if the --set flags make it invalid.  If they make the plan
-  // that is finally used invalid too, plan_of() reports the error.
+  // A plan (a run's settings, faults and operations) is also rejected if the --set flags make it
+  // invalid.  If no generated plan is valid with them, plan_of() reports the error.
   return apply_all(choice, plan).empty() && validate(plan.cluster).empty();
 }
 

@@ -104,8 +104,8 @@ std::string word_text(EventKind kind, const EventWord& word, std::uint64_t value
     case WordType::kIncarnation:
     case WordType::kOperation:
       return label_of(kind, word.name) + std::to_string(value);
-    // words_text() prints a field of flags together with the next field, the digest of a log value.
-    // Flags get here only if the event lacks that digest.
+    // A log value's flags are normally printed together with the next field, the value's digest.
+    // This case is reached only if the event lacks that digest, and prints the flags as a number.
     case WordType::kFlags:
       return std::to_string(value);
   }
@@ -139,7 +139,7 @@ std::span<const EventWord> known_words(EventKind kind, std::span<const std::uint
   return event->words.first(std::min(event->words.size(), words.size()));
 }
 
-// --- frames
+// --- text for the messages between members
 
 std::string maybe_text(const std::optional<Position>& position) {
   return position ? std::to_string(position->value) : "none";
@@ -327,7 +327,7 @@ std::string body_text(const RecallReply& body) {
   return "recall! " + (body.watermark ? watermark_text(*body.watermark) : "nothing");
 }
 
-// --- fields that every message carries
+// --- text for the fields that every message carries
 
 std::string known_text(const ChosenUpto& chosen) {
   if (chosen.ballot.value == 0) return "";

@@ -57,8 +57,9 @@ SeedRecord Player::play(std::uint64_t seed, const Hooks& hooks) {
 
 void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record) {
   const std::uint64_t lot = mix(kRepeats, record.seed) % 100;
-  // If the code under test is a user's protocol, a failed seed is always run again, and its
-  // violation counts only if the second run is identical.
+  // `lot` selects a few seeds in a hundred for a second run, which checks determinism.  A failed
+  // seed of a user's protocol is always run again, and its violation counts only if both runs are
+  // identical.
   const bool must_repeat = record.failed() && !choice_.subject->runs_log();
   if (lot >= kTwiceOfHundred && !must_repeat) return;
   RunHooks run_hooks;
@@ -80,7 +81,7 @@ void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record)
   record.divergence = repeat_afresh(plan, record);
 }
 
-// Plays the plan and compares it with `log`, event by event.
+// Runs the plan, and compares its events one by one with `log`, the events of an earlier run.
 std::string Player::compare(const RunPlan& plan, const sim::EventLog& log) {
   sim::EventFollower follower(log);
   RunHooks hooks;

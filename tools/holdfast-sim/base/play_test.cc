@@ -18,7 +18,8 @@ Choice duel() {
   return choice;
 }
 
-// Returns the record of the first seed that is played twice, but not in a new process.
+// Some seeds are run twice to check determinism.  Returns the record of the first seed whose second
+// run took place in this process rather than in a new one.
 SeedRecord first_repeated(Player& player) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SeedRecord record = player.play(seed, {});

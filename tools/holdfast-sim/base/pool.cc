@@ -243,8 +243,8 @@ std::optional<SeedRecord> Pool::pop() {
 
 namespace {
 
-// A Dispatcher connects a simulated run to the pool of workers.  This one is for runs in the main
-// process, which gets Ctrl-C directly, and has no parent to send its progress to.
+// A run uses its Dispatcher to report progress and to ask whether it was interrupted.  This one is
+// for runs in the main process, which gets Ctrl-C directly and has no parent to report to.
 class OwnDispatcher final : public Pool::Dispatcher {
  public:
   bool interrupted() const override { return interrupt_signal() != 0; }
@@ -356,8 +356,8 @@ std::string Pool::last_words(const Worker& worker) const {
 }
 
 void Pool::kill_the_stuck() {
-  // An interrupted run ends by itself unless it hangs within one step, so its worker is killed only
-  // after a grace period.
+  // After Ctrl-C, a run stops by itself unless it hangs within one simulated event.  So the workers
+  // get a grace period (kGraceNs), after which every worker that is still in a run is killed.
   const bool is_overdue = shared_->interrupted && now_ns() - interrupted_ns_ > kGraceNs;
   const std::int64_t latest = now_ns() - (is_overdue ? 0 : options_.patience.ns());
   for (const auto& worker : workers_) {

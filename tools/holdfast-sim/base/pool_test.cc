@@ -168,7 +168,8 @@ TEST(Pool, StopLetsRunsEnd) {
   }
   pool.stop();
   const auto indexes = indexes_of(all_of(pool));
-  // The loop above took index 0, and the remaining indexes must follow without a gap.
+  // The result of run 0 was taken before stop().  The remaining results must be those of the runs
+  // 1, 2, 3 and so on, without a gap.
   for (std::size_t i = 0; i < indexes.size(); ++i)
     EXPECT_EQ(indexes[i], i + 1);
   EXPECT_LT(indexes.size(), 1000u);

@@ -213,8 +213,8 @@ int exit_of(std::string_view kind) {
 
 constexpr std::string_view kCrashContextMark = "event, time, node and place of the crash: ";
 
-// Parses the CrashContext that a dying process printed at the end of its output, `text`, and
-// removes it from there.
+// A dying process ends its output with a CrashContext, which says where its run was.  Parses that
+// context, and removes it from the output, `text`.
 std::optional<CrashContext> take_crash_context(std::string& text) {
   const std::size_t at = text.rfind(kCrashContextMark);
   if (at == std::string::npos) return std::nullopt;

@@ -59,8 +59,8 @@ void Trace::on_point(NodeId node, Point point) {
   line(latest_, node_text(node), "point", std::string(info.text));
 }
 
-// Boots, crashes and faults can affect every position and ballot, so only the filter for nodes
-// applies to them.
+// Prints a line when a node boots, crashes or pauses.  Such an event can affect every log position
+// and ballot, so the user's filters for those are ignored, and only the filter by node applies.
 void Trace::on_life(const sim::LifeNote& note) {
   if (filter_.node && *filter_.node != note.node) return;
   line(note.at,

@@ -91,8 +91,8 @@ std::string own_program() {
 
 }  // namespace
 
-// gdb stops at these functions or calls them.  They have C names and plain types, because the debug
-// information of the presets describes neither types nor variables.
+// gdb stops at these functions or calls them.  They have C names and plain types, because the
+// project's CMake presets build with debug information that describes neither types nor variables.
 #define HOLDFAST_FOR_GDB extern "C" [[gnu::noinline, gnu::used, gnu::visibility("default")]]
 
 HOLDFAST_FOR_GDB void holdfast_sim_break() {

@@ -32,7 +32,8 @@ RunPlan rekeyed(RunPlan plan, Duration at, std::uint64_t seed) {
   return plan;
 }
 
-// A Passing is a variant of the failing plan that may pass.  `how` says what was changed.
+// A Passing is a changed copy of the failing run's plan, and a candidate for a similar run that
+// passes.  `how` describes the change.
 struct Passing {
   RunPlan plan;
   std::string how;
@@ -190,7 +191,8 @@ class Explanation {
     return Duration::microseconds(static_cast<std::int64_t>(seconds * 1e6 + 0.5));
   }
 
-  // Returns a line without its time, because an event that only happens later is no difference.
+  // Returns a line of a timeline without its time, so that two runs' lines compare equal if the
+  // same event merely happens at different times.
   static std::string_view what_of(const std::string& line) {
     const std::size_t end = line.find('s');
     return std::string_view(line).substr(end == std::string::npos ? 0 : end + 1);

@@ -21,7 +21,7 @@ using scenarios::ShrinkCandidates;
 constexpr Duration kTick = Duration::milliseconds(100);
 // A run that takes longer than this is assumed to hang, and its worker is killed.
 constexpr Duration kPatience = Duration::seconds(120);
-// A timeline for a person is cut after this many events.
+// A run's list of events is cut off after this many events if it is printed for a person to read.
 constexpr std::uint64_t kToldEvents = 20'000;
 // The command `diff` prints only where two runs' lists of events differ, so it allows longer lists.
 constexpr std::uint64_t kDiffEvents = 1'000'000;

@@ -61,8 +61,8 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
 
   void on_heal(Instant, sim::NodeSet) override {}
 
-  // Returns how many of the simulator's events must pass to include the wanted event, or nullopt if
-  // that event has not occurred.
+  // Returns how many steps the simulator must execute until the trace event with the number
+  // `wanted_` has been recorded, or nullopt if that event has not occurred.
   std::optional<std::uint64_t> found() const { return found_; }
 
   std::uint64_t last() const { return last_; }
@@ -81,7 +81,7 @@ std::string replay_line_of(const ReplayCommand& command) {
   return line;
 }
 
-// Plays the run in a worker.
+// A Replayer executes the run for the command `replay`, inside a worker process.
 class Replayer {
  public:
   Replayer(const ReplayCommand& command, const scenarios::PlanFile& file)
@@ -208,7 +208,7 @@ class Replayer {
   std::string problem_;
 };
 
-// Returns nullopt if the run was interrupted.
+// Replays the run in a worker process, and returns its result, or nullopt if it was interrupted.
 std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
                                          const scenarios::PlanFile& file) {
   Pool pool(

@@ -110,7 +110,8 @@ RequestLines::Concerns RequestLines::concerns_of(const ViolationRecord& failure)
   return concerns;
 }
 
-// Returns whether a request or a refusal is shown even if it does not concern the failure.
+// Returns whether a message appears in the failure report even if it does not concern the failure.
+// That holds for failed or unanswered writes, administrative requests, and refusals.
 bool RequestLines::is_shown_anyway(const Sent& sent) const {
   if (sent.message.purpose == ServiceMessage::Purpose::kWrite)
     return !sent.partner || sent_[*sent.partner].message.kind == ServiceMessage::Kind::kError;

@@ -115,8 +115,8 @@ class RelevanceRating {
   std::set<std::string> was_down_;
 };
 
-// Returns the indices of the lines that show what a wiped node forgot: its last promise before the
-// wipe, and the status with which it votes again.
+// Returns the indices of two lines for each node whose disk was erased: its last promise before
+// that, which it has forgotten, and the line in which its status becomes VOTING again.
 std::vector<std::size_t> lines_around_wipes(const std::vector<TimelineLine>& lines) {
   std::vector<std::size_t> found;
   std::map<std::string, std::size_t> last_promise;
@@ -184,7 +184,8 @@ std::string lines_near_marks(const std::string& timeline, std::size_t lines_max)
   return text;
 }
 
-// Returns the timeline and its heading, in as many lines as a report has left beside `rest`.
+// Returns the run's list of events with a heading.  The list is shortened so that it fits into a
+// short failure report together with `rest`, the report's other text.
 std::string timeline_section(const std::string& timeline,
                              const ViolationRecord& violation,
                              const std::string& rest,
@@ -202,7 +203,8 @@ std::string timeline_section(const std::string& timeline,
       lines);
 }
 
-// Returns the record with only this violation, if it has any, and without its timeline.
+// Returns the record without its list of events, and with `violation` as its only violation.  If
+// `violation` is null, the record keeps all its violations.
 SeedRecord reduced_to(SeedRecord record, const ViolationRecord* violation) {
   if (violation != nullptr) record.found = {*violation};
   record.story.clear();
@@ -283,7 +285,7 @@ std::string short_account(const SeedRecord& record, const scenarios::Subject& su
 std::string short_report(const Shrunk& shrunk,
                          const std::string& program,
                          const std::string& path) {
-  // Shrinking preserves the first violation, so what went wrong after it is left out.
+  // Shrinking a failed run preserves only its first violation, so the report omits any later ones.
   const ViolationRecord* const first =
       shrunk.record.found.empty() ? nullptr : &shrunk.record.found.front();
   SeedRecord record = reduced_to(shrunk.record, first);

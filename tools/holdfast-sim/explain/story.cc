@@ -302,7 +302,7 @@ class Story final : public sim::Observer, public sim::EventSink {
   bool ended_ = false;
 };
 
-// Returns whether `text` mentions the number of the event that `line` shows.
+// Returns whether `text` mentions the event number, such as "#123", that the timeline's `line` has.
 bool is_named(const std::string& line, const std::string& text) {
   const auto numbers_in = [](const std::string& words) {
     std::vector<std::string> numbers;

@@ -15,7 +15,8 @@
 namespace holdfast::tools {
 namespace {
 
-// A Named list pairs the name of each kind of event with the field that limits it.
+// A Named list pairs the name of each kind of event, such as a crash, with the setting that limits
+// how often or where the model checker lets it happen.
 template <typename Field>
 using Named = std::vector<std::pair<std::string, Field*>>;
 

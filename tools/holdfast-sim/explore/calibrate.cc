@@ -36,6 +36,7 @@ struct Row {
   }
 };
 
+// A calibration tests the model checker on a model whose counts of states have been published.
 // Returns the named calibrations, or all if `names` is empty.  An unknown name is an error.
 tl::expected<std::vector<const Calibration*>, std::string> chosen(
     const std::vector<std::string>& names) {

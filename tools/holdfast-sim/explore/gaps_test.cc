@@ -36,7 +36,8 @@ Replayed played(const LoadedSchedule& schedule, bool repaired) {
   return {.explored = std::move(explored), .tried = std::move(tried)};
 }
 
-// Calls `visit` with each schedule of a folder, and returns the number of schedules.
+// Calls `visit` with each schedule (a saved sequence of events for the model checker) in `folder`,
+// and returns the number of schedules.
 std::size_t for_each_schedule(
     const char* folder,
     const std::function<void(const std::string& path, const LoadedSchedule&)>& visit) {
@@ -56,9 +57,11 @@ TEST(Gaps, ArePlayedAndClosed) {
     const auto [wrong, judged] = played(loaded, false);
     EXPECT_TRUE(wrong.confirmed.starts_with("voting: ")) << path << ": " << wrong.confirmed;
     EXPECT_EQ(wrong.counterexample.size(), events) << path;
-    // The simulator's judges must find a violation too, with members that run on LevelDB.
+    // The simulator's checks must find a violation too, when the same events are replayed on
+    // members that store their data in LevelDB.
     ASSERT_FALSE(judged.violations.empty()) << path;
-    // The judge `monotonic` may report first, because a vote below a promise is itself a violation.
+    // The violation is expected from the check `voting`.  The check `monotonic` is accepted too,
+    // because it may report earlier that a member has voted in a ballot below its promise.
     const std::string& first = judged.violations.front();
     EXPECT_TRUE(first.starts_with("voting: ") || first.starts_with("monotonic: ")) << first;
     EXPECT_EQ(judged.wrong_after, events) << path;

@@ -15,7 +15,7 @@
 namespace holdfast::tools {
 namespace {
 
-// A death test sees only the standard error of the dying process.
+// Prints the report of a crash to standard error, the only output that a death test can match.
 void tell_death(const Death& death) {
   fmt::print(stderr, "{}; {}", death.violation, death.last_step);
   for (const explore::FoundEvent& found : death.events)

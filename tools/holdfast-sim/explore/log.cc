@@ -79,7 +79,8 @@ struct LogModel final : ExploreModel {
     return explored.not_deterministic || explored.is_stuck ? Findings{} : try_schedule(report);
   }
 
-  // Repeats every write that the exploration met on the store that production uses.
+  // Takes every write to storage that occurred during the model checker's search, and repeats it on
+  // the real LevelDB store to check that store too.
   Findings check_stores(const ExploreWatch::Limits& limits) const {
     ExploreWatch watch(name + ", writes of stores", limits);
     const scenarios::StorageChecked storage = scenarios::check_storage(
@@ -100,7 +101,8 @@ struct LogModel final : ExploreModel {
     return found;
   }
 
-  // Replays the counterexample in the simulator, whose judges should confirm it.
+  // Replays the model checker's counterexample in the simulator, whose checks should find a
+  // violation too.
   Findings try_schedule(const ExploreReport& report) const {
     const auto events = explore::events_of(report.explored.counterexample);
     Configuration whole = configuration;

@@ -99,7 +99,8 @@ class Drawing {
                         .frame = bytes});
   }
 
-  // The recorder identifies a frame by its address, so equal bytes must share one Frame.
+  // Returns the one shared Frame with these bytes.  The recorder for the HTML page matches the
+  // sending and the arrival of a message by the Frame's address, so equal bytes need one address.
   Frame interned(const std::string& bytes) {
     const auto known =
         std::ranges::find_if(frames_, [&](const Frame& each) { return *each == bytes; });
@@ -214,7 +215,8 @@ class Drawing {
   std::vector<MemberState> members_;
   std::vector<std::uint32_t> lives_;
   std::vector<Frame> frames_;
-  // `records_` holds the records that the current step has changed.
+  // `records_` holds, by member and log position, the new text of each stored log record that the
+  // current event of the counterexample has changed.
   std::map<std::pair<NodeId, Position>, std::string> records_;
   Instant at_;
   std::uint64_t sequence_ = 0;

@@ -100,8 +100,9 @@ std::optional<std::uint32_t> operation(const ExploreModel& model, const std::str
   return std::nullopt;
 }
 
-// Parses "deliver 1.9.0" as an event of the kind `delivery`, and "elect 1" or "do elect 1" as an
-// event of the kind `performance`.
+// Parses an event of a saved counterexample.  "deliver 1.9.0" names a message, and gets the kind
+// `delivery`.  "elect 1" or "do elect 1" is an operation at member 1, and gets the kind
+// `performance`.
 std::optional<SystemEvent> deed(const ExploreModel& model,
                                 Tokens words,
                                 Kind delivery,
@@ -210,7 +211,8 @@ std::vector<std::string> from_protocol_plan(std::vector<std::string> words) {
   return words;
 }
 
-// Returns the lines that follow the header, converted to the current form.
+// Returns the lines of a saved counterexample that follow its header.  Lines in one of the two
+// older file formats are converted to the current format.
 tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view text) {
   const std::vector<ScheduleLine> lines = lines_of(text);
   if (lines.empty()) {
@@ -226,7 +228,8 @@ tl::expected<std::vector<ScheduleLine>, std::string> body_of(std::string_view te
     std::vector<std::string>& words = line.words;
     if (header == kProtocolHeader) words = from_protocol_plan(words);
     if (header == kStateMachineHeader && words[0] == "arguments") {
-      // Each flag becomes a line of its own.
+      // This older file format has all flags on one line, "arguments".  In the current format, each
+      // flag is a line of its own, without the "--".
       for (std::size_t i = 1; i < words.size(); ++i) {
         if (i == 1 || words[i].starts_with("--")) body.push_back({line.number, {}});
         body.back().words.push_back(words[i].substr(words[i].starts_with("--") ? 2 : 0));

@@ -169,7 +169,8 @@ std::string refusal_of(const ExploreCommand& command, const ExploreModel& model)
   return {};
 }
 
-// Returns every budget of faults that lies within `budget`, those with the fewest faults first.
+// A budget limits how often each kind of fault may happen.  Returns every budget that exceeds none
+// of the limits in `budget`, ordered by their total number of faults, the lowest first.
 std::vector<explore::Budget> rungs_of(const explore::Budget& budget) {
   explore::Budget none = budget;
   for (const auto fault : explore::kFaultBudgets)
@@ -211,7 +212,7 @@ class Exploration {
         arguments_(search_arguments(command_, subject)),
         finished_(finished) {}
 
-  // Returns the exit code.
+  // Runs the search, reports its result, and returns the program's exit code.
   int run() {
     if (const std::string problem = make_model(); !problem.empty()) return usage(problem);
     if (const std::string text = refusal_of(command_, *model_); !text.empty()) return usage(text);
@@ -253,14 +254,16 @@ class Exploration {
   }
 
  private:
-  // Returns an error message, or an empty string on success.
+  // Builds the model to search from the command's settings.  Returns an error message, or an empty
+  // string on success.
   std::string make_model() {
     MadeModel model = subject_.model(command_.settings);
     if (!model) return model.error();
     model_ = std::move(*model);
     if (command_.options.walks.walks > 0 && command_.options.engine == explore::Engine::kReplay) {
-      // Random walks that replay the nodes from their boots do not hash the nodes' states.  Without
-      // those hashes, the checker cannot drop the "dead" messages that can never have an effect.
+      // With --engine replay, random walks identify a node's state by its history instead of a hash
+      // of its content.  The checker then cannot drop "dead" messages, which can never have an
+      // effect.
       model_->terms.identity = explore::Identity::kHistory;
       model_->reductions.dead_frames = false;
     }
@@ -337,7 +340,8 @@ class Exploration {
     return write_for_programs(report, findings);
   }
 
-  // Runs the model's cross-check.  Returns an error message if a file cannot be written.
+  // Checks the search's result with an independent method, if the model has one, and adds the
+  // findings to the reports.  Returns an error message if a file cannot be written.
   std::string cross_check(ExploreReport& report) {
     std::fflush(stdout);
     const Findings findings = model_->cross_check(report, command_.limits);
@@ -452,7 +456,8 @@ int explore_command(const Explorables& subjects, const ExploreCommand& command) 
     each.settings = settings;
     const int code = Exploration(**subject, each, finished).run();
     if (code != kExitPassed) return code;
-    // --time limits all searches together.
+    // --time limits all searches together, so the next search gets only the time that is left.  At
+    // least 1 ns is left, because 0 would mean no limit.
     std::int64_t& left = each.limits.real_ns;
     if (left > 0) left = std::max<std::int64_t>(1, left - finished.cases.back().real_ns);
   }

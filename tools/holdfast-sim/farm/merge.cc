@@ -24,7 +24,8 @@ Wide end_of(const SeedRange& range) {
   return Wide{range.first} + range.count;
 }
 
-// A Result is one shard's file in the folder of a sweep.
+// A sweep divides a range of seeds into shards, each with a file of results.  A Result is one such
+// file.
 struct Result {
   std::string path;
   ShardResult shard;
@@ -51,8 +52,8 @@ tl::expected<Folder, std::string> load_folder(const std::string& path, Merged& m
   if (!sweep) return Error(sweep.error());
   auto paths = list_files(path, "shard-", ".json");
   if (!paths) return Error(paths.error());
-  // A finished shard may still have the file of its unfinished part.  That file sorts after the
-  // finished one, and is dropped.
+  // A finished shard may still have a file with its earlier, partial results.  That file sorts
+  // directly after the one with the final results, so std::unique() below drops it.
   const auto same_shard = [](const std::string& a, const std::string& b) {
     return fs::path(a).stem().stem() == fs::path(b).stem().stem();
   };
@@ -95,7 +96,8 @@ class Merger {
     for (Folder& folder : folders)
       for (Result& result : folder.results)
         results_.push_back(std::move(result));
-    // Among results that begin at the same seed, the result with the most seeds comes first.
+    // Results are sorted by their first seed.  On a tie, the one with the most seeds comes first,
+    // because only the first of several overlapping results is counted.
     std::stable_sort(results_.begin(), results_.end(), [](const Result& a, const Result& b) {
       if (a.range.first != b.range.first) return a.range.first < b.range.first;
       return a.shard.totals.seeds > b.shard.totals.seeds;

@@ -85,7 +85,8 @@ void read_failures(const Json& json, Summary& totals) {
       example.at("event").get_to(failed.event);
       example.at("text").get_to(failed.text);
       example.at("faults").get_to(failed.faults);
-      // The files of release 0.1.0 have no field "story".
+      // The field "story", the failed run's list of events, is optional, because release 0.1.0 did
+      // not write it.
       failed.story = example.value("story", "");
       example.at("file").get_to(example.at("shrunk").get<bool>() ? failed.small_file : failed.file);
     }
@@ -236,7 +237,7 @@ std::string save(const ShardResult& result) {
                      {"finished", result.finished},
                      {"sums", result.totals},
                      {"failures", failures_json(result.totals)}};
-  // The output of a crashed process need not be valid UTF-8.
+  // Invalid UTF-8 is replaced, because the JSON may hold any output of a crashed process.
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

@@ -117,7 +117,8 @@ TEST(Shard, ReadsAndWritesWhatTheFirstReleaseDid) {
 TEST(Shard, NamesAFileThatWasCut) {
   const TestFolder folder("shard");
   const std::string whole = save(example());
-  // The last byte is a line break, without which the file is still valid.
+  // Every truncated copy of the file must be refused.  The loop leaves out the copy that lacks only
+  // the final line break, because that copy is still valid.
   for (std::size_t size = 0; size + 1 < whole.size(); ++size) {
     std::ofstream(folder.path("x.json"), std::ios::trunc) << whole.substr(0, size);
     const auto refused = load_shard(folder.path("x.json"));

@@ -81,7 +81,7 @@ class Shard {
     campaign_.examples_max = kExamplesMax;
     campaign_.out = plan_files_path(command.folder);
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
-    // A shard loses at most this much work when its machine fails.
+    // Progress is saved at this interval, so that little work is lost if the machine fails.
     campaign_.keep_every = Duration::seconds(3);
     campaign_.keep = [this](const CampaignResult& so_far) { return keep(so_far); };
   }

@@ -21,7 +21,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// This style hides the panels for positions and ballots, which only the log has.
+// This CSS hides the page's panels for log positions and ballots, which have no meaning when the
+// code under test is not holdfast's log.
 constexpr std::string_view kHideLogPanels =
     "#states, #position, #facts, #failure .sentence, label:has(#filter-position), "
     "label:has(#filter-ballot) { display: none; }\n";
@@ -62,7 +63,8 @@ Json rows_json(const Picture& picture, Ballots& ballots) {
   Json kind = Json::array(), text = Json::array(), sequence = Json::array();
   Json position = Json::array(), ballot = Json::array(), message = Json::array();
   Json range = Json::array(), operation = Json::array();
-  // Times and steps are stored as differences to the previous row, which have fewer digits.
+  // A row's time and its number of simulator steps are stored as differences to the previous row,
+  // which have fewer digits.
   PictureRow last;
   for (std::size_t i = 0; i < picture.rows.size(); ++i) {
     const PictureRow& row = picture.rows[i];
@@ -149,7 +151,8 @@ std::string_view life_text(const MemberState& state) {
   return "down";
 }
 
-// A member that is down or still opening its directory gets only its status, without log fields.
+// Returns the members' states over time as JSON.  A member that is down, or is still opening its
+// data directory, gets only its status, without the fields that describe its log.
 Json states_json(const Picture& picture) {
   Json rows = Json::array();
   for (const PictureState& each : picture.states) {

@@ -1,6 +1,7 @@
-// Writes a picture in Chrome's trace format ("JSON Array Format with metadata").  Each member and
-// client is a process, and the faults have one more.  Frames are slices joined by flows, other rows
-// are instants, and spans are asynchronous slices.  A member's second track shows its status.
+// Writes a simulated run in Chrome's trace format ("JSON Array Format with metadata"), which the
+// viewer Perfetto reads.  Each member and client is shown as a process, and the faults as one more.
+// Messages become bars joined by arrows ("slices" and "flows"), other events "instants", and things
+// that last, such as calls, "asynchronous slices".  A member's second track shows its status.
 
 #include <algorithm>
 #include <array>
@@ -21,8 +22,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// The process ids 1 to 255 belong to the members, and the clients come after them.  The id 0 is
-// avoided, because viewers take it for the idle process.
+// These are process ids in the trace file.  The members have 1 to 255, the clients' ids start from
+// kClients, and the faults have kWorld.  Viewers would take the id 0 for the idle process.
 constexpr int kClients = 1000;
 constexpr int kWorld = 2000;
 constexpr int kEvents = 1;
@@ -56,7 +57,8 @@ class Trace {
     Json json;
   };
 
-  // Gives each row its own time, so that the slices of simultaneous rows do not overlap.
+  // Gives each row (an event to show) a time of its own, so that the bars of simultaneous events do
+  // not overlap in the viewer.
   void place_rows() {
     std::int64_t next = 0;
     for (const PictureRow& row : picture_.rows) {
@@ -197,7 +199,8 @@ class Trace {
     add("e", last + kSliceNs, process, kEvents, id);
   }
 
-  // Returns the time of the last row that belongs to `step` or to an earlier step.
+  // Returns the time at which the viewer shows the last event that was recorded during or before
+  // the simulator's step number `step`.
   std::int64_t time_of_step(std::uint64_t step) const {
     const auto after =
         std::upper_bound(picture_.rows.begin(),
@@ -250,7 +253,7 @@ class Trace {
   }
 
   const Picture& picture_;
-  // `at_ns_` holds the time at which each row is shown.
+  // `at_ns_` holds the time at which the viewer shows each event of `picture_.rows`.
   std::vector<std::int64_t> at_ns_;
   std::int64_t end_ns_ = 0;
   Json named_ = Json::array();

@@ -59,7 +59,8 @@ std::size_t count_rows(const Picture& picture, PictureGroup group) {
       }));
 }
 
-// Returns the picture's state of every member at a row, in the format of `replay --until`.
+// Returns every member's state at the event `row`, as the picture (the data for drawing a run) has
+// it.  The text has the format that `replay --until` prints.
 std::string states_at(const Picture& picture, const PictureRow& row) {
   std::map<NodeId, const MemberState*> latest;
   for (const PictureState& each : picture.states)
@@ -189,7 +190,8 @@ TEST(Picture, SaysWhyItCannotBeShown) {
   EXPECT_EQ(problem_of(picture), "--to 100000: the run has no such event; the last one is 99000");
 }
 
-// This fixture tells the recorder by hand about frames and what happens to them.
+// This fixture calls a PictureRecorder directly, without a simulation, to report that a network
+// frame was sent, lost, delivered and so on.
 class FramesTest : public testing::Test {
  protected:
   using Moment = sim::FrameMoment;
@@ -218,7 +220,8 @@ TEST_F(FramesTest, EndWhereTheyEnd) {
   ASSERT_EQ(picture.messages.size(), 3u);
   EXPECT_EQ(picture.messages[0].fate, Fate::kLost);
   EXPECT_EQ(picture.messages[1].fate, Fate::kCut);
-  // Message 1 was cut off when it was sent, and message 2 when it arrived.
+  // A cut link dropped message 1 as it was sent, and message 2 as it arrived.  So the first ends at
+  // the sender, node 1, and the second at the receiver, node 2.
   EXPECT_EQ(picture.rows[*picture.messages[1].ended].node, NodeId{1});
   EXPECT_EQ(picture.rows[*picture.messages[2].ended].node, NodeId{2});
 }
@@ -330,7 +333,8 @@ TEST(Perfetto, IsATraceThatBrowsersLoad) {
     EXPECT_GE(depth[track], 0);
     if (phase == "i") ++instants;
     if (phase == "s") begun[event["id"]] = last;
-    // A flow must end after it began, and both of its ends must lie inside a slice.
+    // In Chrome's trace format, "s" starts a message's arrow and "f" finishes it.  An arrow must
+    // start before it finishes, and both ends must lie inside a bar, which spans from "B" to "E".
     const bool flows = phase == "s" || phase == "f";
     EXPECT_TRUE(!flows || depth[track] == 1);
     if (phase == "f") {

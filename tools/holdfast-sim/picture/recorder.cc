@@ -107,7 +107,8 @@ sim::NodeSet hit_by(const sim::FaultNote& note, int nodes) {
   return hit == sim::NodeSet::first(nodes) && nodes > 1 ? sim::NodeSet() : hit;
 }
 
-// Returns whether the simulator reports the end of a fault of this kind.
+// Returns whether a fault of this kind lasts for some time and the simulator reports its end.
+// Crashes and erased disks get no such report.
 bool ends_by_itself(const sim::FaultInfo& info) {
   return info.lasts && info.fault_class != sim::FaultClass::kCrashes &&
          info.fault_class != sim::FaultClass::kWipes;
@@ -153,7 +154,7 @@ Picture PictureRecorder::take() {
   return std::move(picture_);
 }
 
-// --- rows
+// --- rows, which are the events that the HTML page lists
 
 bool PictureRecorder::in_window() const {
   return !window_ends_ && (window_.from == 0 || (sequence_ && *sequence_ >= window_.from));
@@ -250,7 +251,8 @@ void PictureRecorder::on_life(const sim::LifeNote& note) {
        .node = note.node,
        .kind = kind_of(name_of(note.moment), PictureGroup::kLife),
        .text = text_of(fmt::format("boot {}", note.life))});
-  // A node's new state applies from the end of the current step, so the change is queued.
+  // For a user's protocol, the page derives a node's state (up, down or paused) from these notes.
+  // The note is queued, because the new state applies only from the end of the simulator's step.
   if (!picture_.tested->runs_log()) changed_lives_.push_back(note);
   switch (note.moment) {
     case sim::LifeMoment::kPowerLost:
@@ -296,7 +298,7 @@ void PictureRecorder::on_heal(Instant at, sim::NodeSet core) {
       "healed");
 }
 
-// --- spans
+// --- spans, which show things that last for some time, such as calls and faults
 
 void PictureRecorder::open_span(OpenSpan open) {
   if (!here_ && !before_window()) return;
@@ -393,7 +395,7 @@ void PictureRecorder::end_life(NodeId node, std::string_view how) {
   std::erase_if(before_, [&](const auto& each) { return each.first.first == node; });
 }
 
-// --- frames
+// --- network frames, which the page draws as messages between nodes
 
 std::optional<std::uint32_t> PictureRecorder::add_message(PictureMessage message) {
   if (!here_) return std::nullopt;
@@ -451,7 +453,8 @@ bool PictureRecorder::at_sender(const sim::FrameNote& note) const {
     case Moment::kReceiverDown:
       return false;
     case Moment::kCut:
-      // A cut link drops frames both when they are sent and when they arrive.
+      // A cut link drops frames both when they are sent and when they arrive.  The drop happened at
+      // the sender if this is the frame that is just being sent, `departing_`.
       return departing_ && departing_->flight == Flight{note.frame, note.from, note.to};
   }
   return false;
@@ -474,7 +477,8 @@ void PictureRecorder::note_sent(const sim::FrameNote& note) {
   flights_.emplace(departing_->flight, message);
 }
 
-// Records a duplicate of a frame.  The previous row is the one in which the original was sent.
+// Records that the network has duplicated a frame.  The duplicate is drawn as starting from the
+// previous recorded event, which is the sending of the original.
 void PictureRecorder::note_copy(const sim::FrameNote& note) {
   const auto sent = here_ && *here_ > 0 ? std::optional(*here_ - 1) : std::nullopt;
   const auto message =
@@ -482,7 +486,8 @@ void PictureRecorder::note_copy(const sim::FrameNote& note) {
   flights_.emplace(Flight{note.frame, note.from, note.to}, message);
 }
 
-// A damaged frame was already recorded as sent, and travels on with other bytes.
+// Marks a message as damaged by the network.  Frames in flight are looked up by their Frame, so the
+// message is filed again under the damaged one, with which it will arrive.
 void PictureRecorder::note_damage(const sim::FrameNote& note) {
   const auto copy = copy_of(note);
   if (copy == flights_.end()) return;
@@ -511,7 +516,7 @@ void PictureRecorder::note_fate(const sim::FrameNote& note) {
   if (note.moment != sim::FrameMoment::kHeld) flights_.erase(copy);
 }
 
-// --- states
+// --- the members' states, which are recorded after the simulator's steps
 
 void PictureRecorder::on_world_event(const sim::EventRecord& record) {
   passed_ = record.index + 1;

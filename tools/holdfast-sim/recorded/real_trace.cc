@@ -65,11 +65,12 @@ std::string end_text(const ProcessEnd& end) {
                      name == nullptr ? "" : fmt::format(" (SIG{})", name));
 }
 
-// --- judging
+// --- checking the traces of real members for violated properties
 
 enum class Deed : std::uint8_t { kCrash, kWipe, kDisk };
 
-// A Happening is an event from a member's trace, or a line from a file of notes.
+// A Happening is an event from a member's trace, or a line from a --notes file, which records
+// clients' calls and injected faults.
 struct Happening {
   std::int64_t at = 0;
   NodeId node;
@@ -80,7 +81,7 @@ struct Happening {
   std::string bytes;
 };
 
-// A Source yields happenings in order of time.
+// A Source reads the events of one input file, in order of time.
 class Source {
  public:
   virtual ~Source() = default;
@@ -271,7 +272,8 @@ class TraceJudges {
       if (!traced_.contains(id)) untraced_.push_back(id.value);
   }
 
-  // Judges one happening.  Returns an error message if it is malformed, or else an empty string.
+  // Passes one recorded event or injected fault to the checks.  Returns an error message if it is
+  // malformed, or else an empty string.
   std::string hear(const Happening& happening) {
     const NodeId node = happening.node;
     if (happening.deed) {
@@ -303,7 +305,8 @@ class TraceJudges {
     return "";
   }
 
-  // The final checks need to know what was chosen, which only the votes of all members show.
+  // Runs the final checks, but only if every member has a trace.  They need to know what was
+  // chosen, which only the votes of all members show.
   void finish() {
     if (untraced_.empty()) judge_set_.finish();
   }
@@ -337,7 +340,8 @@ class TraceJudges {
 
   const std::map<EventKind, std::uint64_t>& event_counts() const { return counts_; }
 
-  // Returns the properties that apply, and whose input is as complete as `input` says.
+  // Returns the names of the properties that can be checked on real members' traces.  `input`
+  // selects among them by how much of the data that their check needs was given.
   std::vector<std::string> properties(Input input) const {
     std::vector<std::string> names;
     for (const properties::PropertyInfo* info : judge_set_.active_properties())

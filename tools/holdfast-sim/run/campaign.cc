@@ -32,14 +32,15 @@ namespace {
 using End = CampaignResult::End;
 
 constexpr Duration kTick = Duration::milliseconds(100);
-// Only this many quarantined failures are printed; the rest are only counted.
+// Only this many failures that match the list of known failures (the quarantine) are printed; the
+// rest are only counted.
 constexpr std::uint64_t kQuarantinedShown = 10;
 
 std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
 }
 
-// Returns the end of a timeline.  For a run that is not shrunk, it shows what led to the failure.
+// Returns the last lines of a failed run's list of events, which show what led to the failure.
 std::string last_lines(const std::string& story) {
   constexpr std::size_t kLinesMax = 40;
   const std::vector<std::string> lines = split_lines(story);
@@ -50,7 +51,8 @@ std::string last_lines(const std::string& story) {
   return text;
 }
 
-// Passes the events of a worker's runs to the observers for --gate-faults and --gate-features.
+// Passes the events of a worker's runs to the observers that record which faults and features were
+// exercised, as --gate-faults and --gate-features require.
 class GateObservers final : public sim::Observer {
  public:
   explicit GateObservers(const Campaign& campaign) : campaign_(campaign) {
@@ -63,7 +65,8 @@ class GateObservers final : public sim::Observer {
     if (campaign_.features != nullptr) features_.prepare(plan, hooks);
   }
 
-  // A worker calls take(), and sends the result to the parent process, which calls add().
+  // Returns the faults and features that were observed, as text.  A worker process sends this text
+  // to the parent process, which passes it to add().
   std::string take() { return active_.empty() ? "" : faults_.take() + kBetween + features_.take(); }
 
   void add(const std::string& taken) const {
@@ -176,7 +179,7 @@ class Loop {
     return guide == nullptr ? range_.first + run : guide->seed_of(run, range_.first);
   }
 
-  // This function runs in a worker process.
+  // Runs the seed with this index in the current batch.  This function runs in a worker process.
   SeedRecord play(std::uint64_t index, Pool::Dispatcher& dispatcher) {
     SeedRecord record = player_.play(seed_of(index),
                                      {.interrupted = hooks_of(dispatcher).interrupted,
@@ -194,8 +197,9 @@ class Loop {
   }
 
   SeedRecord record_death(const Pool::Death& death) const {
-    // The worker may have died while it generated a plan (the faults and operations of a seed).
-    // The guide's seed_of() generates plans too, so calling it here could kill the parent.
+    // Choosing a promising seed (Guide::seed_of()) generates the candidates' faults and operations.
+    // If the worker died before its run began, doing that again could kill the parent too, so the
+    // first candidate is reported instead.
     const std::uint64_t seed =
         death.in_run || campaign_.guide == nullptr
             ? seed_of(death.index)

@@ -46,7 +46,7 @@ void FaultCoverage::on_fault(const sim::FaultNote& note) {
   this->note(fault, at_end ? note.moment == sim::FaultMoment::kEnded : began && !ends_life(fault));
 }
 
-// A crash counts as injected only once its member has gone down.
+// Counts a scheduled crash as injected, once the member has really lost power or been killed.
 void FaultCoverage::on_life(const sim::LifeNote& note) {
   using sim::LifeMoment;
   if (note.moment == LifeMoment::kPaused || note.moment == LifeMoment::kResumed) return;

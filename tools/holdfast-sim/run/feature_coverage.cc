@@ -28,8 +28,9 @@ struct GatedCall {
   CalledAt at = CalledAt::kMember;
 };
 
-// The trace does not tell append() from append_at(), or read() from read_page(): in both cases the
-// first is a thin wrapper.  Reader::beginning(), ending() and learned() leave no trace.
+// --gate-features demands that the runs make each of these calls.  append() and read() only wrap
+// append_at() and read_page(), so each pair counts as one call.  Reader::beginning(), ending() and
+// learned() are missing, because they record no trace event.
 constexpr GatedCall kGatedCalls[] = {
     {"Writer::start"},
     {"Writer::append with a key"},
@@ -81,7 +82,8 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention release"},
     {"request roles set"},
     {"request retention carry out"},
-    // The following calls are recognised by the text of a kAsked event, which begins with the name.
+    // The simulator records each of the following calls as a trace event of the kind kAsked, and
+    // the call is recognised by its name at the start of that event's text.
     {"holdfast backup"},
     {"holdfast restore"},
     {"holdfast rescue"},
@@ -134,7 +136,8 @@ std::vector<std::string> demanded_names() {
   return names;
 }
 
-// --- the variants of each request.  A new kind of request does not compile until it is named here.
+// --- the names under which --gate-features counts the variants of each client request.  A new kind
+// of request does not compile until it is named here.
 
 struct RequestVariants {
   using Names = std::vector<std::string_view>;
@@ -269,7 +272,8 @@ void FeatureObserver::on_event(const sim::TraceEvent& event) {
     run_.keyed_appends.insert(words[0]);
   if (event.kind != EventKind::kLearned) return note_log_call(event);
   if (run_.options.store == scenarios::StoreKind::kLevelDb) note_feature("LevelDB");
-  // A truncation that no client has requested comes from retention.
+  // If a member learns a truncation that no client has requested, it comes from retention (the
+  // automatic removal of old entries), which is then counted as exercised.
   const bool truncates = words[1] == event_flags(Value::truncate({words[3]}), true);
   if (truncates && wants_frames() && !run_.asked_truncations.contains(words[3])) {
     calls_.emplace("request retention carry out", false);

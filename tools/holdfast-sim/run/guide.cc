@@ -75,7 +75,8 @@ std::uint64_t Guide::seed_of(std::uint64_t run, std::uint64_t first) const {
   std::int64_t most = std::numeric_limits<std::int64_t>::min();
   for (std::uint64_t seed = from; seed - from < kAmong; ++seed) {
     const auto plan = plan_of(choice_, seed);
-    // An invalid plan is chosen at once, so that its run reports the error.
+    // If a candidate seed generates an invalid plan, that seed is returned at once, so that its run
+    // reports the error.
     if (!plan) return seed;
     if (const std::int64_t worth = forecast_.worth(traits_of(*plan)); worth > most) {
       best = seed;

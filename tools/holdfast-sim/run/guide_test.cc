@@ -19,7 +19,8 @@ using testing::IsEmpty;
 using testing::Not;
 
 TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
-  // Each of these coverage points is the only one in its file.
+  // Each of these coverage points is the only one in its source file, so the check below that a
+  // point has neighbours skips them.
   const Targets alone{Point::kFeedRefused, Point::kListenerFed, Point::kFetchCut, Point::kScrubbed};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);
@@ -79,8 +80,9 @@ TEST(SteeringGoal, SteersItsShareAfterTheLearning) {
   EXPECT_EQ(SteeringGoal().steered(500), 0);
 }
 
-// Trains a guide on runs that reach the point `reached` only with seven members.  Returns how many
-// of 100 steered runs have seven members; without steering, a tenth of all seeds do.
+// Trains a Guide, which picks promising seeds, on runs that reach the coverage point `reached` only
+// with seven members.  Returns how many of the next 100 seeds that it picks have seven members.  Of
+// all seeds, a tenth do.
 int sevens_when_steered(const SteeringGoal& course, Point reached) {
   const Choice choice{
       .scenario = scenarios::find_scenario("wipes"), .sim_time = {}, .settings = {}};

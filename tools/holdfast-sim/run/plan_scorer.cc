@@ -24,7 +24,8 @@ constexpr std::int64_t kEvidence = 10;
 // A threshold on a feature must have at least this many training examples on each side.
 constexpr std::int64_t kSideMin = 10;
 constexpr std::size_t kRoles = 4;
-// This bound exceeds the number of kinds of operations, to leave room for new kinds.
+// This is the size of the array that counts a plan's operations by kind.  It exceeds the number of
+// kinds, to leave room for new ones.
 constexpr std::size_t kOperationKinds = 48;
 
 // Turns a setting's value into a number that can be compared with a threshold.  A name becomes its

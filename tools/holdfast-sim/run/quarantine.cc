@@ -39,7 +39,8 @@ std::string entry_text(const QuarantineEntry& entry) {
   return text;
 }
 
-// Parses which failure an entry excuses.  Returns an error message, or an empty string.
+// Parses which failure an entry in the list of known failures applies to.  Returns an error
+// message, or an empty string.
 std::string read_target(std::string_view& line,
                         QuarantineEntry& entry,
                         scenarios::Subjects subjects) {

@@ -84,7 +84,8 @@ class JunitSuite {
     add(property, first.text, first);
   }
 
-  // A reader of the file must not take an interrupted or unfinished run for a passed one.
+  // Adds a failed test case if the exit code is an error although no test case has failed.
+  // Otherwise an interrupted or unfinished run would look like a passed one in the JUnit file.
   void add_unexplained_exit() {
     if (report_.exit_code == kExitPassed || failed_ > 0) return;
     add("result",
@@ -121,7 +122,7 @@ std::string fenced(const std::string& text) {
   return fmt::format("{0}\n{1}{2}{0}\n", fence, text, text.ends_with('\n') ? "" : "\n");
 }
 
-// Lists the failures that count and the quarantined ones, with the commands that replay them.
+// Lists the new failures and the known ("quarantined") ones, with the commands that replay them.
 std::string incidents_section(const Report& report) {
   std::string counted;
   std::string quarantined;
@@ -155,7 +156,8 @@ std::string list_section(std::string_view title, const std::vector<std::string>&
   return fmt::format("\n**{}**\n\n", title) + bulleted(cells, "* ");
 }
 
-// Lists the impact and the timeline of each failure that is not quarantined.
+// Lists, for each failure that is not a known ("quarantined") one, what it would mean for users and
+// the events that led to it.
 std::string stories_section(const Report& report) {
   std::vector<std::string> impacts;
   std::string stories;
@@ -290,7 +292,7 @@ std::string publish(const Report& report, const ReportFiles& files) {
   std::fflush(stdout);
   std::string problem;
   if (!files.json.empty()) {
-    // The output of a crashed process need not be valid UTF-8.
+    // Invalid UTF-8 is replaced, because the JSON may hold any output of a crashed process.
     problem = write_file(
         files.json,
         report.json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n");

@@ -49,7 +49,8 @@ std::string seeds_line(const Summary& totals) {
 
 std::string faults_text(const Summary& totals) {
   std::string text = fmt::format("  {:<34}{:>14}", "faults", "injected");
-  // The files of shards do not store the counts of skipped faults.
+  // The two columns for skipped faults are left out if there are no such counts, as in totals that
+  // were merged from the result files of a sweep.
   if (!totals.faults_over_budget.empty()) {
     text += fmt::format("{:>14}{:>14}", "over budget", "no target");
   }

@@ -92,8 +92,9 @@ std::size_t item_count(const PlanSize& size) {
   return size.faults + size.operations;
 }
 
-// A run may depend on its timing so much that little can be taken out of it.  Returns a later seed
-// that fails in the same way and shrinks further than `failed` did, if the first few have one.
+// Some failed runs depend on their timing so much that shrinking removes few faults and operations.
+// This function shrinks up to kAttempts later seeds that fail in the same way, and returns the one
+// with the smallest result, if that is smaller than the result for `failed`.
 std::optional<std::uint64_t> find_smaller_seed(const Campaign& campaign,
                                                const FailedSeed& failed,
                                                Duration budget) {
@@ -165,7 +166,8 @@ class FailureReporter {
         "seed {} FAILED: {}\n  plan file: {}\n", failed.seed, failed.what.name.kind, failed.file);
   }
 
-  // Requires: add() was called for each of `failures`.
+  // Shrinks and prints the first failed seed of each kind of failure.  Requires: add() was called
+  // for each of `failures`.
   void shrink_each_kind(std::vector<FailedSeed>& failures) const {
     const auto began = std::chrono::steady_clock::now();
     for (FailedSeed& failed : failures) {
@@ -365,7 +367,9 @@ class Session {
     return text;
   }
 
-  // These lines precede the summary, because scripts may expect the fingerprint in the last line.
+  // Prints a note on the success, and what to try next.  It is called before the summary is
+  // printed, because scripts may expect the summary's hash of all runs (the fingerprint) in the
+  // last line.
   void print_success(const Summary& totals) const {
     const Choice& choice = campaign_.choice;
     if (totals.failed == 0) print_text("{}", success_text(totals, *choice.subject));

@@ -56,7 +56,8 @@ Json totals_json(const Summary& totals) {
     return ratio_of(static_cast<double>(count) * kNsPerSecond, totals.real_ns);
   };
   Json json = totals;
-  // The report has separate tables for faults and coverage points.
+  // The counts of faults and of coverage points are removed from the totals, because the JSON
+  // report has separate tables for them.
   json.erase("faults");
   json.erase("points");
   json.update(

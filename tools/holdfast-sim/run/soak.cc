@@ -30,8 +30,9 @@ namespace {
 
 using End = CampaignResult::End;
 
-// Keeps two soaks from using one ledger, where they would run the same seeds.  The lock is on the
-// ledger's folder, so that no lock file is left behind.
+// Keeps two `soak` commands from using one ledger (the file that records which seeds were run),
+// since both would run the same seeds.  The lock is on the ledger's folder, so that no lock file is
+// left behind.
 class LedgerLock {
  public:
   explicit LedgerLock(const std::string& ledger) {
@@ -89,7 +90,8 @@ class Soak {
     seeds.count = seeds.done +
                   std::min(seeds.count, std::numeric_limits<std::uint64_t>::max() - range_.first);
     campaign_.on_interrupt = Campaign::OnInterrupt::kFinishRuns;
-    // A failed write of the ledger does not stop the soak, because the next write may succeed.
+    // This callback saves the progress in the ledger, the file that records which seeds were run.
+    // It returns true (go on) even if the write fails, because the next write may succeed.
     campaign_.keep = [this](const CampaignResult& result) {
       problem_ = write_file(command_.ledger, after(result.totals).format());
       return true;

@@ -19,8 +19,8 @@ using Json = nlohmann::ordered_json;
 // A nondeterministic run violates no property, so its failure is filed under this name.
 constexpr std::string_view kDeterminism = "determinism";
 
-// The tables below list the stored fields of a Summary, except the digest, so that adding, writing
-// and reading share one list.
+// The tables below list the stored fields of a Summary, so that adding, writing and reading share
+// one list.  Only `digest`, the checksum of the runs, is handled separately.
 struct NumberField {
   const char* name;
   std::uint64_t Summary::*member;
@@ -153,7 +153,8 @@ void Summary::add(const RunFigures& sums) {
     more.faults_over_budget.emplace_back(name, counters.skipped_by_budget[i]);
     more.faults_without_target.emplace_back(name, counters.skipped_for_target[i]);
   }
-  // The simulated network and disks also cause faults that are not in the plan.
+  // The simulated network and disks also cause random faults that the run's plan does not list.
+  // Their counts are appended to the same table.
   const Counts trouble{{"network: frame lost", network.lost},
                        {"network: frame cut off", network.cut},
                        {"network: frame over a full queue", network.overflowed},

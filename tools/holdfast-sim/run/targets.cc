@@ -19,8 +19,8 @@ constexpr Place kPlaces[] = {
 #include "point_places.h"
 };
 
-// The coverage points (counters on rare paths) for the decisions of these files lie in their
-// callers.  Each file is listed with the prefix that the descriptions of those points have.
+// These source files have their coverage points (counters on rare paths) in the code that calls
+// them.  The table assigns to each file the points whose descriptions begin with the given prefix.
 constexpr std::pair<std::string_view, std::string_view> kRules[] = {
     {"protocol/replica/acceptor.cc", "acceptor:"},
     {"protocol/replica/learner.cc", "learner:"},

@@ -69,8 +69,8 @@ class ExplorableRelease final : public Explorable {
                             kDefaultBudget)};
   }
 
-  // Every subset of upgraded members is searched.  Members 2 and 3 differ only in their ids, but
-  // they are not interchangeable, because ids break ties.
+  // Returns one search for each subset of members that is upgraded.  Symmetric subsets, such as {2}
+  // and {3}, are both searched, because member ids break ties and so affect the behaviour.
   std::vector<ModelSettings> searches(const ModelSettings& given) const override {
     if (given.has("upgraded")) return {given};
     std::vector<ModelSettings> all;
@@ -86,8 +86,9 @@ class ExplorableRelease final : public Explorable {
       return tl::unexpected(
           std::string("--upgraded takes members from 1 to 3, such as 1,3, or none"));
     }
-    // The budget limits how often each kind of event may happen.  The replay of a saved
-    // counterexample does not get the default budget, which is meant for a new search.
+    // The budget limits how often each kind of event may happen.  The default budget is meant for a
+    // new search, so the replay of a saved counterexample starts from an empty one, written
+    // "crash=0".
     ModelSettings settings = given;
     settings.values["budget"] = given.is_replay ? "crash=0" : kDefaultBudget;
     for (const std::string& item : given.list("budget")) {

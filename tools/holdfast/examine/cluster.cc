@@ -102,7 +102,7 @@ bool has_topic(const std::vector<real::Notice>& notices, std::string_view topic)
   return std::ranges::count(notices, topic, &real::Notice::topic) != 0;
 }
 
-// Requires: all members that answer run the version `theirs`.
+// Compares this program's version with `theirs`, which all members that answer must be running.
 Finding examine_version(const std::string& theirs) {
   const std::string text = "the members that answer run " + theirs;
   if (theirs == version()) return {kFine, "versions", text + ", like this program"};

@@ -100,7 +100,8 @@ int holdfast_main(int argc, char** argv) {
   app.footer(kFooter);
   // Writing to a closed connection must fail only that call, and not kill the process.
   ::signal(SIGPIPE, SIG_IGN);
-  // A file that may not grow (ulimit -f) is reported like a full disk.
+  // With SIGXFSZ ignored, a write beyond the limit on file sizes (ulimit -f) fails instead of
+  // killing the process, and is reported like a full disk.
   ::signal(SIGXFSZ, SIG_IGN);
   Output output;
   int code = 0;
