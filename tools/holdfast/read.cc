@@ -284,8 +284,8 @@ class Tail {
   struct Options {
     std::optional<Address> at;
     Duration poll;
-    // If true, a machine that answers, but may be far behind or cannot tell where the log ends,
-    // counts as silent.  The command then fails when its deadline has passed.
+    // If true, the deadline also runs while a machine answers but may be far behind, or cannot tell
+    // where the log ends.  The command fails if that lasts until the deadline.
     bool has_deadline = false;
   };
 
@@ -317,8 +317,9 @@ class Tail {
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
         if (!printer_.since_ms) return complain_of_truncation(worked.error());
-        // Nothing is printed yet, so the search for the first entry at or after --since is
-        // repeated.  That search prints its own warning about the truncation.
+        // The entries to be read were truncated before any was printed.  So the search for the
+        // first entry at or after --since is repeated, and prints its own warning about the
+        // truncation.
         if (const auto first = find_first()) from = *first;
       } else {
         if (awaits_quorum_ && !options_.has_deadline) answered = now;

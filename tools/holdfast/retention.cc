@@ -51,7 +51,8 @@ std::string limits_text(const Retention& kept) {
                           : "entries for " + age + ", and " + size + " of them";
 }
 
-// Asks a member, because the retention report does not say whether a service truncates the log.
+// Returns true if the members run a service, a user's replicated class, which truncates the log by
+// itself.  The retention report does not say so, so this function asks a member.
 bool has_service(real::Client& client) {
   constexpr Duration kPatience = Duration::seconds(1);
   const auto member = real::choose_voter(client, kPatience);
@@ -132,8 +133,8 @@ int ask(const RetentionArguments& arguments, const Call& call, const Send& send)
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Returns the report that `request` would lead to, without making the change.  Returns nullopt if
-// this client lacks the role to read it.
+// Returns the retention report that setting `limits` would lead to, without making the change.
+// Returns nullopt if this client lacks the permission to read it.
 real::ClientResult<std::optional<RetentionReport>> preview(const Call& call,
                                                            RetentionLimits limits) {
   const auto report = real::Client(call.client).preview_limits(limits, call.patience);

@@ -21,8 +21,8 @@ int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& 
   real::ServiceRunner runner(type, options);
   const int code = tools::daemon_main(argc, argv, name, &runner);
   if (runner.await_idle(Duration::seconds(1))) return code;
-  // The service's running call is abandoned, because the log has all state.  A return from main()
-  // would destroy static objects that the call may still use.
+  // A call into the user's service is still running, so the process exits without waiting; the log
+  // has all state.  A return from main() would destroy static objects that the call may use.
   std::fflush(nullptr);
   std::_Exit(code);
 }

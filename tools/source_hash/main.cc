@@ -57,7 +57,7 @@ bool is_test_code(const fs::path& path) {
          stem.ends_with("_fixture");
 }
 
-// `path` is relative to the root.
+// Returns true if the source hash includes the file `path`, which is relative to the source root.
 bool is_covered(const fs::path& path, const Folders& left_out) {
   for (const std::string_view folder : left_out)
     if (path.generic_string().starts_with(folder)) return false;

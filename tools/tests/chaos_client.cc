@@ -44,7 +44,7 @@ using real::monotonic_now;
 
 struct Arguments : CommonArguments {
   std::string notes;
-  // This is the node number of the first client in the notes.  Each client has its own.
+  // This number identifies the first client in the file of --notes.  Each client has its own.
   unsigned node = 100;
   std::string role = "write";
   unsigned clients = 8;
@@ -57,7 +57,8 @@ struct Arguments : CommonArguments {
   unsigned member = 1;
 };
 
-// Writes the notes, as lines of the form TIME NODE WHAT WORD...
+// Writes the file of --notes, the record of calls and answers that `holdfast-sim judge` checks.  A
+// line has the time, the client's number, the kind of event, and the event's numbers.
 class Notes {
  public:
   explicit Notes(std::FILE* out) : out_(out) {}
@@ -220,7 +221,8 @@ class Reader {
     const std::uint64_t op = operations_.next();
     notes_.say(node_, EventKind::kBarrierCalled, {op});
     const auto end = client_.catchup(member, call_.patience);
-    // A failed barrier tells the client nothing, so its return is not noted.
+    // catchup() asks where the log ends, and is recorded as a barrier call.  A failure tells the
+    // client nothing about the log, so no return is recorded for it.
     if (!end || !*end) return std::nullopt;
     notes_.say(node_, EventKind::kBarrierReturned, {op, word(Outcome::kOk), (*end)->value});
     const auto status = client_.status(member, call_.patience);
@@ -280,8 +282,8 @@ class Reader {
 
 // --- following
 
-// Readers that follow the log at one member, each on a thread and a connection of its own.  They
-// are too many for notes, so they compare their entries with each other.
+// These readers follow the log at one member, each on a thread and a connection of its own.  They
+// read too much to record it for a later check, so they compare their entries with each other.
 class Followers {
  public:
   Followers(const Call& call, const Arguments& arguments, Duration pause)

@@ -15,7 +15,8 @@
 
 namespace {
 
-// A line of entries.tsv.
+// A Source is a line of entries.tsv, which CMake writes: a test's name, the program that contains
+// the test, and one of its source files.
 struct Source {
   std::string test;
   std::string program;

@@ -79,7 +79,7 @@ unsigned next_number(const ClusterFolder& folder, const std::string& kind) {
 }
 
 struct Subject {
-  // A Subject is a new machine or client.  The names of its files begin with this stem.
+  // The names of the new machine's or client's files begin with this text.
   std::string stem;
   std::string common_name;
   // The host is empty for a client.

@@ -46,7 +46,8 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
 }
 
 struct MachineAnswers {
-  // A machine that was removed may answer with an old list, so the newest one counts.
+  // This is the newest list of members among the answers.  A machine that was removed from the
+  // cluster may answer with an older one.
   std::optional<real::ListOfMembers> newest;
   // `own` has the client addresses at which this cluster answers, and `other` one at which another
   // cluster does.
@@ -84,7 +85,8 @@ MachineAnswers ask_machines(std::vector<Holder>& holders, Duration patience) {
   return heard;
 }
 
-// Requires: folder.present is set.
+// Asks the members whether they run a service and which access roles the log stores, and records
+// both in `folder`.  Requires: folder.present, the current list of members, is set.
 void ask_about_log(ClusterFolder& folder, Duration patience) {
   auto options = folder.model().config.client_options();
   if (!options) return;

@@ -43,7 +43,8 @@ unsigned times_named(std::span<const std::string> hosts, const std::string& host
       hosts, [&](const std::string& other) { return is_same_host(other, host); }));
 }
 
-// Each kind of port needs one consecutive port for each member on the host with the most members.
+// Returns an error message if the port options are unusable.  Members on one host use consecutive
+// ports, so each option stands for a range with one port for each member of the fullest host.
 std::string problem_of_ports(const NewClusterArguments& arguments) {
   unsigned count = 1;
   for (const std::string& host : arguments.hosts)

@@ -10,8 +10,8 @@
 namespace holdfast::tools {
 namespace {
 
-// The name localhost may stand for 127.0.0.1 or ::1.  Other loopback addresses, such as 127.0.0.2,
-// have ports of their own.
+// These three spellings count as one host, because localhost may resolve to either address.  Other
+// loopback addresses, such as 127.0.0.2, do not share their ports with it.
 bool is_localhost(const std::string& host) {
   return host == "localhost" || host == "127.0.0.1" || host == "::1";
 }

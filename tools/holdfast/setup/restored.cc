@@ -20,7 +20,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Maps the name of each folder to the member of the new cluster that it becomes.
+// Maps the name of each machine's configuration folder to that machine's id and addresses in the
+// cluster that is restored from the backup.
 using Seats = std::map<std::string, real::Config::Member>;
 
 // Returns the names of the present members' configuration folders.  A backup does not list the

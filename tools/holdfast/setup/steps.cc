@@ -106,7 +106,8 @@ std::string MachineSteps::mark(const char* name) const {
   return for_shell(file_.parent_path() / name);
 }
 
-// With the subshell, `set -e` notices every failure in a list of commands.
+// Returns a shell line that runs `command` only if the marker file kToPrepare exists.  The subshell
+// makes `set -e` notice a failure of any part of a list such as `a && b`.
 std::string MachineSteps::if_to_prepare(const std::string& command) const {
   return fmt::format("  [ ! -e {} ] || ( {} )\n", mark(kToPrepare), command);
 }
@@ -129,8 +130,9 @@ std::string MachineSteps::is_of_this_cluster() const {
       "{{ grep -qsx \"cluster {1}\" {0}/identity && [ ! -e {0}/filling ]; }}", data_, cluster_);
 }
 
-// Exit code 6 is accepted: it means that the others have begun without this member, which then
-// recovers from them at its start.  The step is one line, for scripts that run line by line.
+// The returned shell line accepts exit code 6 of `holdfast init`.  That code means that the other
+// members have started the cluster without this one, which then recovers the log from them.  It is
+// a single line, because some scripts run the printed commands line by line.
 std::string MachineSteps::initialise() const {
   const std::string init = fmt::format(
       "holdfast init --config {} || [ $? = 6 ] || {}", file_on_machine_, is_of_this_cluster());

@@ -16,7 +16,8 @@ namespace {
 using internal::Calls;
 using internal::Verdict;
 
-// Returns true if `function` wraps the function `known`, whose behaviour allows a faster algorithm.
+// Returns true if `function` wraps the plain function `known`.  The checks use this to recognise
+// built-in functions, for which they have faster algorithms.
 template <typename Signature>
 bool holds(const std::function<Signature>& function, Signature* known) {
   Signature* const* const target = function.template target<Signature*>();
@@ -73,10 +74,10 @@ std::string named(const Call& call) {
 
 // --- linearizable
 
-// Returns the write that makes the wrong answer differ from a possible one: the latest write that
-// the answer lacks, or else the latest that it should not show.  Several writes may have the same
-// input, so the ranking prefers writes that can have taken effect before the answer, and among them
-// writes that must have.
+// Returns the write to cite when explaining why the output of `wrong` differs from the legal output
+// in `possible`.  The candidates are writes whose input occurs more often in one output than in the
+// other.  The ranking prefers, in this order, writes that can have taken effect before the answer,
+// writes that the answer lacks, writes acknowledged before `wrong` began, and later writes.
 const Call* write_at_odds(const Calls& calls, const Call& wrong, const Call& possible) {
   const Call* best = nullptr;
   std::array<bool, 3> best_rank{};
@@ -194,7 +195,8 @@ class InputTree {
  private:
   struct Node {
     std::map<char, std::size_t> children;
-    // These are the indexes of the writes whose input ends at this node.
+    // These are the indexes of the writes whose input is the path from the trie's root to this
+    // node.
     std::vector<std::size_t> writes;
   };
 
@@ -283,8 +285,8 @@ Check linearizable(Model model) {
     if (verdict.unexplained == nullptr) return std::nullopt;
     return Finding{verdict.unexplained->returned, explain(calls, verdict)};
   };
-  // `needs` lists the kinds of calls that the check requires.  A model that the user wrote
-  // (kUnknown) may give writes an output to check, so it does not require reads.
+  // `needs` lists the kinds of calls that a test must make for this check.  Reads are optional with
+  // a model that the user wrote (kUnknown), because its writes may have outputs to check.
   std::vector needs{Role::kWrite};
   if (shape != Shape::kUnknown) needs.push_back(Role::kRead);
   return {"linearizable",

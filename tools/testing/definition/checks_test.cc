@@ -90,7 +90,8 @@ bool has_order(std::vector<const Call*> left, const std::string& value, const Mo
   return false;
 }
 
-// Calls that were answered after `until` count as unanswered.
+// Returns true if the history is linearizable, by trying every order of the calls.  Calls that were
+// answered after `until` count as unanswered.
 bool by_brute_force(History history, const Model& model, Instant until = Instant::never()) {
   std::map<std::string, std::vector<const Call*>> keys;
   for (Call& call : history) {

@@ -18,8 +18,8 @@
 namespace holdfast::testing::internal {
 namespace {
 
-// These limits end a search after about a second for every few thousand calls, or when its queue
-// takes too much memory.
+// A search gives up after kSteps steps plus kStepsPerCall for each answered call, which is about a
+// second for every few thousand calls.  It also gives up if its queue exceeds kQueuedBytes.
 constexpr std::size_t kSteps = 500'000;
 constexpr std::size_t kStepsPerCall = 200;
 constexpr std::size_t kQueuedBytes = 256 << 20;
@@ -32,7 +32,8 @@ struct Question {
   Shape shape;
   // The search treats calls that were answered after this instant as unanswered.
   Instant until = Instant::never();
-  // The call `open` may have any output that is not in `except`.
+  // If `open` is set, the search ignores that call's recorded output, and accepts any output that
+  // is not in `except`.  This finds the answers that the call could legally have given.
   const Call* open = nullptr;
   std::vector<std::string> except = {};
 };
@@ -42,8 +43,8 @@ struct State {
   // next, and `pending` has the earlier calls that are not ordered yet.
   std::size_t next = 0;
   std::vector<std::size_t> pending;
-  // `used` has the indexes of the unknown writes that are ordered, in ascending order.  `guesses`
-  // counts those that were ordered since the last read.
+  // `used` has the ascending indexes of the writes with an unknown outcome that the search has put
+  // into the order so far.  `guesses` counts how many of them follow the last ordered read.
   std::vector<std::size_t> used;
   std::size_t guesses = 0;
   std::string value;
@@ -104,7 +105,8 @@ class Search {
     return Result::kNone;
   }
 
-  // The result is valid after run() has returned kFound.
+  // Returns the output that the call Question::open has in the order that the search found.  It is
+  // valid only after run() has returned kFound.
   const std::string& open_output() const { return open_output_; }
 
  private:
@@ -228,7 +230,8 @@ class Search {
   Calls unknown_;
   // Element i is the read with the shortest output among the answered calls from index i on.
   Calls shortest_from_;
-  // This maps each state, without its unknown writes, to the sets of unknown writes that led to it.
+  // This is the cache of visited states.  The key is a state's hash, which omits the writes with an
+  // unknown outcome.  The value lists the sets of such writes with which the state was reached.
   std::map<StateName, std::vector<std::vector<std::size_t>>> seen_;
   std::vector<State> queue_;
   std::size_t queued_bytes_ = 0;

@@ -81,7 +81,8 @@ void Clients::release_client(const PendingCall& wish) {
   writer.writes.push_back(&wish);
 }
 
-// A client's id is the number of its first call, so no two calls have the same key.
+// Returns the idempotency key for the call `wish`: a client id and a sequence number.  The id is
+// the number of the client's first call, so no two calls have the same key.
 IdempotencyKey Clients::next_id(const PendingCall& wish) const {
   if (wish.client == 0 || writers_.at(wish.client).writes.empty()) return {wish.number, 1};
   const IdempotencyKey last = writers_.at(wish.client).writes.back()->id;
@@ -96,7 +97,8 @@ void Clients::ask_last(const CallKind& kind,
       PendingCall{.kind = &kind, .key = key, .first_member = member, .done = std::move(done)}));
 }
 
-// Each attempt starts at the next member, which may point to the coordinator.
+// Returns the member to which the next attempt of the call goes.  Attempts rotate through the
+// members.  A call for the coordinator goes on to the coordinator that this member knows, if any.
 NodeId Clients::member_for(const PendingCall& wish) const {
   const auto index = static_cast<int>(sim::index_of(wish.first_member)) + wish.attempts;
   const NodeId asked = sim::node_at(static_cast<unsigned>(index % cluster_.members()));

@@ -108,7 +108,8 @@ void HostedRun::Room::on_moment(std::string_view name) {
 }
 
 void HostedRun::Room::record(EventKind kind, std::string_view text) const {
-  // After a crash, fibers may still call note() or moment() while they unwind.
+  // `host` is null after a crash.  The member's fibers may still call Host::note() or
+  // Host::moment() while they unwind, and those calls are not recorded.
   if (host == nullptr) return;
   const std::optional<Position> end = host->log().reader().learned();
   host->node().ports().tracer.record(kind, {end ? end->value : kNoPosition}, text);
@@ -170,8 +171,8 @@ void HostedRun::strike(NodeId id, std::string_view moment) {
     if (core_ || !world.up(id)) return;
     story_.add(world.now(), text);
     world.crash(id, {.commit = {}, .bulk = {}, .power = power});
-    // When the run's faults end, the simulator sets `core_` and restarts the members in it.  No
-    // other member may restart after that.
+    // The member is booted again only if the run's faults have not ended.  When they end, the
+    // simulator itself restarts a chosen set of members (`core_`), and the others must stay down.
     world.at(world.now() + kDown, [this, &world, id] {
       if (!core_ && !world.up(id)) world.boot(id);
     });

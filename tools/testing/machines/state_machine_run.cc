@@ -16,8 +16,8 @@ namespace {
 using properties::PropertyInfo;
 
 constexpr std::string_view kStandbysAgree = "standbys_agree";
-// The calls after the faults are checked in rounds of kRound.  A call is repeated if it has no
-// answer after kNoAnswer, and the run fails if the calls have not succeeded after kRecoveryMax.
+// Once a run's faults have ended, some final calls must succeed.  The run checks on them every
+// kRound, repeats a call that has no answer after kNoAnswer, and fails after kRecoveryMax.
 constexpr Duration kRound = Duration::milliseconds(50);
 constexpr Duration kNoAnswer = Duration::seconds(3);
 constexpr Duration kRecoveryMax = Duration::seconds(30);
@@ -136,7 +136,8 @@ void StateMachineRun::compare_states() {
   }
 }
 
-// The reads come first, because a write could hide what the faults have damaged.
+// Plans the calls that must succeed after the faults have ended: reads of every key at each member
+// in `core`, and then one write.  An earlier write could hide what the faults have damaged.
 void StateMachineRun::begin_last_calls(sim::NodeSet core) {
   const auto write = std::ranges::find(definition_.calls, Role::kWrite, &CallKind::role);
   for (const CallKind& kind : definition_.calls) {

@@ -21,8 +21,8 @@ std::string span_text(Duration span) {
   return us < 1000 ? fmt::format("{} us", us) : fmt::format("{} ms", us / 1000);
 }
 
-// Returns what the fault does to a member, or an empty string if the text of the plan file is as
-// clear.
+// Returns the words with which the timeline says what the fault does to a member.  Returns an empty
+// string for faults whose notation in a plan file is clear enough to print.
 std::string_view plight_of(FaultKind kind) {
   switch (kind) {
     case FaultKind::kIsolate:
@@ -158,7 +158,8 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
   if (until == Instant::never()) {
     if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
   } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
-    // The lines just before the failure are the most likely to matter.
+    // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
+    // there is one, and only the last kTailLines lines up to there are kept.
     if (std::ranges::any_of(told, is_shown))
       told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
     told.erase(told.begin(), told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines}));

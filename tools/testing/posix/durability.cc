@@ -29,8 +29,8 @@ std::string input_in(const std::string& value) {
   return length < value.size() && value == value_of(input, length) ? input : "a damaged value";
 }
 
-// This is weaker than linearizable(): a write that was never acknowledged may be read, and then be
-// lost with the power.
+// Returns a violation if `reader` saw a value that was never put, or missed an acknowledged put.
+// Unlike linearizable(), it lets an unacknowledged put be read and then be lost in a power failure.
 std::optional<Objection> find_loss(const History& history, const Call& reader) {
   const auto is_put = [&](const Call& call) {
     return call.role == Role::kWrite && call.key == reader.key;
@@ -45,8 +45,9 @@ std::optional<Objection> find_loss(const History& history, const Call& reader) {
     return Objection{found + ", which no call has put there", {reader.number}};
   for (auto put = history.rbegin(); put != history.rend(); ++put) {
     if (!is_put(*put) || put->outcome != Outcome::kOk || put->returned > reader.called) continue;
-    // The reader may see the value of another put that had not returned before `put` began, unless
-    // `put` itself read that value (its output) and so overwrote it.
+    // The reader began after `put` was acknowledged.  It may still see the value of a put (`shown`)
+    // that returned after `put` began, since that one may have taken effect later.  That is ruled
+    // out if `put`, which first reads the old value into its output, saw the value of `shown`.
     if (shown != history.end() && shown->returned > put->called && shown->input != put->output)
       continue;
     return Objection{

@@ -89,7 +89,8 @@ int serve_forks(int requests) {
     while (::waitpid(-1, nullptr, WNOHANG) > 0) {
     }
   }
-  // A child that hangs is killed with this process.
+  // The wait for the children lasts at most one second.  The alarm then kills this process, and
+  // with it any child that hangs.
   ::alarm(1);
   while (::wait(nullptr) > 0) {
   }
@@ -110,7 +111,8 @@ Launcher::Launcher(const std::function<void(int)>& body) {
   // exit when their sockets are closed.
   ::signal(SIGINT, SIG_IGN);
   ::signal(SIGTERM, SIG_IGN);
-  // The C library copies the program's name into messages, so its length would move the heap.
+  // The program gets a fixed name.  The C library copies the name into allocated messages, so heap
+  // addresses would otherwise depend on its length.
   *first_argument = program_invocation_name = program_invocation_short_name = ::strdup("program");
   prepare_for_traps();
   body(serve_forks(serve_forks(ends[1])));

@@ -66,7 +66,8 @@ class MachineProcess final : public testing::ProgramContext {
     take_calls();
   }
 
-  // One thread is always free for the next call.
+  // Performs the test's calls as they arrive.  The last free thread starts another before it
+  // performs a call, so that a call that blocks does not hold up the next.
   [[noreturn]] void take_calls() {
     while (true) {
       const Message request = kernel_.next_call();

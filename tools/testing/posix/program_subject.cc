@@ -34,7 +34,7 @@ testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
       .name = program.name,
       .nodes = program.nodes + program.clients,
-      // ProgramSubject::play() replaces this function for each run.
+      // `make` is only a placeholder: ProgramSubject::play() sets the real factory for each run.
       .make = [](testing::NodeContext&) { return nullptr; },
       .judges = program.judges,
       .switches = program.switches,
@@ -85,7 +85,8 @@ std::string problem_of(const std::vector<testing::Program>& programs) {
   return why_traps_cannot_work();
 }
 
-// A program's disk is mostly idle, so errors at random times would rarely meet an operation.
+// Moves each planned disk error to the time of the next client call, and makes it longer and more
+// likely to strike.  A program's disk is mostly idle, so errors at random times would rarely hit.
 void aim_disk_errors(scenarios::RunPlan& plan, Duration timeout) {
   for (sim::Fault& fault : plan.faults) {
     if (fault.kind < sim::FaultKind::kOpenError || fault.kind > sim::FaultKind::kDiskFull) continue;
@@ -123,7 +124,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
                           std::uint64_t seed,
                           sim::Profile profile) const override {
     scenarios::RunPlan plan = ProtocolSubject::draw(scenario, seed, profile);
-    // A process that exits at once would otherwise be started thousands of times.
+    // The longest delay before a restart is raised to four of the program's timeouts.  A process
+    // that exits at once would otherwise be started thousands of times.
     plan.world.restart_max = std::max(plan.world.restart_max, *description_.timeout * 4);
     aim_disk_errors(plan, *description_.timeout);
     return plan;

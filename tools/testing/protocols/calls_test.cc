@@ -1,5 +1,5 @@
-// These tests cover what a protocol can use beyond requests: calls, timers, roles, links and a time
-// scale.
+// These tests cover features of the simulator for a user's own protocol: clients' calls with
+// answers, named timers, faults aimed at a node's role, kinds of links, and scaling by a timeout.
 
 #include <algorithm>
 #include <string>

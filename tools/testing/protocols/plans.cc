@@ -41,7 +41,8 @@ std::vector<scenarios::Operation> draw_workload(const Protocol& protocol,
     if (kind >= protocol.requests.size()) {
       operation.key = protocol.keys[sim::below(key.draw(3), protocol.keys.size())];
       operation.arg = static_cast<std::uint32_t>(sim::uniform(key.draw(4), 1, 9999));
-      // Calls that are spread evenly would rarely overlap.
+      // 30% of the calls are moved to just after the previous operation, because calls that are
+      // spread evenly over the run would rarely overlap.
       if (i > 0 && sim::chance(key.draw(5), 300'000)) {
         const Duration gap =
             sim::log_uniform(key.draw(6), Duration::microseconds(1), timeout_of(protocol));
@@ -102,7 +103,8 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
                           &world.disk.bulk.spread}) {
     if (protocol.timeout || !protocol.calls.empty()) *delay = *delay / 4;
   }
-  // The protocol's quorums are unknown, so they cannot limit how many nodes fail at once.
+  // The quorum sizes of a user's protocol are unknown.  So the number of nodes that may be down at
+  // once keeps its default, and the disks of all nodes may fail.
   world.down_max = sim::WorldOptions().down_max;
   world.broken_disks_max = protocol.nodes;
   if (protocol.roles.empty()) world.schedule.role_ppm = 0;

@@ -40,7 +40,7 @@ ProcessAdapter::ProcessAdapter(const Variant& variant,
       own_{*this, *this, *this, ports.random, *this},
       host_(host) {}
 
-// The destructor of the process may still use its context.
+// The user's process is destroyed first, because its destructor may still call this adapter.
 ProcessAdapter::~ProcessAdapter() {
   process_.reset();
 }
@@ -84,8 +84,9 @@ void ProcessAdapter::on_alarm() {
   input('a', "", [this] { fire_earliest_timer(); });
 }
 
-// Fires at most one timer, so that each timer is an event of its own.  The alarm may have been
-// deferred during save_and_wait(), so by now no timer may be due.
+// Fires at most one timer, so that each timer is an event of its own.  It is possible that none is
+// due any more, because this call may have been postponed while save_and_wait() blocked the
+// process.
 void ProcessAdapter::fire_earliest_timer() {
   const auto timer =
       std::ranges::min_element(timers_, {}, [](const auto& each) { return each.second; });
@@ -283,8 +284,8 @@ void ProcessAdapter::send(NodeId to, Frame frame) {
 
 void ProcessAdapter::submit(Lane lane, Job job, Done done) {
   if (host_.files() == nullptr) throw std::logic_error(kNotModelled);
-  // A job may run on a stack of its own, so its exception is thrown again in the step after the
-  // job.
+  // A disk job may run on a separate stack.  So an exception in it is caught there, and its message
+  // is thrown again when the job's completion is delivered to the process.
   const auto thrown = std::make_shared<std::optional<std::string>>();
   outer_.disk.submit(
       lane,

@@ -38,8 +38,8 @@ std::string observation_text(const Protocol& protocol, const Observation& observ
   return text;
 }
 
-// Describes a fault.  A fault aimed at a role stores it as one of the replicated log's roles, so
-// that name is replaced by the name of the user's role with the same index.
+// Describes a fault.  A fault can be aimed at a node by its role, which sim::Fault stores as a role
+// of holdfast's own log.  The text shows the user's role with the same index instead.
 std::string fault_text(const Protocol& protocol, const sim::Fault& fault) {
   std::string text = to_string(fault);
   const auto* role = std::get_if<sim::Role>(&fault.target);
@@ -172,7 +172,8 @@ void RunRecorder::on_event(const sim::TraceEvent& event) {
 
 void RunRecorder::on_life(const sim::LifeNote& note) {
   using Moment = sim::LifeMoment;
-  // A stop needs no line, because the note about the end of the process follows.
+  // A process that stops itself gets no line in the timeline here, because this function is called
+  // again when that process ends.
   if (note.moment == Moment::kStopped) return;
   if (is_watched()) watcher_->on_life(note);
   if (tells_) {

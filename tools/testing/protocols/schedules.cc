@@ -13,7 +13,8 @@ namespace {
 
 using explore::Kind;
 
-// The audit checks that two histories with the same digest behave alike afterwards.
+// With `audit`, the model checker verifies that states which it merges, because their hashes are
+// equal, really behave alike afterwards.
 constexpr explore::ExecutionOptions kTerms{
     .disks = explore::Disks::kSlow, .identity = explore::Identity::kState, .audit = true};
 // The model checker can drop messages that will never have an effect (`dead_frames`).  That is off

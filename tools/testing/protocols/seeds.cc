@@ -31,7 +31,8 @@ int read_saved(Files& files, std::string& bytes) {
   if (!files.exists(kFolder)) {
     if (const int error = files.make_directory(kFolder)) return error;
   }
-  // A process that was killed may have left names that are not durable yet.
+  // The directories are synced before the read, because a killed process may have left directory
+  // entries that a loss of power could still undo.
   if (const int error = files.sync_directory("/")) return error;
   if (const int error = files.sync_directory(kFolder)) return error;
   std::unique_ptr<OpenFile> file;
@@ -69,8 +70,8 @@ class FrameOrder {
   }
 
  private:
-  // A Number is the deleter of the frame's shared pointer, so it travels with the bytes without
-  // changing them.
+  // A Number holds a message's sequence number.  It is stored as the deleter of the message's
+  // shared pointer, so that it travels with the message without changing its bytes.
   struct Number {
     Frame bytes;
     NodeId from;

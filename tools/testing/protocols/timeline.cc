@@ -101,7 +101,7 @@ class Selection {
     char mark = ' ';
     std::size_t cost = SIZE_MAX;
     std::size_t times = 1;
-    // True if the lines around this one matter.
+    // If true, the lines near this one are preferred when a long timeline is shortened.
     bool is_anchor = false;
   };
 
@@ -116,8 +116,9 @@ class Selection {
       if (!events.contains(std::to_string(event->number)) &&
           std::ranges::count(violation.calls, event->call) == 0)
         continue;
-      // The line that ends a cited call does not draw its neighbours into the timeline
-      // (`is_anchor`), because the last seconds of a stuck run only repeat what went before.
+      // A shortened timeline prefers the lines near a cited line (`is_anchor`).  The line that ends
+      // a cited call is an exception, because the last seconds of a stuck run only repeat earlier
+      // ones.
       rows_[i] = {.topic = rows_[i].topic,
                   .mark = '*',
                   .cost = 0,

@@ -30,7 +30,8 @@ using testing::Role;
 constexpr unsigned kAmountMax = 20;
 constexpr std::uint64_t kDefaultMegabytes = 4000;
 
-// A simulation can leave out each of these faults with without().
+// A Fault is a fault that the model checker can inject: its name in --budget, the field that limits
+// its count, and the kind by which Simulation::without() turns it off.
 struct Fault {
   std::string_view name;
   std::uint8_t Budget::*amount;
@@ -166,7 +167,8 @@ class MachineModel final : public ExploreModel {
     if (!setup_.slow_files && settings.get("files") != "eager") {
       return refusal("files", "'slow' or 'eager'");
     }
-    // A schedule file without the setting `clients` has no events that resume clients.
+    // A replay defaults to "eager", in which clients do not pause between requests.  A schedule
+    // file without the setting `clients` has no events that would resume a paused client.
     const std::string clients = settings.get("clients", settings.is_replay ? "eager" : "slow");
     if (clients != "slow" && clients != "eager") return refusal("clients", "'slow' or 'eager'");
     setup_.slow_clients = clients == "slow" && definition_.service;
@@ -228,8 +230,9 @@ class MachineModel final : public ExploreModel {
     return std::nullopt;
   }
 
-  // Replaces each spelling of a call, such as `append:a`, by its usual name, such as `append`.  A
-  // call that the budget allows 0 times is not an operation of the model, and is left out.
+  // Rewrites the list `setting` so that each call has one name: `append:a` becomes `append` if `a`
+  // is the default key.  Drops from the budget the calls that it allows 0 times, which the model
+  // lacks.
   void use_usual_names(ModelSettings& settings, const std::string& setting) {
     const std::vector<std::string> items = settings.list(setting);
     settings.values.erase(setting);

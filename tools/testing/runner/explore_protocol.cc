@@ -131,7 +131,8 @@ class ExplorableProtocol final : public Explorable {
     const auto numbering = apply_numbering(settings, *model, protocol_.requests.size());
     if (!numbering) return tl::unexpected(numbering.error());
     model->code = user::model_of(variant, *numbering).code;
-    // A schedule file still plays after the protocol's bounds have been lowered.
+    // A replay lifts all limits on operations and faults, so that a saved schedule still plays
+    // after the user has lowered the protocol's limits.
     if (settings.is_replay) {
       constexpr std::uint8_t kMost = 255;
       model->bounds.budget.operations.fill(kMost);

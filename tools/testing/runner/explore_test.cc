@@ -114,7 +114,8 @@ Simulation acting(std::function<void(List&)> act, List::Hook at_start = nullptr)
       });
 }
 
-// Adds the calls "a" and "b".  The digest does not say which of them came first.
+// Adds the calls "a" and "b", which each set a flag.  Their order is kept only in `hidden`, which
+// the state's hash leaves out.
 Simulation with_flags(Simulation simulation) {
   for (const std::string name : {"a", "b"}) {
     simulation.call(name, To::kAnyMember, [name](List& l, Call& c) {
@@ -173,7 +174,7 @@ class ExploreOwn : public ::testing::Test {
   const std::string folder_ = ::testing::TempDir() + "explore-own-" + std::to_string(::getpid());
   const std::string file_ = folder_ + "/list.schedule";
   std::string said_;
-  // A death test has captured the output already.
+  // A death test sets this to false, because GoogleTest already captures the output there.
   bool captures_ = true;
 };
 
@@ -550,7 +551,7 @@ TEST_F(ExploreOwn, ReplaysSchedulesWithAndWithoutPauses) {
   EXPECT_EQ(explore(never("abBA"), "--budget a=1,b=1"), 12) << said_;
   EXPECT_EQ(replay(never("abBA")), 12) << said_;
   EXPECT_EQ(explore(never("aA"), "--budget a=1 --clients eager"), 12) << said_;
-  // Release 0.3.0 writes schedules without the setting `clients`.
+  // The setting `clients` is removed to imitate a file of release 0.3.0, which must still replay.
   std::string text = read_file(file_).value();
   const std::string setting = "clients eager\n";
   ASSERT_EQ(write_file(file_, text.erase(text.find(setting), setting.size())), "");

@@ -37,7 +37,8 @@ extern "C" __attribute__((weak)) int __asan_report_present();
 namespace holdfast::tools {
 namespace {
 
-// The limit counts processor time, so a busy machine or a debugger does not use it up.
+// One event handler of the user's code may use this much processor time before it counts as an
+// endless loop.  A busy machine or a pause in a debugger does not use up processor time.
 constexpr std::int64_t kStepSecondsMax = 4;
 // The watching thread looks at the run's thread every kLookMs, and calls it blocked if it sleeps at
 // several looks in a row.  A wait for a lock gets fewer looks, because no other thread can release
@@ -45,7 +46,8 @@ constexpr std::int64_t kStepSecondsMax = 4;
 constexpr int kLookMs = 50;
 constexpr int kLooksAtLock = 4;
 constexpr int kLooksAtOther = 40;
-// A thread that has not stopped after this number of looks has blocked the signal, or is starved.
+// After signalling the run's thread to stop, the watching thread polls it at most this many times.
+// A thread that has not stopped by then has blocked the signal, or gets no processor time.
 constexpr int kLooksForStack = 200;
 
 // This signal stops the run's thread, which then records its stack.
@@ -219,7 +221,8 @@ class Guard final : public testing::DeterminismGuard {
  private:
   enum class State : std::uint8_t { kRunning, kStopped, kEnded };
 
-  // The watching thread remembers this about the current step.
+  // The watching thread keeps this record of the event handler that the simulation is running, to
+  // notice when that handler loops or blocks.
   struct Step {
     std::uint64_t number = 0;
     std::int64_t began_ns = 0;
@@ -256,7 +259,8 @@ class Guard final : public testing::DeterminismGuard {
   const std::type_info* thrown_type_ = nullptr;
   Stack thrown_at_;
   bool is_uncaught_ = false;
-  // These fields are valid in State::kStopped.  The process dies of `signal_`, unless that is 0.
+  // These fields say why and where the run's thread was stopped, and are valid in State::kStopped.
+  // After the report, the process raises `signal_`, or exits if that is 0.
   std::string_view stop_text_;
   std::string last_words_;
   Stack stopped_at_;
@@ -294,7 +298,8 @@ void Guard::enter(State state) {
   ::eventfd_write(wake_, 1);
 }
 
-// This thread may not start addr2line or exit, so the watching thread does the rest.
+// Records why and where the run's thread stops, and suspends it forever.  The watching thread then
+// prints the report and exits, because this thread is forbidden to start addr2line or to exit.
 void Guard::stop(std::string_view text, int signal) {
   guard_here = nullptr;
   stop_text_ = is_uncaught_ ? "Nothing catches the exception that is thrown here.\n" : text;
@@ -310,7 +315,8 @@ void Guard::on_signal(int signal, siginfo_t* info, void* context) {
     if (const char* const text = guard->objection_) guard->stop(text, 0);
     guard->stop(text_of_fault(*info, context), signal);
   }
-  // The run's thread has stopped or ended just before the signal came.
+  // This thread has no guard.  A stop signal is ignored, because the run's thread has stopped or
+  // ended just before it came.  Any other signal gets its default action.
   if (signal == kStopSignal) return;
   ::signal(signal, SIG_DFL);
   ::raise(signal);
@@ -395,7 +401,7 @@ void Guard::answer_call() {
   const auto call = receive_call(listener_, thread_id_);
   if (!call) return;
   const char* const text = call->escape ? objection_to(*call->escape, options_) : nullptr;
-  // A sanitizer's allocator reads the clock by a system call.
+  // Reading the clock is allowed under AddressSanitizer, whose allocator makes this system call.
   const bool is_of_sanitizer =
       call->number == SYS_clock_gettime && __asan_report_present != nullptr;
   if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting())
@@ -436,7 +442,8 @@ void Guard::report(std::string_view text) const {
   // crash_text() allocates memory.  It is skipped if the thread was stopped in fork() (the system
   // call clone), which holds all locks of the allocator.
   if (options_.crash_text && refused_call_ != "clone") {
-    // The text needs memory, and the stopped thread may hold a lock of the allocator.
+    // The alarm kills the process if crash_text() deadlocks.  That function allocates memory, and
+    // the stopped thread may hold a lock of the allocator.
     ::alarm(10);
     // A loop or a recursion is stopped at another address each time, so its report names no
     // address.
@@ -461,7 +468,8 @@ void* hidden(const char* name) {
   return of_sanitizer != nullptr ? of_sanitizer : ::dlsym(RTLD_NEXT, name);
 }
 
-// An allocator looks at the clock to give memory back, which changes nothing in a run.
+// Returns true if `caller` is in an allocator library such as jemalloc.  An allocator may read the
+// real clock, because it only uses the time to release memory, which does not affect a run.
 bool is_allocator(void* caller) {
   Dl_info info{};
   return ::dladdr(caller, &info) != 0 && std::strstr(info.dli_fname, "alloc.so") != nullptr;
@@ -513,7 +521,7 @@ HOLDFAST_GUARDED(guarded_lrand48, "lrand48", before(Escape::kRandom), long, (), 
 HOLDFAST_GUARDED(guarded_mrand48, "mrand48", before(Escape::kRandom), long, (), ())
 HOLDFAST_GUARDED(guarded_random_device, "_ZNSt13random_device9_M_getvalEv", before(Escape::kRandom),
                  unsigned, (void* device), (device))
-// exit() would destroy static objects before it makes its system call.
+// exit() is caught here and not at its system call, because it destroys static objects first.
 HOLDFAST_GUARDED(guarded_exit, "exit", before(Escape::kExit), void, (int code), (code))
 HOLDFAST_GUARDED(guarded_throw, "__cxa_throw", before_throw(type), void,
                  (void* object, const std::type_info* type, void (*destroy)(void*)),

@@ -17,7 +17,8 @@ constexpr const char* kNumbering = "numbering";
 // already have 5040 orders.
 constexpr unsigned kRenumberedMax = 6;
 
-// The key of an order is its text, such as "append=2+1".
+// Each value is one way to number the calls of a kind.  Its key is the text for --numbering, such
+// as "append=2+1", in which the first call of `append` gets the number 2 and the second 1.
 using CallOrders = std::map<std::string, std::vector<unsigned>>;
 
 CallOrders call_orders(const ExploreModel& model, std::size_t kind) {
@@ -50,8 +51,8 @@ std::vector<ModelSettings> searches_by_numbering(const Explorable& subject,
   for (std::size_t kind = first_call; model && kind < (*model)->operations.size(); ++kind) {
     if ((*model)->bounds.budget.operations[kind] < 2) continue;
     const CallOrders orders = call_orders(**model, kind);
-    // With too many orders, the settings are returned unchanged, and apply_numbering() then reports
-    // the error.
+    // If there are too many ways to number the calls, `--numbering all` is left unexpanded.
+    // apply_numbering() then rejects it with an error message.
     if (orders.empty() || searches.size() * orders.size() > 1000) return {given};
     for (const ModelSettings& settings : std::exchange(searches, {})) {
       for (const auto& [text, order] : orders)

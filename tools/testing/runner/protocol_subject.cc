@@ -23,7 +23,8 @@ using scenarios::RunPlan;
 
 constexpr std::string_view kReference = "docs/test/protocols.md";
 
-// This sink tells the guard about each event, so that the guard knows when a step has ended.
+// This sink reports each simulator event to the guard that watches the user's code for endless
+// loops, so that the guard knows when an event handler has returned.
 class GuardedEvents final : public sim::EventSink {
  public:
   GuardedEvents(testing::DeterminismGuard& guard, sim::EventSink* next)
@@ -72,8 +73,8 @@ std::vector<scenarios::ObservationCount> observations_of(
   for (const auto& [name, times] : reported)
     if (times > 0 || required.contains(name))
       counts.push_back({name, times, times > 0, required.contains(name)});
-  // Judges that see only requests and crashes cannot find a mistake of a node, so the nodes must
-  // emit at least one observation.
+  // A protocol without calls is checked only through the observations that its nodes emit.  So if
+  // it requires no particular observation, the added row "anything" requires at least one.
   if (protocol.timeout && protocol.calls.empty() && required.empty()) {
     scenarios::ObservationCount any{
         .name = "anything", .runs = !counts.empty(), .is_required = true};

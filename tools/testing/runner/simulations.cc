@@ -31,7 +31,8 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
     std::span<const testing::Definition* const> definitions) {
   using Error = tl::unexpected<std::string>;
   if (definitions.empty()) return Error("there is no simulation; give main_of() at least one");
-  // A test program may call this function for each of thousands of runs.
+  // The program's hash is computed only once, because a test may call this function for each of
+  // thousands of runs.
   static const std::uint64_t digest = program_digest();
   const auto guard_of = [](const testing::Definition& definition) {
     return make_guard({.allows_clock = definition.may_read_real_clock,

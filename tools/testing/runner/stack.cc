@@ -23,7 +23,8 @@ namespace {
 
 constexpr int kFramesMax = Stack().frames.size();
 constexpr int kLinesMax = 8;
-// A library gets fewer lines, so that its caller in the user's code is still shown.
+// A printed stack gives at most this many lines to frames in shared libraries, so that there is
+// room for the user's code that called them.
 constexpr int kLibraryLinesMax = 5;
 constexpr std::string_view kProgram = "program";
 
@@ -57,7 +58,8 @@ Place locate(const void* address) {
   link_map* map = nullptr;
   if (::dladdr1(address, &info, reinterpret_cast<void**>(&map), RTLD_DL_LINKMAP) == 0) return {};
   const std::string_view path = map->l_name;
-  // A return address is that of the next instruction, perhaps on the next line.
+  // The offset is reduced by 1 to point into the call instruction.  The return address itself is
+  // that of the next instruction, which may belong to the next source line.
   return {.file = path.empty() ? kProgram : path.substr(path.rfind('/') + 1),
           .offset = reinterpret_cast<std::uintptr_t>(address) - map->l_addr - 1,
           .function = info.dli_sname};
@@ -110,7 +112,8 @@ void take_lines(std::string_view& text, const Visit& visit) {
 std::string_view output_of(const char* const* arguments, char* buffer, std::size_t room) {
   int ends[2];
   if (::pipe(ends) != 0) return {};
-  // posix_spawn would allocate to redirect the output.
+  // The child inherits the pipe through a temporary redirection of this process's own output.  The
+  // file actions of posix_spawn would allocate memory, which could deadlock here.
   const int output = ::dup(STDOUT_FILENO);
   ::dup2(ends[1], STDOUT_FILENO);
   pid_t child = 0;

@@ -60,8 +60,8 @@ constexpr Rule kRules[] = {
 #endif
 };
 
-// These calls change only the process itself, read, or use a descriptor that the test program has
-// given to the code.  If one of them blocks, wait_of() shows it.
+// The user's code may always make these system calls.  They change only the process itself, read,
+// or use a descriptor that the test program has opened.  A call that blocks is detected separately.
 constexpr int kHarmless[] = {
     SYS_futex, SYS_mmap, SYS_munmap, SYS_mprotect, SYS_madvise, SYS_mremap, SYS_brk, SYS_mincore,
     SYS_mlock, SYS_munlock, SYS_membarrier, SYS_memfd_create,
@@ -119,7 +119,8 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
     case SYS_clone3:
       return (flags_at(call.args[0]) & CLONE_THREAD) != 0 ? kThread : kProcess;
     case SYS_tgkill:
-      // abort() has a report of its own.
+      // The SIGABRT that abort() sends is allowed, because the signal handler reports it as a
+      // crash.
       if (call.args[2] == SIGABRT) return std::nullopt;
       break;
     case SYS_ioctl:
@@ -137,7 +138,8 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
 }
 
 void answer(int listener, seccomp_notif_resp response) {
-  // This fails if a signal has withdrawn the call, which then comes again.
+  // The result is ignored.  The answer fails if a signal has interrupted the waiting system call,
+  // and that call is then restarted and reported to the listener again.
   ::ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &response);
 }
 

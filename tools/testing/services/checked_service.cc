@@ -72,8 +72,8 @@ std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
   return differ(kRestores, how, {"", saved}, {"", saved_of(*copy)}) ? nullptr : std::move(copy);
 }
 
-// Reports a violation of `property` if the effects differ.  `how` names the two objects in the
-// text.
+// Reports a violation of `property` and returns true if two objects of the user's class gave
+// different answers or saved different states.  `how` describes the two objects in the message.
 bool CheckedService::differ(std::string_view property,
                             const std::string& how,
                             const Effect& one,
@@ -99,10 +99,11 @@ std::uint64_t CheckedService::last_time() const {
   return commands_.empty() ? kInventedStartMs - 1 : commands_.back().time_ms;
 }
 
-// Chooses the time to pass to the service's tick() where no clock runs.  Normally that is one day
-// after the last command, when all of the service's deadlines should have passed.  But a command in
-// flight may renew a lease, and wins that race only against a tick at the very end of the lease.
-// So it is then the earliest time at which tick() submits as many commands as a day later.
+// Chooses the time to pass to the service's tick() in the model checker, which has no clock.
+// Normally that is one day after the last command, when all deadlines should have passed.  While a
+// command is in flight, it is the earliest time at which tick() submits as many commands as it
+// would after that day.  The tick then falls on the moment at which a lease expires, which lets the
+// search try the race between the expiry and a command that renews the lease.
 std::uint64_t CheckedService::invented_time_of_tick() const {
   std::uint64_t early = last_time();
   std::uint64_t due = early + kDayMs;

@@ -13,8 +13,9 @@ using protocol_client::ErrorKind;
 using scenarios::Certificate;
 
 constexpr Duration kRetryPause = Duration::milliseconds(50);
-// After the faults, a client is ended at these limits, so that one that polls or sleeps cannot keep
-// the run going.
+// Once a run's faults have ended, a simulated client is stopped after kLateRequestsMax more
+// requests, or if it would sleep until more than kLateSleepMax after that end.  Otherwise a client
+// that polls or sleeps could keep the run going.
 constexpr std::uint64_t kLateRequestsMax = 20;
 constexpr Duration kLateSleepMax = Duration::seconds(120);
 
@@ -130,7 +131,8 @@ Tagged ClientSession::send(Tagged command, const std::string& text) {
   }
   if (!answer) {
     end_request(name, scenarios::outcome_of(answer), answer.error().text);
-    // A session may expire only if the run has lowered the limit, and there are other clients.
+    // The service may forget this client's session only if the run has lowered the limit on the
+    // number of sessions, and other clients compete for them.  Any other failure is a violation.
     const bool may_expire = calls_.host().options.clients.sessions != 0 && records_.clients > 1;
     if (!may_expire || !answer.error().is_too_old || !answer.error().position)
       records_.object(

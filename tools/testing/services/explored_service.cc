@@ -22,7 +22,8 @@ using protocol_service::CommandResult;
 using protocol_service::Replicator;
 
 constexpr Duration kExploredTimeout = Duration::seconds(5);
-// A client that polls would make the search endless.
+// A client is stopped after this many requests, because one that polls would make the model
+// checker's search endless.
 constexpr std::uint64_t kExploredRequestsMax = 8;
 
 class ExploredService final : public StateMachine {
@@ -128,7 +129,8 @@ class ExploredSession final : public Session {
     return answer.bytes;
   }
 
-  // Makes a linearizable query that does not reach the user's class.
+  // Makes a linearizable query only to learn how many commands have been applied.  The client
+  // number 0 keeps the query from being passed to the user's class.
   void read() { saw(ask(0, "", protocol_client::Consistency::kLinearizable).first); }
 
   void sleep_for(Duration) override {}
@@ -152,7 +154,8 @@ class ExploredSession final : public Session {
     throw ClientEnd{};
   }
 
-  // A search bypasses the server, which enforces this limit in production.
+  // Reports a violation and ends the client if `bytes` exceed the size limit of an entry.  In
+  // production the server enforces that limit, but the model checker runs no server.
   void check_size(std::string_view what, const std::string& bytes) {
     const std::size_t most = service_.host().node().options().entry_bytes_max;
     if (bytes.size() <= most) return;

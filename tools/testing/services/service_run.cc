@@ -24,10 +24,11 @@ constexpr std::string_view kCompacts = "compacts";
 constexpr std::string_view kWholeBackups = "backups_restore";
 
 constexpr Duration kLook = Duration::milliseconds(50);
-// After the faults, no request and no compaction may take longer.
+// Once the faults have ended, the run fails if a request or the log's compaction takes longer than
+// this.
 constexpr Duration kAnswerMax = Duration::seconds(30);
-// The members' calls of the log are numbered from here, to keep them apart from the calls of the
-// clients' machine.
+// Calls that a member makes to its own log are numbered from this value on, so that their numbers
+// differ from those of the simulated clients' calls.
 constexpr std::uint64_t kFirstLogCall = 1'000'000;
 
 protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings& drawn) {
@@ -124,13 +125,14 @@ class ServiceRun final : public HostedRun {
   const protocol_service::ReplicatorSettings settings_;
   const CheckedService::Observer observer_;
   std::optional<ClientRecords> records_;
-  // This maps the number of each command of the operator to its line in the timeline.
+  // This maps the number of each simulated operator command, such as `holdfast truncate`, to its
+  // line in the timeline, where its result is appended later.
   std::map<std::uint64_t, std::size_t> commands_;
   std::uint64_t running_ = 0;
   // This is the client whose request the user's class has received last.
   std::uint64_t served_client_ = 0;
-  // After the faults, these record when a client last ran, and whether the test's own requests have
-  // succeeded.
+  // The run's final phase, without faults, uses these: the last time at which a client was running,
+  // and whether the closing command and queries, which check recovery, have succeeded.
   Instant waits_since_;
   bool has_probed_ = false;
   bool is_over_ = false;
@@ -219,7 +221,7 @@ void ServiceRun::start_client(const std::string& kind,
                               const scenarios::Operation& operation,
                               std::function<void(ClientSession&)> body) {
   cluster_->clients()->start([=, this](ClientCalls& calls) {
-    // A crash of the clients' machine unwinds this fiber.
+    // The deleter of `counted` decrements `running_` even if a simulated crash unwinds this fiber.
     const std::shared_ptr<void> counted(nullptr, [this](void*) { --running_; });
     ++running_;
     ClientSession session(*records_, calls, kind, operation.node, operation.arg);
@@ -290,8 +292,8 @@ void ServiceRun::on_event(const sim::TraceEvent& event) {
   }
 }
 
-// After the faults, the clients finish.  Then a command, and a query at every machine, must
-// succeed, and the log must be truncated.
+// Checks periodically that the service recovers once the faults have ended.  The clients must
+// finish, then one command and a query at every member must succeed, and the log must be truncated.
 void ServiceRun::look() {
   sim::World& world = cluster_->world();
   if (running_ > 0) waits_since_ = world.now();

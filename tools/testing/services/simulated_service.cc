@@ -13,7 +13,8 @@
 namespace holdfast::testing {
 namespace {
 
-// Each command of the operator is listed with the percentage of runs that have it.
+// These are the operator's commands that a run may simulate, each with the percentage of runs that
+// include it.
 constexpr std::pair<scenarios::OperationKind, std::int64_t> kOperatorCommands[] = {
     {scenarios::OperationKind::kMemberAdd, 40},
     {scenarios::OperationKind::kMemberReplace, 60},
@@ -56,7 +57,8 @@ std::string validate_service(const Definition& definition) {
   const ServiceDefinition& service = *definition.service;
   const std::string prefix = "simulation " + in_quotes(definition.name) + ": ";
   if (service.clients.empty()) return prefix + "it has no clients; add one with client()";
-  // The names of clients and of the library's own calls share one table of outcomes.
+  // The user's names must not clash with the built-in calls and checks, since reports list them
+  // together.  So the built-in names are added to a copy, in which validate() finds any duplicate.
   Definition named{.name = definition.name, .calls = definition.calls};
   for (const char* const counted : {"submit", "query", "stale_query", "restore"})
     named.calls.push_back({counted});

@@ -61,7 +61,7 @@ Simulation<Lease> lease_with(LeaseBug bug) {
                      [](const AppliedCommands& all) { return all.back().answer != "early"; });
 }
 
-// Exits as the user's test program would.
+// Runs the model checker on the service with `bug`, and exits the process with its exit code.
 void explore_lease(LeaseBug bug) {
   const Simulation<Lease> lease = lease_with(bug);
   std::array words{"lease_test", "explore", "--audit", "--budget", "keep=1,tick=1"};

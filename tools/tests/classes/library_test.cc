@@ -8,7 +8,8 @@
 namespace holdfast::testing {
 namespace {
 
-// Every command shows in all later answers, and ticks go on while clients write.
+// This service hashes each command into all later answers, so that a lost or repeated command
+// shows.  Its tick() submits a command of its own after every few commands of clients.
 struct Chain {
   std::uint64_t digest = 0;
   std::uint64_t since_tick = 0;

@@ -39,7 +39,8 @@ struct Journaled {
   void restore(Source& in) { in.read(all); }
 };
 
-// Stands in for a member's server and for the service's thread.
+// This fixture hosts a Replicator in a simulated member.  It replaces the server that would pass
+// requests to the Replicator, and the thread that would run the user's service.
 class Bench final : public StateMachine, private Disk, private protocol_link::Journal {
  public:
   explicit Bench(Host& host) : host_(host), changed_(host.scheduler()) {}
@@ -93,7 +94,8 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     changed_.notify_all();
   }
 
-  // Lets time pass, and watches the service as a server does.
+  // Lets `time` pass between two calls of Replicator::watch(), the periodic check that a real
+  // server makes on its service.
   void watch(Duration time) {
     service_->watch();
     wait(time);
@@ -210,14 +212,16 @@ TEST(Replicator, KeepsPlainEntriesUntilAnOperatorDeletesThem) {
 
 TEST(Replicator, AppendsNoPieceOfASnapshotThatDoesNotFit) {
   play_script([](Bench& bench) {
-    // The snapshot has 2005 bytes.
+    // The snapshot has 2005 bytes and needs room for two copies.  Of these 4010 bytes the disk has
+    // only 3000, so 1010 are missing.
     bench.submit(std::string(2000, 'a'));
     bench.wait(kTenth);
     EXPECT_THAT(bench.said, HasSubstr("does not fit missing_bytes=1010 "));
     EXPECT_THAT(bench.service().trouble(), HasSubstr("free 1010 "));
     EXPECT_EQ(bench.count(Record::Kind::kPiece), 0);
 
-    // The next attempts at a snapshot follow after one second, and after two more.
+    // The failed snapshot is retried after one second, and again two seconds later.  So after 2.5
+    // seconds the log has the start records (kMark) of two attempts.
     bench.wait(kTenth * 24);
     EXPECT_EQ(bench.count(Record::Kind::kMark), 2);
     bench.room = [] { return 4010; };

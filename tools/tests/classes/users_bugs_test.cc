@@ -103,7 +103,7 @@ TEST(UsersBugs, TheCorrectClassPasses) {
   EXPECT_TRUE(holds(stock_with(Bug::kNone), 40));
 }
 
-// Exits as the user's test program would.
+// Runs the model checker on the service with `bug`, and exits the process with its exit code.
 void explore_stock(Bug bug, const char* after, const char* budget) {
   const Simulation<Stock> stock = stock_with(bug);
   std::array words{"stock_test", "explore", "--audit", "--after", after, "--budget", budget};

@@ -231,7 +231,8 @@ void all_calls() {
     part();
 }
 
-// Every value that this call returns must be the same in a replay.
+// Returns random numbers, times and addresses that would differ between real runs.  The simulator
+// must make each of them the same when it replays a seed.
 void draw(ProgramContext&, Call& call) {
   std::uint64_t device = 0;
   std::ifstream("/dev/urandom").read(reinterpret_cast<char*>(&device), sizeof device);

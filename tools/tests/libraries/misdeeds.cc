@@ -247,8 +247,8 @@ int main(int argc, char** argv) {
     };
     return program_main(argc, argv, {durability_test("store", open)});
   }
-  // exit() destroys `programs` before it runs this handler.  Other threads take calls while the
-  // handler sleeps.
+  // This handler tests calls that arrive during exit().  It runs after exit() has destroyed the
+  // static `programs`, and sleeps so that other threads still serve calls then.
   std::atexit([] {
     if (room[0] > 0) ::sleep(1);
   });

@@ -1,4 +1,5 @@
-// A HostedMember that serves the operator's ports: hosted --config FILE
+// This test program runs a state machine in a HostedMember, and also opens the member's ports for
+// operators' tools.  Usage: hosted --config FILE
 //
 // Each new coordinator appends the entry "elected".
 

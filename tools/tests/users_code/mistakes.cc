@@ -45,7 +45,8 @@ void throw_at(std::string_view mistake) {
   if (makes(mistake)) throw std::runtime_error(std::string(mistake));
 }
 
-// The result differs between two objects, and between two runs of one seed.
+// This function is nondeterministic on purpose.  Its static counter gives different results to two
+// replicas, and to two runs of one seed.
 std::int64_t next_static_number() {
   static std::int64_t count = 0;
   return ++count;

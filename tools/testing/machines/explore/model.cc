@@ -37,7 +37,8 @@ bool come_to_rest(ClusterSpace& space, const Setup& setup) {
   return false;
 }
 
-// Returns an error message, or an empty string on success.
+// Brings the cluster to the state in which the search begins: boots the members, elects the first,
+// and performs the operations of `setup.script`.  Returns an error message, or "" on success.
 std::string play_script(const Setup& setup, ClusterSpace& space) {
   for (explore::Node node = 0; node < setup.members; ++node)
     space.start_after({{.what = Command::What::kBoot, .node = node}});
@@ -51,8 +52,8 @@ std::string play_script(const Setup& setup, ClusterSpace& space) {
     }
     rests = rests && come_to_rest(space, setup);
   }
-  // start_after() does not finish setting up the search's initial state if a command is impossible,
-  // as the last one in come_to_rest() is.  A call without commands finishes it.
+  // come_to_rest() ends with a command that cannot run, and start_after() then leaves the search's
+  // initial state incomplete.  This call with no commands completes that state.
   space.start_after({});
   return rests ? "" : "the machine starts disk jobs without end, and never becomes idle";
 }

@@ -29,7 +29,8 @@ namespace {
 using explore::Image;
 using explore::Operation;
 
-// A step that starts more disk jobs than this counts as endless.
+// If one event of the model checker makes a member start more disk jobs than this, the member is
+// assumed to be in an endless loop.
 constexpr std::size_t kJobsInStepMax = 1000;
 
 // A member's disk holds the log and the folder of the user's state machine.
@@ -106,7 +107,8 @@ class NodeFactory::Member final : public explore::Actor,
               callbacks(),
               &node_factory.stacks_),
         host_(node_, files_, std::string(FolderPort::kPath), definition_.make, this) {
-    // All calls get the number 0, because a counter would make equal states look different.
+    // The log gives its traced calls the constant number 0 here, because a counter would keep the
+    // model checker from merging states that are otherwise equal.
     node_.log().record_calls([] { return std::uint64_t{0}; });
   }
 
@@ -230,8 +232,9 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
  private:
-  // The model checker cannot crash a member in the middle of its startup or of a timer's handler.
-  // So file jobs submitted there are always postponed to later events, which a crash can hit.
+  // This argument of begin() marks a member's startup and its timer handlers, within which the
+  // model checker cannot crash it.  File jobs submitted there are postponed to events of their own,
+  // so that a crash can still interrupt them.
   static constexpr bool kNoCrashWithin = true;
 
   struct OpenCall {
@@ -251,8 +254,9 @@ class NodeFactory::Member final : public explore::Actor,
             .lost = [this](std::uint64_t, Failure) { host_.lost(); }};
   }
 
-  // Begins a step of the checker.  `again` repeats the step when NodeFactory::instance() rebuilds
-  // this state machine for an invariant.
+  // Prepares the member for one event of the model checker.  `again` repeats that event, and is
+  // kept so that the state machine can be rebuilt to check a user's invariant on it.  If `holds` is
+  // true, the file jobs that the event submits are postponed to later events.
   template <typename Again>
   void begin(Again again, bool holds = false) {
     if (!definition_.invariants.empty()) steps_.emplace_back(std::move(again));
@@ -324,7 +328,8 @@ class NodeFactory::Member final : public explore::Actor,
   }
 
   // Suspends a client's fiber between two requests, until the model checker resumes it.  The
-  // state's hash cannot read the fiber's local variables, and covers its history (trails.h).
+  // fiber's local variables cannot be hashed, so the state's hash includes the fiber's history
+  // instead (trails.h).
   void pause(std::uint64_t number) {
     if (!setup_.slow_clients) return;
     Event turn(node_.scheduler());
@@ -346,7 +351,8 @@ class NodeFactory::Member final : public explore::Actor,
     paused_.extract(std::next(paused_.begin(), place)).mapped()->notify_all();
   }
 
-  // Reports the open calls whose functions have changed their input, or have drawn a random number.
+  // Passes each changed input of an unfinished call on to the history of calls.  Reports an error
+  // if a call has drawn a random number although the search has no --seed.
   void tell_calls() {
     for (auto& [call, told] : calls_) {
       if (call.draws > 0 && !setup_.seed) {
@@ -488,7 +494,8 @@ class NodeFactory::Member final : public explore::Actor,
   const testing::Definition& definition_;
   const std::uint32_t life_;
   const Image image_;
-  // These are the steps since the boot.  They are recorded only if the simulation has invariants.
+  // These functions repeat the member's events since its boot, to rebuild its state machine for
+  // checking the user's invariants.  They are recorded only if the user has defined invariants.
   std::vector<std::function<void(explore::NodeProcess&)>> steps_;
   bool is_leaving_ = false;
   bool has_stopped_ = false;

@@ -176,7 +176,7 @@ bool is_end_of_life(const Observed& observed) {
 struct Oracle::Memory {
   std::string violation;
   std::string log;
-  // This is the result of Ledger::bytes().
+  // This is the history of the clients' calls, serialised by Ledger::bytes().
   std::string calls;
   // This maps a log position to the state of a state machine that has applied all entries below it.
   std::map<std::uint64_t, std::string> states = {};
@@ -214,7 +214,8 @@ struct Oracle::Memory {
     return memory;
   }
 
-  // Remembers the state at `next`.  Returns a violation if another state was seen there before.
+  // Remembers the `state` of a state machine that has applied all entries below position `next`.
+  // Returns a violation if a different state was seen at that position before.
   std::string note_state(NodeId member, std::uint64_t next, const std::string& state) {
     const std::string& known = states.try_emplace(next, state).first->second;
     if (known == state) return {};

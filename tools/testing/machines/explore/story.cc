@@ -34,7 +34,8 @@ class Teller {
   std::vector<std::string> lines() && { return std::move(lines_); }
 
  private:
-  // This says which kind of text may still be appended to the last line.
+  // This says whether the report's last line can still be extended, by further file operations
+  // (kFiles) or by the answer to a call (kCall).
   enum class Open : std::uint8_t { kNothing, kFiles, kCall };
 
   void before(const explore::SystemEvent& event) {
@@ -126,7 +127,7 @@ class Teller {
   std::pair<Open, std::uint64_t> open_ = {};
   std::set<std::uint64_t> asked_;
   bool has_coordinator_ = false;
-  // These are the member and the boot of the event that take() is describing.
+  // These say at which member, and in which of its boots, the event being described happened.
   std::uint32_t member_ = 0;
   std::uint32_t life_ = 0;
   // This is the name of the crash point (a call of Host::moment()) that the member passed last.  It

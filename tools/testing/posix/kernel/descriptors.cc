@@ -186,7 +186,8 @@ long Descriptors::control(int descriptor, int command, Argument argument) {
       if ((argument.value & O_ASYNC) != 0) return kNotModelled;
       description->flags = (description->flags & ~kChangeable) | (int{argument} & kChangeable);
       return 0;
-    // Record locks keep out other processes, and a machine has only one.
+    // Record locks conflict only between processes, and a simulated machine has one process.  So
+    // F_GETLK finds no lock, and setting a lock always succeeds.
     case F_GETLK:
       static_cast<struct flock*>(argument)->l_type = F_UNLCK;
       return 0;

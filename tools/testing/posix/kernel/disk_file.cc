@@ -135,8 +135,8 @@ long DiskFile::truncate(off_t size) {
 long DiskFile::sync() {
   const auto kind = inode_->is_directory ? Message::Kind::kSyncDirectory : Message::Kind::kSync;
   const long error = disk_.await({kind, {0, handle_}, inode_->path});
-  // The argument 2 delays the return of one sync in two.  Other threads can then write before
-  // fsync() returns, and as on Linux, their data need not be durable.
+  // With a probability of 1 in 2 (the last argument), the thread waits again after the sync.  Other
+  // threads can then write before fsync() returns, and as on Linux, their data need not be durable.
   return disk_.changed(error, "fsync", inode_->path, 2);
 }
 

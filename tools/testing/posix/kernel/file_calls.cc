@@ -190,7 +190,7 @@ FileCalls::Found FileCalls::look_up(const Path& path) {
   return failure(-ENOENT);
 }
 
-// Returns `result` if the path exists.
+// Returns `result` if the path exists, and otherwise the negative errno of the look-up.
 long FileCalls::check(const Path& path, long result) {
   if (path && descriptors_.device(*path)) return result;
   const Found found = look_up(path);
@@ -332,7 +332,8 @@ std::optional<long> FileCalls::on_memory_call(const SystemCall& call) {
     for (const auto& [bytes, offset, is_writable] : inode->mappings) {
       char* const end = bytes.data() + bytes.size();
       if (alters && from < end && bytes.data() < to) {
-        // After ENOMEM from mremap(), callers map the file again.
+        // Remapping a mapped file is not modelled.  It fails with ENOMEM, because callers handle
+        // that error by mapping the file again.
         if (call.number == SYS_mremap) return -ENOMEM;
         return call.number == SYS_madvise && !is_writable ? 0 : kNotModelled;
       }

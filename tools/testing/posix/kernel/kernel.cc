@@ -29,8 +29,9 @@ const char* advice_for(long number) {
   }
 }
 
-// The C library makes these calls when a thread starts or ends, where one delay is enough, and in
-// abort(), which a crash of the machine must not overtake.
+// Returns true for system calls at which the simulator never delays a thread.  The C library makes
+// them when a thread starts or ends, where further delays would add nothing, and in abort(), where
+// a delay could let a simulated crash of the machine hide the abort.
 bool is_never_delayed(long number) {
   return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_clone3 ||
          number == SYS_exit || number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;

@@ -23,7 +23,8 @@ void* library_function(const char* name) {
 
 }  // namespace
 
-// Each of these functions has at most four arguments, all in registers.
+// Replaces the lock function `name` by one that runs `before`, the original, and then `after`.
+// Four `long` parameters fit every such function, since each has at most four, all in registers.
 #define HOLDFAST_LOCK_HOOK(name, before, after)                                                 \
   int hook_##name(long a, long b, long c, long d) __asm__(#name);                               \
   int hook_##name(long a, long b, long c, long d) {                                             \
@@ -62,7 +63,8 @@ int hook_spin_lock(pthread_spinlock_t* lock) {
   return 0;
 }
 
-// With addresses of two families, the C library would open UDP sockets to sort them.
+// The user's code gets IPv4 addresses unless it asks for another family.  Given both IPv4 and IPv6
+// addresses, the C library would sort them with UDP sockets, which are not modelled.
 int hook_getaddrinfo(const char*, const char*, const addrinfo*, addrinfo**) __asm__("getaddrinfo");
 
 int hook_getaddrinfo(const char* host, const char* port, const addrinfo* hints, addrinfo** found) {

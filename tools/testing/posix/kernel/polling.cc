@@ -28,7 +28,8 @@ struct Interest {
   int descriptor = -1;
   std::weak_ptr<Description> description;
   epoll_event wanted{};
-  // Description::wake_ups() when an event was last reported.
+  // This is the descriptor's count of wake-ups when epoll last reported it.  In edge-triggered mode
+  // (EPOLLET), the descriptor is reported again only after that count has changed.
   std::optional<std::uint64_t> reported_at = {};
 };
 
@@ -56,6 +57,7 @@ struct Timer final : Description {
 
   std::uint64_t wake_ups(unsigned) const override { return settings; }
 
+  // Sets the timer to `wanted` and stores its old setting in `before`, like timerfd_settime().
   // Either pointer may be null.
   long set(int how, const itimerspec* wanted, itimerspec* before) {
     const itimerspec old{timespec_of(interval),

@@ -194,7 +194,7 @@ struct SocketCalls::Socket final : Description {
   std::map<SocketOption, std::string> options = default_options();
   TcpListener* listener = nullptr;
   std::shared_ptr<TcpConnection> connection;
-  // True once connect() or accept() has reported the connection.
+  // This is true once connect() or accept() has told the program that the socket is connected.
   bool is_connected = false;
   bool has_stopped_reading = false;
 };
@@ -203,7 +203,8 @@ long SocketCalls::answer(const SystemCall& call) {
   const auto& a = call.arguments;
   const auto socket = descriptors_.find<Socket>(a[0]);
   const std::shared_ptr<Description> any = descriptors_.find(a[0]);
-  // A socket pair can only read and write.
+  // `invalid` is the result if the descriptor is not a TCP socket.  Any other socket comes from
+  // socketpair(), for which only reading and writing are modelled.
   const long invalid = !any ? -EBADF : any->type() == S_IFSOCK ? kNotModelled : -ENOTSOCK;
   switch (call.number) {
     case SYS_socket:

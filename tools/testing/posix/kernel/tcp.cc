@@ -9,7 +9,8 @@
 
 namespace holdfast::posix {
 
-// A frame is a checksum, this header, and the bytes.
+// This is the header of a simulated TCP segment.  A message on the simulated network consists of a
+// checksum, this header, and the payload.
 struct Tcp::Segment {
   Endpoint from;
   Endpoint to;

@@ -203,7 +203,8 @@ Instant Threads::run() {
       // at each of the thread's calls.
       if (can_run && (next == nullptr || thread.key < next->key)) next = &thread;
     }
-    // The simulated clock cannot convert an alarm that is years away, so such an alarm is not set.
+    // If no thread can run, the result is the earliest deadline.  One that is over 10 million
+    // seconds away counts as never, because the simulated clock cannot convert very distant times.
     if (next == nullptr)
       return earliest > now_ + Duration::seconds(10'000'000) ? Instant::never() : earliest;
     resume(*next);
@@ -255,8 +256,8 @@ void Threads::yield(Duration least) {
 void Threads::preempt(const char* when, const void* caller, int cost) {
   if (current_ == &kernel_) return;
   if ((cost_of_step_ += cost) > kCostPerStep) return yield(Duration::milliseconds(1));
-  // The chance of a delay falls each time that the thread could be delayed, or code that locks very
-  // often would hardly advance.
+  // Each chance to delay a thread (`points` counts them) lowers the probability of its next delay.
+  // Otherwise code that takes locks very often would hardly advance.
   const std::uint64_t choice = draw();
   if (!sim::chance(choice, delay_ppm_ * 8 / (8 + current_->points++))) return;
   const Duration delay = sim::log_uniform(choice, timeout_ / 1000, timeout_ / 5);

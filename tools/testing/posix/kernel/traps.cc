@@ -131,8 +131,8 @@ void prepare_for_traps() {
   // The first stack trace loads a library, which is impossible once system calls are trapped.
   tools::this_stack();
   real::use_signal_stack();
-  // No thread may share the malloc arena of the modelled kernel, whose addresses differ between
-  // runs.
+  // The high limit on arenas gives each thread of the program its own malloc arena.  None may share
+  // the arena of the code that models the kernel, whose addresses differ between runs.
   ::mallopt(M_ARENA_MAX, 1 << 20);
   ::mallopt(M_MMAP_THRESHOLD, 1 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
@@ -152,12 +152,14 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER;
   for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGPROF})
     ::sigaction(signal, &action, nullptr);
-  // A thread waits inside this handler, on its own stack, while others make their calls.
+  // SA_NODEFER keeps SIGSYS unblocked, and SA_ONSTACK is left out.  A simulated thread may wait
+  // inside this handler, on its own stack, while other threads enter it for their system calls.
   action.sa_sigaction = trap_system_call;
   action.sa_flags = SA_SIGINFO | SA_NODEFER;
   ::sigaction(SIGSYS, &action, nullptr);
   ::sigaction(SIGSYS, nullptr, &action);
-  // Only the C library's code that returns from a handler may always make its system call.
+  // The prctl() traps all system calls, except in the first 10 bytes of `sa_restorer`.  That is the
+  // C library's code that returns from a signal handler, which needs a real system call.
   constexpr unsigned long kRestorerBytes = 10;
   HOLDFAST_CHECK(::prctl(PR_SET_SYSCALL_USER_DISPATCH,
                          PR_SYS_DISPATCH_ON,

@@ -157,8 +157,8 @@ ExitCode serve(const Config& config) {
       if (fd < 0) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
   }).detach();
-  // The threads end with the process.  Until then they keep `hosted` alive, which refuses their
-  // calls.
+  // The detached threads are never joined.  Their shared pointers keep `hosted` alive after run()
+  // has returned, and it then refuses their calls.
   return hosted->run();
 }
 
