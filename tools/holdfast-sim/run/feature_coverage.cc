@@ -372,7 +372,8 @@ void FeatureObserver::note_request(const ServiceMessage& message, std::string_vi
   request.is_append = std::holds_alternative<protocol_client::AppendRequest>(body);
   if (is_forwarded) request.features.push_back("forwarding");
   if (request.is_append) request.features.push_back("clients");
-  if (request.calls.front() == "request retention hold") request.features.push_back("holds");
+  if (!request.calls.empty() && request.calls.front() == "request retention hold")
+    request.features.push_back("holds");
   const auto* const change = std::get_if<protocol_client::ChangeMembersRequest>(&body);
   if (change != nullptr && change->moved &&
       change->moved->address != scenarios::member_address_of(change->moved->id).text()) {
