@@ -264,7 +264,8 @@ int check_backup(const CheckArguments& arguments) {
     return 0;
   }
   std::puts(fmt::format("{}: intact, {} entries of positions {} to {} of cluster {} (id {}, log "
-                        "{}), taken {}; retention: {}; a cluster restored from it has the id {}",
+                        "{}), taken {}; retention: {}; without prepare-restore, a cluster restored "
+                        "from it has the id {}",
                         arguments.file,
                         survey->entries,
                         head.begin.value,

@@ -458,10 +458,9 @@ int show_config(const MemberArguments& arguments) {
 // --- upgrades
 
 void say_finished(std::uint32_t format) {
-  std::printf(
-      "finished: the members have left the formats of release %s, which cannot open their "
-      "directories\n",
-      format == kFormat2 ? "0.1.0" : "0.1.0 and of 0.2.0");
+  std::printf("finished: the members use format %u, and there is no way back to release %s\n",
+              format,
+              format == kFormat2 ? "0.1.0" : "0.1.0 or 0.2.0");
 }
 
 // Returns a warning for each listener (a non-voting copy of the log) that cannot read `format`.
