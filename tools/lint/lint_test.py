@@ -113,7 +113,7 @@ class DevCheck(unittest.TestCase):
         # The copied files name these pages.
         pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
                  "internals/adr/0004-results-of-storage", "internals/testing", "internals/mutants",
-                 "start/first-service")
+                 "start/first-service", "start/first-simulation", "README")
         write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
         write(cls.scratch, {rooms.ARCHITECTURE: "# A page\n\nThe folders are `protocol/env` and `storage`.\n"})
 
