@@ -207,8 +207,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     progressed = progressed || learned;
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
-  // A large range is first requested from one member only, because all members would send the same
-  // bytes.
+  // One member is asked first for a large range, because all members would send the same bytes.
   const bool is_long = range.last.value - range.first.value > 2 * w_.options.window;
   const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
   if (is_much) {
@@ -236,16 +235,14 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
       asked + answer_time_,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        // If a quorum has not learned a short range, running ballots for it is cheaper than waiting
-        // for more replies.  For a long range, or if ballots are not allowed, the fetch waits for
-        // all members, because the only member that has the entries may always be the slowest.
+        // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any
+        // other fetch waits for all members, because the slowest may be the only one with entries.
         const bool decide = means == Means::kFetchFill && !is_long;
         enough = sink(reply) || (is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;
       });
-  // A member with nothing to send answers at once, which says nothing about how long a member with
-  // entries takes.  So empty replies do not shorten the timeout while others are outstanding.
+  // Empty replies come at once, so they must not shorten the timeout while others are outstanding.
   const bool silence = !progressed && !enough && answers < others;
   note_answer_time(silence ? std::nullopt : std::optional(answered - asked));
   // If the range's first position was learned in another way meanwhile, it needs no ballot.
