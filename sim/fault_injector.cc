@@ -297,7 +297,7 @@ void FaultInjector::begin_on_links(const ScheduledFault& scheduled) {
   } else if (fault.kind == FaultKind::kClog) {
     network_.clog(scheduled.links, now(), fault.arg);
   } else {
-    // For about half of the cut links, the receiver is told that its connection has ended, although
+    // For about half of the cut links, the receiver sees its connection end, although
     // the sender's process still runs.
     constexpr std::int64_t kNoticedPpm = 500'000;
     const KeyedRandom ends = KeyedRandom(options_.seed).at("disconnect.cut").at(identity(fault));

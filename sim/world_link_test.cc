@@ -304,7 +304,7 @@ TEST_F(WorldLinkTest, HealingMakesTheCoreWholeAndLeavesTheRestAsItIs) {
 using Told = std::set<std::pair<int, int>>;
 
 // Applies `happens` to a world of three nodes.  Returns a pair {from, to} for each node `to` that
-// is told that its connection from `from` has ended.
+// sees its connection from `from` end.
 Told told_in(std::uint64_t seed, const std::function<void(World&)>& happens) {
   Told told;
   ToyNodeFactory cast;

@@ -48,7 +48,7 @@ TEST(Truthful, EachViewMayBeWrongForAWhile) {
   judge.excuse();
   judge.look(2 * kBound, {.status_says_yes = true});
   // Until now the status wrongly said that appends work.  Now it wrongly says that they do not.
-  // The judge times each kind of wrong answer anew, so it reports no violation yet.
+  // The judge restarts its timer for each kind of wrong answer, so it reports no violation yet.
   judge.look(4 * kBound, {.acknowledged = true, .coordinator_is_ready = true});
   judge.look(6 * kBound, {.coordinator_is_ready = true});
   EXPECT_EQ(run.count("truthful"), 0u);

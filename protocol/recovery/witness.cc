@@ -255,7 +255,7 @@ void Witness::on_reply(const Envelope& envelope, const RecallReply& reply) {
   if (objection_) return;
   if (shares_marks(envelope)) {
     // The other member waits to hear that this member has checked and accepted (marked) its present
-    // process, so it is told at once.
+    // process, so this member answers at once.
     if (reply.lineage && !is_marked(envelope) && mark(member, *reply.lineage)) answer(envelope, {});
     if (reply.mark && reply.mark->boot == w_.peers.boot()) take_votes(member, reply);
     if (w_.replica.count() && !marked_by_.contains(member)) return;

@@ -155,7 +155,7 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   heard_from_.raise(envelope.sender, envelope.incarnation);
   if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
     ports_.tracer.reach(Point::kFormerIncarnation);
-    // The sender is told that a newer incarnation (disk generation) is known for its id, unless
+    // This member replies that the sender's id has a newer incarnation (disk generation), unless
     // that incarnation has already sent a message.  In that case this message is merely late.
     if (outdated(envelope.sender, heard_from_.of(envelope.sender))) {
       tell_outdated(envelope.sender);

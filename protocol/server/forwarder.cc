@@ -202,7 +202,7 @@ void Forwarder::advance() {
     resume_at_ = now;
   }
   if (!is_reached() || now < resume_at_) return;
-  // The iterator is looked up anew each time, because send() may finish writes and remove them.
+  // Each iteration looks the write up again, because send() may finish writes and remove them.
   for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
        at = writes_.lower_bound(next_)) {
     const std::uint64_t number = at->first;

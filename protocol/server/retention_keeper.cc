@@ -66,7 +66,7 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
   }
   HOLDFAST_CHECK(report_.has_value());
   // The truncation has been attempted, so the saved report must not trigger it again.  The timer's
-  // next tick asks anew whether one is due.
+  // next tick asks again whether one is due.
   report_->is_due = false;
   if (report == nullptr || !report->is_due) return;
   removed_bytes_ += report->bytes_to_go;

@@ -1,4 +1,4 @@
-// Tests a cluster (in format 3) that is initialised anew with the same configuration, while some
+// Tests a cluster (in format 3) that is initialised again with the same configuration, while some
 // machines keep their data directories from the old log.
 
 #include <string>

@@ -228,7 +228,7 @@ void add_reversal(std::vector<Operation>& operations,
   }
 }
 
-// Opens streams of the gRPC API at each member shortly before that member is told to shut down.
+// Opens streams of the gRPC API at each member shortly before that member begins to shut down.
 void add_streams_at_stops(std::vector<Operation>& operations, const KeyedRandom& key) {
   for (const Operation& stop : std::vector(operations)) {
     if (stop.kind != OperationKind::kStop) continue;

@@ -334,7 +334,7 @@ LastFailure LastCommands::release_holds() {
 LastFailure LastCommands::limit_size() {
   const ClusterOptions& options = calls_.host().options;
   if (options.entry_bytes_max < kLargeEntryBytes) return {};
-  // The check of entries' times is told that any truncation is wanted.  Otherwise it would take the
+  // This call lets the check of entries' times accept any truncation.  Otherwise it would take the
   // truncation by size, which follows, for a wrong truncation by an earlier age limit.
   if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
   // Each stream has half as many entries as the member's limit on requests in progress.

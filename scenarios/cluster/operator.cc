@@ -357,7 +357,7 @@ bool Operator::move_all(sim::NodeSet moved) {
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
         // The first member list, which a restore or `init` writes, has no addresses, and any later
-        // change may store the configured ones.  So the check of settings is told to expect the new
+        // change may store the configured ones.  So the check of settings must expect the new
         // addresses from a separate operation that never ends, instead of from this command.
         if (list && list->version == 1 && judge() != nullptr) {
           judge()->began(calls_.host().notebook.ids().next(), wanted);
@@ -376,7 +376,7 @@ bool Operator::move_all(sim::NodeSet moved) {
 }
 
 // Runs `member add` or `member move` with a wrong address, which must be refused.  The check of
-// settings is told to expect a value that no member list can have.  So it fails if the command
+// settings is made to expect a value that no member list can have.  So it fails if the command
 // succeeds, and also if the list gets the address that was typed.
 void Operator::mistype(NodeId machine, std::uint32_t which) {
   const Values wanted{SettingsJudge::member(machine, "a mistyped address", "another")};

@@ -146,7 +146,7 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     object(property, {}, std::move(text), site);
   };
   records_.emplace(ClientRecords{cluster, story_, object_to});
-  // A service truncates its log by itself, so the check for unrequested truncations is told to
+  // A service truncates its log by itself, so the check for unrequested truncations must
   // allow any position.
   cluster.judge_set().times()->asked_to_truncate(Position::max());
 }
