@@ -283,6 +283,7 @@ bool Node::is_by_coordinator(const Envelope& envelope) const {
 }
 
 void Node::dispatch(Envelope& envelope, const Frame& frame) {
+  elector_.on_message(envelope.sender);
   // The sender's statement of how far the log is chosen is handled first, so that a member that
   // voted for a new member list learns that list before it handles a request under it.
   hear_chosen(envelope.chosen);

@@ -154,6 +154,8 @@ void Elector::add_state(StateHash& hash) const {
   hash.add(silent_);
   hash.add(favourite_);
   hash.add(favoured_for_);
+  hash.add(supported_.first);
+  hash.add(supported_.second);
   hash.add(told_by_);
   hash.add(over_);
   hash.add(std::uint64_t{disk_lags_} << 2 | std::uint64_t{handing_over_} << 1 |
@@ -169,6 +171,7 @@ void Elector::add_state(StateHash& hash) const {
     hash.add(heartbeat_states_[id.value].missed);
     hash.add(heartbeat_states_[id.value].ready);
     hash.add(std::uint64_t{heartbeat_states_[id.value].answered});
+    hash.add(std::uint64_t{absent_[id.value]});
   }
 }
 

@@ -21,8 +21,8 @@ constexpr unsigned kHealthyDoublingsMax = 6;
 constexpr std::uint64_t kStalledTimeouts = 2;
 
 // After the connection to the coordinator has ended, a member waits between 1/32 and 1/8 of an
-// election timeout before it asks for support, so that candidates do not collide.  All members
-// notice the disconnection within 1/32 of the timeout, and an election takes less than 1/8.
+// election timeout before it asks for support, so that candidates on a fast network seldom
+// collide.  All members notice the disconnection within 1/32 of the timeout.
 constexpr std::int64_t kDisconnectedLeast = 32;
 constexpr std::int64_t kDisconnectedMost = 8;
 
@@ -52,16 +52,29 @@ bool Elector::supports() const {
   return voting() && silent_ >= patience_ && !coordinator_.elected() && !coordinator_.electing();
 }
 
-// A member supports one candidate at a time, so that at most one of two simultaneous canvasses
-// succeeds.  The support lasts half a timeout, and repeated requests do not extend it, because a
-// candidate that cannot receive the replies must not block other candidates.
-bool Elector::supports_only(NodeId candidate) {
+// A member supports one candidate at a time, perhaps itself, so that at most one of two
+// simultaneous canvasses succeeds.
+void Elector::favour(NodeId candidate) {
+  favourite_ = candidate;
+  favoured_for_ = patience_ / 2;
+}
+
+// Two candidates whose requests cross would refuse each other.  Both order the candidates in the
+// same way, so exactly one of them gives up its canvass and supports the other.
+bool Elector::gives_way_to(NodeId candidate) const {
+  const NodeId self = w_.options.self;
+  return favourite_ == self && std::pair(rank(candidate), candidate) < std::pair(rank(self), self);
+}
+
+// Returns the answer to a request for support.  A canvass is supported for half a timeout and not
+// again, because a candidate that cannot receive the replies must not block other candidates.
+bool Elector::grant_support(const Asker& asker) {
   if (!supports()) return false;
-  if (favoured_for_ == 0) {
-    favourite_ = candidate;
-    favoured_for_ = patience_ / 2;
-  }
-  return favourite_ == candidate;
+  const std::pair asked(asker.node, asker.request);
+  if (asked != supported_ && (favoured_for_ == 0 || gives_way_to(asker.node))) favour(asker.node);
+  if (favoured_for_ == 0 || favourite_ != asker.node) return false;
+  supported_ = asked;
+  return true;
 }
 
 void Elector::heard(const KnownCoordinator& belief) {
@@ -106,6 +119,7 @@ void Elector::on_implicit_promise(Ballot ballot) {
 // timeout.  If the coordinator is in fact alive, the only cost is a canvass, because the members
 // that still hear the coordinator refuse their support.
 void Elector::on_disconnect(NodeId member) {
+  absent_[member.value] = true;
   if (!on() || known_coordinator_.node != member || coordinator_.claims()) return;
   w_.ports.tracer.reach(Point::kDisconnected);
   known_coordinator_.node = NodeId{};
@@ -126,7 +140,7 @@ void Elector::on_canvass(const Asker& asker) {
   if (!on()) return;
   const auto known = coordinator();
   w_.peers.answer(asker,
-                  CanvassReply{.supports = supports_only(asker.node),
+                  CanvassReply{.supports = grant_support(asker),
                                .promised = promised(),
                                .coordinator = known.value_or(NodeId{}),
                                .ballot = coordinator_.elected() ? coordinator_.ballot()
@@ -173,7 +187,10 @@ void Elector::listen() {
   heartbeat_.reset();
   if (favoured_for_ > 0) --favoured_for_;
   if (++silent_ < patience_) return;
-  if (silent_ == patience_) known_coordinator_.node = NodeId{};
+  if (silent_ == patience_) absent_[std::exchange(known_coordinator_.node, NodeId{}).value] = true;
+  // The short pauses after a disconnection end after one timeout, so that a member that cannot win
+  // leaves time for other candidates.
+  if (silent_ >= 2 * patience_) disconnected_ = false;
   state_changed_.notify_all();
 }
 
@@ -350,10 +367,11 @@ Duration Elector::draw_pause() {
   const Duration least = disconnected_ ? timeout / kDisconnectedLeast : Duration();
   const Duration part = ((disconnected_ ? timeout / kDisconnectedMost : timeout) - least) / ranks;
   // A member whose disk is nearly full or stalled waits until all members that could take appends
-  // have had their turn to seek election.
+  // have had their turn to seek election.  It waits at least half a timeout, so that their requests
+  // arrive first even over a long link, and it does not win a tie by its rank or id.
   if (unfit()) {
-    return least +
-           w_.ports.random.between(RandomStream::kElection, part * ranks, part * (2 * ranks));
+    const Duration first = std::max(part * ranks, timeout / 2);
+    return least + w_.ports.random.between(RandomStream::kElection, first, first + part * ranks);
   }
   return least + w_.ports.random.between(RandomStream::kElection, part * mine, part * (mine + 1));
 }
@@ -374,7 +392,9 @@ bool Elector::wait_for_turn() {
     const bool stirred = state_changed_.wait_until(turn);
     if (told_by_ || (stirred && !supports())) return false;
   }
-  return supports_only(w_.options.self);
+  if (!supports() || favoured_for_ > 0) return false;
+  favour(w_.options.self);
+  return true;
 }
 
 bool Elector::canvass() {
@@ -418,8 +438,9 @@ bool Elector::canvass() {
   std::size_t refusals = 0;
   for (const auto& [from, reply] : gather.replies())
     ++(reply.supports ? supporters : refusals);
+  const bool overtaken = !supports() || favourite_ != w_.options.self;
   w_.ports.tracer.reach(won            ? Point::kCanvassWon
-                        : !supports()  ? Point::kCanvassOvertaken
+                        : overtaken    ? Point::kCanvassOvertaken
                         : refusals > 0 ? Point::kCanvassRefused
                                        : Point::kCanvassUnanswered);
   w_.ports.tracer.record(EventKind::kCanvassed, {supporters, won ? 1u : 0u});
@@ -427,15 +448,28 @@ bool Elector::canvass() {
   // So this member waits the normal time before it asks for support again, and not the short time
   // that applies after a disconnection.
   if (!won && known_coordinator_.node != NodeId{}) disconnected_ = false;
+  // A member whose canvass is over is free to support the next candidate.
+  if (favourite_ == w_.options.self) favoured_for_ = 0;
   return won;
 }
 
 Quorum::Verdict Elector::count(const std::vector<std::pair<NodeId, CanvassReply>>& replies) const {
-  if (!supports() || told_by_) return Quorum::Verdict::kNo;
+  // A candidate that now supports another one must not also win with the support that it has.
+  if (!supports() || told_by_ || favourite_ != w_.options.self) return Quorum::Verdict::kNo;
   std::size_t supporters = 1;
-  for (const auto& [from, reply] : replies)
+  auto awaited_in_vain = absent_;
+  for (const auto& [from, reply] : replies) {
     supporters += reply.supports;
-  return configuration().quorum().decide(supporters, replies.size() + 1 - supporters);
+    awaited_in_vain[from.value] = false;
+  }
+  std::size_t refusals = replies.size() + 1 - supporters;
+  // Absent members count as refusing only beside a real refusal.  Until then a new canvass could do
+  // no better than this one, whose repeated requests reach a member that has come back.
+  if (refusals > 0) {
+    for (const NodeId id : configuration().members)
+      refusals += id != w_.options.self && awaited_in_vain[id.value];
+  }
+  return configuration().quorum().decide(supporters, refusals);
 }
 
 // Takes two things from a reply: the sender's promise, which this member's next ballot must exceed,

@@ -20,8 +20,10 @@
 // So a clock jump or a pause of the process counts as only one interval.
 
 #include <array>
+#include <bitset>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "protocol/paxos/coordinator.h"
 
@@ -85,6 +87,9 @@ class Elector {
   void on_coordinator_frame(NodeId from, Ballot ballot);
   void on_implicit_promise(Ballot ballot);
 
+  // Call when any message of `member` has arrived, before its handler.
+  void on_message(NodeId member) { absent_[member.value] = false; }
+
   // Call when a new member list has taken effect.
   void on_members_changed() { heartbeat_.reset(); }
 
@@ -131,7 +136,9 @@ class Elector {
   void watch_disk();
   std::optional<NodeId> fittest_other() const;
   bool supports() const;
-  bool supports_only(NodeId candidate);
+  void favour(NodeId candidate);
+  bool gives_way_to(NodeId candidate) const;
+  bool grant_support(const Asker& asker);
   bool ready() const;
   void heard(const KnownCoordinator& belief);
   void listen();
@@ -156,12 +163,18 @@ class Elector {
   KnownCoordinator known_coordinator_;
   // The number of intervals since the last sign of a live coordinator.
   std::uint64_t silent_ = 0;
-  // True if the connection to the coordinator has ended since that sign.
+  // True if the connection to the coordinator has ended since that sign, and less than an election
+  // timeout ago.
   bool disconnected_ = false;
   // The candidate that this member supports in canvasses, and the number of intervals for which it
   // will support no other.  When that number is 0, it may support any candidate.
   NodeId favourite_;
   std::uint64_t favoured_for_ = 0;
+  // The latest canvass of another member that this member has supported.
+  std::pair<NodeId, RequestId> supported_;
+  // The members, by id, from which a canvass expects no answer: their connection has ended, or they
+  // fell silent as coordinator, and no message of theirs has arrived since.
+  std::bitset<256> absent_;
   // Notified when the election timeout has expired, when a coordinator or candidate was heard from,
   // and when a HandOver has arrived.
   Event state_changed_;

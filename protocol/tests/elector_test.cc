@@ -1,5 +1,9 @@
 #include "protocol/paxos/elector.h"
 
+#include <algorithm>
+#include <functional>
+#include <vector>
+
 #include <gtest/gtest.h>
 
 #include "protocol/tests/test_cluster.h"
@@ -323,6 +327,173 @@ TEST(Elector, RivalsThatCanvassAtTheSameTimeSettleIt) {
     EXPECT_EQ(count(cluster, EventKind::kElected), 1) << seed;
   }
   EXPECT_GT(split, 5) << "hardly any members canvassed at once: the test shows nothing";
+}
+
+// Returns a rule that delays each message by `delay`, and drops those for which `lost` is true.
+test::Rule distant(Cluster& cluster,
+                   Duration delay,
+                   const std::function<bool(const SentMessage&)>& lost = {}) {
+  return [&cluster, delay, lost](const SentMessage& m) {
+    if (!lost || !lost(m)) cluster.deliver(m.to, m.frame, delay);
+    return Fate::kDrop;
+  };
+}
+
+// Ends the process of `killed`, one of three members.  Both others see their connections end.
+void kill_noticed(Cluster& cluster, std::uint8_t killed) {
+  cluster.crash(killed);
+  cluster.node(after(killed)).on_disconnect(NodeId{killed});
+  cluster.node(after(after(killed))).on_disconnect(NodeId{killed});
+}
+
+// A message takes longer than the longest pause after a disconnection, so the requests of the two
+// survivors always cross.
+constexpr Duration kFar = Duration::milliseconds(70);
+
+TEST(Elector, OfTwoCandidatesTheBetterRankOrElseTheLowerIdWinsItsFirstCanvass) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    const bool ranked = seed % 2 == 0;
+    Cluster cluster(
+        automatic(3, ranked ? std::vector{NodeId{1}, NodeId{3}} : std::vector{NodeId{1}}, seed));
+    ASSERT_EQ(settle(cluster), 1);
+    cluster.run_for(kTimeout + ms(10));
+    cluster.rule = distant(cluster, kFar);
+    const int before = count(cluster, EventKind::kCanvassing);
+    kill_noticed(cluster, 1);
+    cluster.run_for(kTimeout / 8 + kFar * 2 + ms(10));
+    EXPECT_EQ(count(cluster, EventKind::kElecting), 2) << seed;
+    EXPECT_EQ(settle(cluster), ranked ? 3 : 2) << seed;
+    EXPECT_EQ(count(cluster, EventKind::kCanvassing) - before, 2) << seed;
+  }
+}
+
+TEST(Elector, AnUnfitMemberDoesNotWinATieByItsId) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Cluster cluster(automatic(3, {NodeId{1}}, seed));
+    ASSERT_EQ(settle(cluster), 1);
+    cluster.node(2).set_unfit(true);
+    cluster.run_for(kTimeout + ms(10));
+    cluster.rule = distant(cluster, kFar);
+    kill_noticed(cluster, 1);
+    EXPECT_EQ(settle(cluster), 3) << seed;
+  }
+}
+
+// Member 3 gives way to member 2 while the support of member 1 is on its way to member 3.
+TEST(Elector, ACandidateThatGaveWayDoesNotWinWithLateSupport) {
+  Cluster cluster(automatic(3, {NodeId{2}, NodeId{3}, NodeId{1}}));
+  cluster.rule = [](const SentMessage& m) {
+    const bool late = m.from.value == 2 || m.as<CanvassReply>();
+    return m.from.value == 1 && !late ? Fate::kDrop : late ? Fate::kHold : Fate::kDeliver;
+  };
+  const auto is_support = [](const SentMessage& m) {
+    const auto* reply = m.as<CanvassReply>();
+    return reply != nullptr && reply->supports && m.to.value == 3;
+  };
+  ASSERT_TRUE(cluster.run_until([&] { return std::ranges::any_of(cluster.held, is_support); }));
+  cluster.release([](const SentMessage& m) {
+    return m.to.value == 3 && m.as<CanvassRequest>() ? Fate::kDeliver : Fate::kHold;
+  });
+  cluster.release(
+      [&](const SentMessage& m) { return is_support(m) ? Fate::kDeliver : Fate::kHold; });
+  cluster.run_for(ms(10));
+  EXPECT_EQ(cluster.trace.count(NodeId{3}, EventKind::kCanvassed), 1);
+  EXPECT_EQ(count(cluster, EventKind::kElecting), 0);
+}
+
+// Member 1 has the lowest id and asks in every interval, but receives nothing.
+TEST(Elector, ACandidateThatGetsNoRepliesIsSupportedOnlyOnceInEachCanvass) {
+  Cluster cluster(automatic(3, {NodeId{1}}));
+  std::vector<bool> answers;
+  cluster.rule = [&](const SentMessage& m) {
+    const auto* reply = m.as<CanvassReply>();
+    if (reply != nullptr && m.from.value == 2 && m.to.value == 1)
+      answers.push_back(reply->supports);
+    return m.to.value == 1 || m.from.value == 3 ? Fate::kDrop : Fate::kDeliver;
+  };
+  ASSERT_TRUE(cluster.run_until([&] { return count(cluster, EventKind::kCanvassing) > 0; }));
+  cluster.run_for(kTimeout - ms(1));
+  ASSERT_EQ(answers.size(), 10u);
+  EXPECT_EQ(std::count(answers.begin(), answers.begin() + 4, true), 4);
+  EXPECT_EQ(std::count(answers.begin() + 5, answers.end(), true), 0);
+}
+
+TEST(Elector, ACandidateThatGetsNoRepliesDoesNotBlockTheOthersForLong) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    Cluster cluster(automatic(3, {}, seed));
+    cluster.rule = distant(cluster, ms(25), [](const SentMessage& m) { return m.to.value == 1; });
+    EXPECT_TRUE(cluster.run_until([&] { return coordinator_of(cluster) != 0; }, kTimeout * 6))
+        << seed;
+  }
+}
+
+// --- members that cannot answer
+
+// Runs until member 2 begins a canvass, and returns how long that canvass takes.
+Duration next_canvass_of_2(Cluster& cluster) {
+  const auto run_until_next = [&](EventKind kind) {
+    const int before = cluster.trace.count(NodeId{2}, kind);
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.trace.count(NodeId{2}, kind) > before; }));
+    return cluster.now();
+  };
+  const Instant start = run_until_next(EventKind::kCanvassing);
+  return run_until_next(EventKind::kCanvassed) - start;
+}
+
+TEST(Elector, ARefusedCanvassDoesNotWaitForACoordinatorThatIsDisconnectedOrSilent) {
+  for (const bool noticed : {true, false}) {
+    Cluster cluster(automatic(3, {NodeId{1}}));
+    ASSERT_EQ(settle(cluster), 1);
+    cluster.run_for(kTimeout + ms(10));
+    cluster.rule =
+        test::drop([](const SentMessage& m) { return m.from.value == 1 && m.to.value == 2; });
+    if (noticed) cluster.node(2).on_disconnect(NodeId{1});
+    EXPECT_EQ(next_canvass_of_2(cluster), Cluster::kLatency * 2) << noticed;
+  }
+}
+
+TEST(Elector, AMemberThatIsHeardAgainIsAwaitedAgain) {
+  Cluster cluster(automatic(3, {NodeId{1}}));
+  ASSERT_EQ(settle(cluster), 1);
+  cluster.run_for(kTimeout + ms(10));
+  // Member 2 hears of member 1 only by its replies to canvasses, which arrive after those of 3.
+  cluster.rule = [&](const SentMessage& m) {
+    if (m.from.value != 1 || m.to.value != 2) return Fate::kDeliver;
+    if (m.as<CanvassReply>()) cluster.deliver(m.to, m.frame, ms(3));
+    return Fate::kDrop;
+  };
+  cluster.node(2).on_disconnect(NodeId{1});
+  EXPECT_EQ(next_canvass_of_2(cluster), Cluster::kLatency * 2);
+  EXPECT_EQ(next_canvass_of_2(cluster), Cluster::kLatency + ms(3));
+}
+
+// Member 3 has not been heard since its connection ended, but it is alive.
+TEST(Elector, ACanvassThatNoMemberRefusedWaitsForDisconnectedMembers) {
+  Cluster cluster(automatic(3, {NodeId{1}, NodeId{2}}));
+  ASSERT_EQ(settle(cluster), 1);
+  cluster.run_for(kTimeout + ms(10));
+  cluster.node(2).on_disconnect(NodeId{3});
+  cluster.rule =
+      test::drop([](const SentMessage& m) { return m.from.value == 3 && m.as<CanvassRequest>(); });
+  kill_noticed(cluster, 1);
+  EXPECT_EQ(next_canvass_of_2(cluster), Cluster::kLatency * 2);
+  EXPECT_EQ(settle(cluster), 2);
+}
+
+// The other survivor does not vote, so it refuses every canvass at once.
+TEST(Elector, TheShortPausesAfterADisconnectionEndAfterATimeout) {
+  Cluster cluster(automatic(3, {NodeId{1}}));
+  ASSERT_EQ(settle(cluster), 1);
+  cluster.run_for(kTimeout + ms(10));
+  cluster.crash(1);
+  cluster.wipe(3);
+  cluster.node(2).on_disconnect(NodeId{1});
+  const int before = count(cluster, EventKind::kCanvassing);
+  cluster.run_for(kTimeout);
+  const int early = count(cluster, EventKind::kCanvassing) - before;
+  EXPECT_GE(early, 7);
+  cluster.run_for(kTimeout * 20);
+  EXPECT_LE(count(cluster, EventKind::kCanvassing) - before - early, 60);
 }
 
 // --- members that do not vote
