@@ -95,6 +95,15 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
   return fault;
 }
 
+// Returns how long three members may be without a coordinator, even if no survivor sees the
+// connection end.  The timeout and the longest pause pass on the slowest clock.  The last heartbeat
+// and the canvass then take two round trips, and the election five and some writes to disk.
+Duration bound_for_three(const RunPlan& plan) {
+  const Duration round_trip = (plan.world.network.delay_base + plan.world.network.delay_spread) * 2;
+  const std::int64_t slowest_per_mille = 999 - plan.world.clock.drift_max_ppm / 1000;
+  return plan.cluster.election_timeout * 2000 / slowest_per_mille + round_trip * 7 + ms(100);
+}
+
 }  // namespace
 
 Duration leaderless_bound(const ClusterOptions& options) {
@@ -149,20 +158,30 @@ RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile)
 }
 
 RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = elector_plan("elector_failover", seed, profile, 5);
   const auto key = elector_key(seed, "failover");
+  const bool three = sim::chance(key.at("three").draw(), 500'000);
+  RunPlan plan = elector_plan("elector_failover", seed, profile, three ? 3 : 5);
   plan.cluster.election_timeout = sim::log_uniform(key.at("timeout").draw(), ms(200), s(2));
   plan.cluster.heartbeat_interval = plan.cluster.election_timeout / 10;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
+  if (three) {
+    // The round trip is at most 3/10 of the timeout, as 300 ms are of the default timeout.
+    const Duration longest = std::min(ms(300), plan.cluster.election_timeout * 3 / 10);
+    plan.world.network.delay_base = sim::log_uniform(key.at("delay").draw(), ms(1), longest / 2);
+    plan.cluster.leaderless_max = bound_for_three(plan);
+  }
   const Duration life = plan.cluster.election_timeout * 6 + s(1);
   plan.world.length = life * 6;
-  append_anywhere(plan, ms(25));
+  // Appends are two round trips apart, so that an election has at most one position to fill.
+  append_anywhere(plan, std::max(ms(25), plan.world.network.delay_base * 4));
   for (std::uint64_t i = 1; i < 6; ++i) {
     const auto at = life * static_cast<std::int64_t>(i);
+    const bool killed = sim::chance(key.at(i).draw(3), 500'000);
+    // Of three members, each must be back before the next one fails.
     plan.faults.push_back(
-        {.kind = FaultKind::kCrashLost,
+        {.kind = killed ? FaultKind::kRestart : FaultKind::kCrashLost,
          .at = at + sim::uniform(key.at(i).draw(1), Duration(), plan.cluster.election_timeout),
-         .duration = sim::uniform(key.at(i).draw(2), ms(50), life),
+         .duration = sim::uniform(key.at(i).draw(2), ms(50), three ? life * 2 / 3 : life),
          .target = Role::kCoordinator});
   }
   return plan;

@@ -18,7 +18,9 @@ RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile);
 // one election.
 RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile);
 
-// The coordinator's machine fails, and another member must take over within leaderless_bound().
+// The coordinator is killed or loses power, and another member must take over.  Five members have
+// leaderless_bound() for that.  Three members have round trips of up to 300 ms, and must take over
+// within two election timeouts and seven round trips.
 RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile);
 
 // The member that is configured as the preferred coordinator fails and comes back, which may cause

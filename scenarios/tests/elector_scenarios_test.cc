@@ -194,15 +194,19 @@ class FailoverTimes : public Watcher {
   bool healed_ = false;
 };
 
-// Returns the seed's plan with another timeout, and with clocks that do not drift.
+// Returns the seed's plan with another timeout, a short round trip, only losses of power, and
+// clocks that do not drift.
 RunPlan failover(std::uint64_t seed, Duration timeout) {
   RunPlan plan = draw_elector_failover(seed, Profile::kDefault);
   const Duration apart = Duration::seconds(12);
   plan.world.clock.drift_max_ppm = 0;
+  plan.world.network.delay_base =
+      std::min(plan.world.network.delay_base, Duration::milliseconds(2));
   plan.cluster.election_timeout = timeout;
   plan.cluster.heartbeat_interval = timeout / 10;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
+    plan.faults[i].kind = FaultKind::kCrashLost;
     plan.faults[i].at = apart * static_cast<std::int64_t>(i + 1) +
                         Duration::nanoseconds(plan.faults[i].at.ns() % timeout.ns());
     plan.faults[i].duration = std::min(plan.faults[i].duration, apart / 2);
