@@ -322,6 +322,42 @@ void add_changes(std::vector<Configuration>& all) {
                  .bounds = wiped});
 }
 
+// Adds the configurations in which the members elect a coordinator by themselves.
+void add_electors(std::vector<Configuration>& all) {
+  Bounds suspected = bounds(0, 0, 1);
+  suspected.links = explore::Links::kConnections;
+  suspected.budget.alarms = 1;
+  constexpr auto kDisconnect = static_cast<std::size_t>(LogOperation::kDisconnect);
+  suspected.budget.operations[kDisconnect] = 2;
+  suspected.where.operations[kDisconnect] = 0b110;
+  suspected.where.crashes = 0b001;
+  std::vector<Command> script = running_script(3, 1);
+  all.push_back({.name = "elector",
+                 .text =
+                     "as 'running', but the members elect by themselves; member 1 may crash, and "
+                     "2 and 3 may see their connections to it end",
+                 .node_factory = {.election_timeout = 4},
+                 .script = script,
+                 .bounds = suspected,
+                 .goal = goal_of_the_elector(30)});
+  script.push_back(command(What::kCrash, 0));
+  script.push_back(perform_command(LogOperation::kDisconnect, 1));
+  script.push_back(perform_command(LogOperation::kDisconnect, 2));
+  Bounds survivors = bounds(0, 1);
+  survivors.links = explore::Links::kConnections;
+  survivors.budget.alarms = 3;
+  survivors.where.boots = 0b110;
+  // The goal allows fewer rounds than the election timeout has intervals, so a canvass that waits
+  // for member 1 misses it.
+  all.push_back({.name = "failover",
+                 .text = "as 'elector'; member 1 is down for good, and 2 and 3 have seen their "
+                         "connections to it end",
+                 .node_factory = {.election_timeout = 10},
+                 .script = std::move(script),
+                 .bounds = survivors,
+                 .goal = goal_of_the_elector(5)});
+}
+
 std::vector<Configuration> all_configurations() {
   std::vector<Configuration> all;
   all.push_back({.name = "boot",
@@ -362,6 +398,7 @@ std::vector<Configuration> all_configurations() {
   add_older_copy(all);
   add_changes(all);
   add_split_runs(all);
+  add_electors(all);
   std::sort(all.begin(), all.end(), [](const Configuration& a, const Configuration& b) {
     return a.name < b.name;
   });

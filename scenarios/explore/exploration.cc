@@ -45,7 +45,7 @@ explore::Model model_of(const Configuration& configuration,
                     explore::ClusterSpace& space) { return space.start_after(script); },
       .script_budget = with_script(configuration, {}),
       .bounds = configuration.bounds,
-      .goal = goal_of_the_log()};
+      .goal = configuration.goal};
 }
 
 Explored explore_log(const Configuration& configuration,

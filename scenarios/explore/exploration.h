@@ -24,6 +24,8 @@ struct Configuration {
   std::vector<explore::Command> script;
   // The budget of operations and faults for the search, not counting those of the script.
   explore::Bounds bounds;
+  // What a search that checks liveness demands of each state.
+  explore::Goal goal = goal_of_the_log();
 };
 
 // Returns the built-in configurations, sorted by name.
@@ -42,8 +44,8 @@ struct ExploreOptions {
   // If true, the changes that the members' stores make are recorded in Explored::stores.
   bool trace_stores = false;
   // If true, the search also checks liveness: from each state, a fair run must reach a state in
-  // which an append is acknowledged (goal_of_the_log() in log_node_factory.h).  Only Engine::kMemo,
-  // the engine that caches the nodes' transitions, supports this check.
+  // which an append is acknowledged (Configuration::goal).  Only Engine::kMemo, the engine that
+  // caches the nodes' transitions, supports this check.
   bool liveness = false;
 };
 

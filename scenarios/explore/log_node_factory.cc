@@ -47,6 +47,7 @@ class LogActor final : public explore::Actor {
            StackPool& stacks)
       : ports_(ports),
         careless_(node_factory.careless),
+        has_elector_(node_factory.election_timeout != 0),
         wanted_(node_factory.wanted),
         run_(options.self == NodeId{1} ? node_factory.run : 1),
         lines_(ports.network, options.self, life.number),
@@ -100,6 +101,8 @@ class LogActor final : public explore::Actor {
   }
 
   void perform(Operation operation) override {
+    if (LogOperation{operation.kind} == LogOperation::kDisconnect)
+      return node_.on_disconnect(NodeId{1});
     // This operation id is unique within the run.
     const std::uint64_t op = std::uint64_t{operation.kind} << 8 | operation.serial;
     node_.act([&] {
@@ -115,13 +118,15 @@ class LogActor final : public explore::Actor {
       return asked ? unsigned{kinds_of(operation)} : 0u;
     };
     const bool votes = node_.image().metadata().status == Status::kVoting;
+    const bool appends = has_elector_ ? node_.coordinating() : has_writer_;
     return static_cast<explore::Kinds>(
-        bit(LogOperation::kElect, votes) | bit(LogOperation::kAppend, has_writer_) |
+        bit(LogOperation::kElect, votes) | bit(LogOperation::kAppend, appends) |
         bit(LogOperation::kTruncate, has_writer_ && last_ >= node_.image().begin().position) |
         bit(LogOperation::kCatchUp, true) | bit(LogOperation::kRead, true) |
         bit(LogOperation::kRetry, has_writer_) | bit(LogOperation::kOverreach, has_writer_) |
         bit(LogOperation::kTrim, has_writer_ && last_ > node_.image().begin().position) |
-        bit(LogOperation::kChange, has_writer_ && wanted_ != 0));
+        bit(LogOperation::kChange, has_writer_ && wanted_ != 0) |
+        bit(LogOperation::kDisconnect, has_elector_ && node_.coordinator() == NodeId{1}));
   }
 
   void break_disk(bool done) override { store_->refuse_next(done); }
@@ -166,6 +171,8 @@ class LogActor final : public explore::Actor {
       case LogOperation::kChange:
         change_members();
         return;
+      case LogOperation::kDisconnect:
+        break;
     }
     HOLDFAST_UNREACHABLE("operation kind");
   }
@@ -197,7 +204,9 @@ class LogActor final : public explore::Actor {
           {number(op, i), Value::append(bytes, key).digest(), key.client, key.sequence});
       entries.push_back({std::move(bytes), key});
     }
-    const std::vector<WriteResult> results = writer_.append_many({}, std::move(entries));
+    Log::Writer current = node_.log().current_writer();
+    const std::vector<WriteResult> results =
+        (has_elector_ ? current : writer_).append_many({}, std::move(entries));
     for (std::uint64_t i = 0; i < run_; ++i) {
       note(results[i]);
       ports_.tracer.record(EventKind::kAppendReturned,
@@ -270,6 +279,7 @@ class LogActor final : public explore::Actor {
 
   Ports ports_;
   bool careless_;
+  bool has_elector_;
   std::uint32_t wanted_;
   std::uint64_t run_;
   bool ended_ = false;
@@ -305,6 +315,13 @@ explore::Goal goal_of_the_log() {
           .if_not = "not all members vote and are idle"};
 }
 
+explore::Goal goal_of_the_elector(std::uint32_t rounds) {
+  explore::Goal::Work append = goal_of_the_log().works.back();
+  append.if_not =
+      "no member is elected and acknowledges an append in " + std::to_string(rounds) + " rounds";
+  return {.works = {std::move(append)}, .if_not = {}, .boots = ~1u, .rounds_max = rounds};
+}
+
 NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) const {
   std::vector<NodeId> members;
   NodeOptions options;
@@ -328,6 +345,10 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
   // A member that starts waits for the others to confirm that its disk is not an older copy.  The
   // deadline is longer than all timers of a search together, so the member never gives up.
   if (options_.older_copies) options.witness_deadline = Duration::seconds(3600);
+  if (options_.election_timeout != 0) {
+    options.elections = Elections::kByElector;
+    options.election_timeout = options.heartbeat_interval * std::int64_t{options_.election_timeout};
+  }
   options.first_format = options_.format;
   options.mesos_compat = options_.compat;
   options.auto_initialise = options_.blank ? AutoInitialise::kOn : AutoInitialise::kOff;
@@ -379,6 +400,8 @@ std::string LogNodeFactory::name_of(std::uint8_t kind) const {
       return "trim";
     case LogOperation::kChange:
       return "change";
+    case LogOperation::kDisconnect:
+      return "disconnect";
   }
   HOLDFAST_UNREACHABLE("operation kind");
 }

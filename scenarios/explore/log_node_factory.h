@@ -31,9 +31,11 @@ enum class LogOperation : std::uint8_t {
   kOverreach,  // Truncates beyond what was acknowledged to any client, which must be refused.
   kTrim,       // Truncates everything below the last acknowledged position.
   kChange,     // Changes the member list to LogNodeFactoryOptions::wanted.
+  // The member sees its connection to member 1 end.  Needs LogNodeFactoryOptions::election_timeout.
+  kDisconnect,
 };
 
-constexpr std::uint8_t kLogOperations = 9;
+constexpr std::uint8_t kLogOperations = 10;
 
 struct LogNodeFactoryOptions {
   // The total number of nodes, including those counted in `newcomers`.
@@ -52,6 +54,9 @@ struct LogNodeFactoryOptions {
   bool impatient = false;
   // If true, a read fetches only one entry at a time from the disk.
   bool in_pieces = false;
+  // If not 0, the members elect a coordinator by themselves, and their election timeout is this
+  // number of heartbeat intervals.
+  std::uint8_t election_timeout = 0;
   MesosCompat compat{};
   // If true, the disks start uninitialised, and the members initialise the log themselves.
   bool blank = false;
@@ -75,6 +80,10 @@ struct LogNodeFactoryOptions {
 // Returns the goal of the liveness check: all members are able to vote, then an election is won,
 // then an append is acknowledged.
 explore::Goal goal_of_the_log();
+
+// Returns the goal for members that elect by themselves: within `rounds` rounds of a fair run, one
+// of them is elected and acknowledges an append.  Member 1 stays down if it is down.
+explore::Goal goal_of_the_elector(std::uint32_t rounds);
 
 class LogNodeFactory final : public explore::NodeFactory {
  public:

@@ -14,7 +14,7 @@ namespace {
 using explore::Image;
 
 static_assert(MixedNodeFactory::kUpgrade == static_cast<std::uint8_t>(LogOperation::kChange));
-static_assert(MixedNodeFactory::kDowngrade < explore::kOperationKinds);
+static_assert(MixedNodeFactory::kDowngrade == static_cast<std::uint8_t>(LogOperation::kDisconnect));
 
 // The first byte of an image says which release is installed; the records follow.
 constexpr char kEarlier = 'e';

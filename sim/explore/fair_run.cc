@@ -5,12 +5,13 @@
 
 #include "protocol/env/check.h"
 
+#include "sim/explore/bounds.h"
+
 namespace holdfast::explore {
 namespace {
 
 // A fair run continues from a state without further faults, to check that the cluster makes
-// progress.  If it exceeds one of these limits, the state is reported as stuck.
-constexpr std::uint32_t kRoundsMax = 300;
+// progress.  If it exceeds this limit or Goal::rounds_max, the state is reported as stuck.
 constexpr std::uint32_t kStepsOfRoundMax = 20'000;
 
 // An operation is requested again if it has not ended after this number of rounds.  In a round, all
@@ -27,15 +28,18 @@ std::string FairRun::stuck(Words locals, Words flying) {
   ++runs_;
   Now now{.locals = {locals.begin(), locals.end()}, .flying = {flying.begin(), flying.end()}};
   std::vector<Fingerprint> way;
-  for (std::uint32_t round = 0; round < kRoundsMax; ++round) {
+  for (std::uint32_t round = 0; round < goal_.rounds_max; ++round) {
     const Fingerprint name = name_of(now);
-    const bool good = good_.contains(name);
+    const auto known = good_.find(name);
+    const bool good = known != good_.end() && round + known->second < goal_.rounds_max;
     way.push_back(name);
     if (!good && !settle(now))
       return std::string(kStuck) + "the members send each other frames without end";
     if (!good) work(now);
     if (good || reached(now)) {
-      good_.insert(way.begin(), way.end());
+      const std::uint32_t last = round + (good ? known->second : 0);
+      for (std::uint32_t i = 0; i <= round; ++i)
+        good_.emplace(way[i], last - i);
       return {};
     }
   }
@@ -72,7 +76,7 @@ bool FairRun::settle(Now& now) {
     for (Node node = 0; node < now.locals.size(); ++node) {
       const Local& local = members_.local(now.locals[node]);
       if (!local.up) {
-        any = execute(now, node, {LocalEventKind::kBoot, 0}) || any;
+        if (is_at(goal_.boots, node)) any = execute(now, node, {LocalEventKind::kBoot, 0}) || any;
         continue;
       }
       const EnabledEvents standing = local.standing;

@@ -1,7 +1,7 @@
 #pragma once
 
 // The model checker's liveness check.  From every state, the cluster must reach a goal (see Goal)
-// in a fair run.  In a fair run, nothing more fails, all nodes are started, all frames (messages)
+// in a fair run.  In a fair run, nothing more fails, the nodes are started, all frames (messages)
 // arrive, and time passes.
 //
 // Only one fair run is tried from each state.  It delivers all frames, oldest first, and fires the
@@ -38,6 +38,11 @@ struct Goal {
   // The message if some node never becomes ready for the operations in `all_ask`, such as "not all
   // members vote".
   std::string if_not;
+  // The nodes that the run starts if they are down, with bit n for node n.
+  std::uint32_t boots = ~0u;
+  // The number of rounds within which the run must achieve the goal.  In a round, all frames are
+  // delivered and all disk jobs finish, and then each node's next alarm fires.
+  std::uint32_t rounds_max = 300;
 };
 
 // The prefix of every message that stuck() returns.
@@ -90,7 +95,8 @@ class FairRun {
 
   Members& members_;
   Goal goal_;
-  HashSet<Fingerprint, Names> good_;
+  // The states from which a run has succeeded, each with the number of further rounds that it took.
+  HashMap<Fingerprint, std::uint32_t, Names> good_;
   std::uint64_t runs_ = 0;
   std::uint64_t steps_ = 0;
 };

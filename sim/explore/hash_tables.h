@@ -5,11 +5,9 @@
 
 #if __has_include(<boost/unordered/unordered_flat_map.hpp>)
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
 #define HOLDFAST_BOOST_TABLE(kind) boost::unordered_flat_##kind
 #else
 #include <boost/unordered/unordered_map.hpp>  // lint: allow(unordered) never iterated
-#include <boost/unordered/unordered_set.hpp>  // lint: allow(unordered) never iterated
 #define HOLDFAST_BOOST_TABLE(kind) boost::unordered_##kind
 #endif
 
@@ -17,9 +15,6 @@ namespace holdfast::explore {
 
 template <typename Key, typename Value, typename Hash = boost::hash<Key>>
 using HashMap = HOLDFAST_BOOST_TABLE(map)<Key, Value, Hash>;
-
-template <typename Key, typename Hash>
-using HashSet = HOLDFAST_BOOST_TABLE(set)<Key, Hash>;
 
 }  // namespace holdfast::explore
 

@@ -120,6 +120,10 @@ EXPLORATIONS = [
     ("replace", "change=1", *CONNECTIONS),
     ("older-copy", "elect=1,append=1", *CONNECTIONS),
     ("marked-copy", "elect=1,append=0", *CONNECTIONS),
+    # The members elect by themselves.
+    ("elector", "disconnect=2,alarm=1,crash=1", *LIVENESS),
+    ("elector", "append=1,disconnect=2,alarm=1"),
+    ("failover", "append=1,alarm=3", *LIVENESS),
     # Members 2 and 3 are alike while 1 coordinates: pairs with as many states.
     *(("elected", "elect=1,append=1,wipe=1", "--where", f"elect={elected},wipe={lost}", *CONNECTIONS, *DEPTH)
       for elected, lost in ((2, 1), (3, 1), (2, 2), (3, 3), (2, 3), (3, 2))),

@@ -139,7 +139,8 @@ class ExplorableLog final : public Explorable {
                       "eager (disk jobs complete at once), or slow (each job completes as a "
                       "separate event)"}},
         .help =
-            "actions: elect, append, truncate, catchup, read, retry, overreach, trim, change\n"};
+            "actions: elect, append, truncate, catchup, read, retry, overreach, trim, change, "
+            "disconnect\n"};
     for (const Configuration& each : scenarios::configurations())
       info.names.push_back({each.name, each.text});
     return info;

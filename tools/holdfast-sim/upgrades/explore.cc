@@ -107,7 +107,6 @@ class ExplorableRelease final : public Explorable {
     const scenarios::Configuration configuration = configuration_of(release_);
     auto model = std::make_unique<ReleaseModel>();
     describe_log(given.is_replay ? from_boot(configuration) : configuration, node_factory, *model);
-    model->operations.push_back(node_factory->name_of(MixedNodeFactory::kDowngrade));
     model->goal.reset();
     // The search starts after a script has booted the members and made member 1 run for
     // coordinator.  If the script cannot be completed, that is reported as a failure of liveness.
