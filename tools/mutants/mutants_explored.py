@@ -56,6 +56,7 @@ EXPLORATIONS = [
     (0, "elected", "elect=1,append=2,retry=1", *CONNECTIONS),
     (0, "empty", "elect=1", *CONNECTIONS, *LIVENESS),
     (0, "running", "elect=1,append=1", *CONNECTIONS, *LIVENESS),
+    (0, "failover", "append=1,alarm=3", *LIVENESS),
     (0, "empty", "elect=2,append=2", "--where", "elect=1+2,append=1+2"),
     (0, "running", "append=1,truncate=1", *STORAGE),
     (0, "running", "append=2", *STORAGE),
@@ -123,7 +124,8 @@ UNFIT = {
     "checksums_unverified": "wants a disk that returns other bytes than it was given; the checker's loses and tears writes",
     "conflict_unnoticed": "needs members that compare their logs, which the checker's do not",
     "end_of_scan_unchecked": "wants a disk that returns other bytes than it was given; the checker's loses and tears writes",
-    "heartbeats_unheard": "is in the elector, which the checker leaves out: an election is an event",
+    "heartbeats_unheard": "causes needless elections, which the checker allows",
+    "canvass_waits_for_the_dead": "only delays an election, after more alarms than a feasible budget has",
     "keys_of_32_bits": "wants positions beyond 2^32",
     "proposer_never_asks_again": "breaks nothing but what takes how long: when its deadline is over, everything is asked again",
     "refused_position_rides_along": "wants a frame with several writes of which a member refuses some: five members, six appends and an election",
@@ -211,7 +213,8 @@ HAPPENED = [
     ("error", r"the next change of (\d+)'s disk fails"),
     ("cut", r"cut the connection of (\d+)"),
     *((operation, rf"(?:{operation} at (\d+)|crash (\d+) .* in the step of {operation}$)")
-      for operation in ("elect", "append", "truncate", "catchup", "read", "retry", "overreach", "trim", "change")),
+      for operation in ("elect", "append", "truncate", "catchup", "read", "retry", "overreach", "trim", "change",
+                        "disconnect")),
 ]
 FAULTS = ("duplicate", "alarm", "crash", "wipe", "error", "cut")
 # Of these it can not be said at whom.
