@@ -19,6 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(1, str(ROOT / "tools/tests"))
 
 from cluster import DONE, MEMBERS, NO_ANSWER, Cluster, ClusterError, free_ports  # noqa: E402
+from delays import Delays  # noqa: E402
 
 Json = dict[str, Any]
 MB = 1_000_000
@@ -100,6 +101,14 @@ class BenchCluster(Cluster):
 
     def configure_three(self, tables: str = "") -> None:
         self.configure(free_ports(3 * MEMBERS), tables=lambda bearer: tables)
+
+    def configure_distant(self, ports: list[int], delays: Delays) -> None:
+        """As `configure`, but the members reach each other through `delays`."""
+        own, listed = ports[:3 * MEMBERS:3], list(ports)
+        listed[:3 * MEMBERS:3] = delays.in_front_of(own)
+        tables = {f"member{member}": f'\n[listen]\naddress = "127.0.0.1:{port}"\n'
+                  for member, port in zip(self.members, own)}
+        self.configure(listed, tables=lambda bearer: tables.get(bearer, ""))
 
     def configure_one(self, cluster_id: int = 1) -> None:
         self.members = range(1, 2)
