@@ -5,15 +5,22 @@ holdfast has finished its upgrade.  All but NATS sync before they acknowledge; t
 NATS was seen to do.
 
 peers.py --bin DIR [--dir DIR] [--seconds S] [--repetitions N] [--sizes 100,1024] [--points 64/1,..] [--systems etcd,..]
-         [--replay ENTRIES] [--json FILE] [--markdown FILE]
+         [--round-trip MS] [--replay ENTRIES] [--json FILE] [--markdown FILE]
+
+The system gRPC makes one call for each append.  The systems stream and packed use gRPC's
+AppendStream, with one entry in a message and with 64.  A name such as stream@DIR measures the
+holdfastd in that folder.  With --round-trip, the members of holdfast and etcd reach each other
+through a delaying proxy, and their clients stay near.
 
 Every point is measured in turns, one system after the other, --repetitions times; the result is
-the median.  The other systems are stopped meanwhile (SIGSTOP), since heartbeats and background
+the median and the range.  The other systems are stopped meanwhile (SIGSTOP), since heartbeats and background
 work would take processor time from the measured one.  The data are deleted after each size and at
-the end; until then they take up to 40 GB, half as much with --seconds 2.
+the end; until then they take up to 40 GB, half as much with --seconds 2.  A system that fails at a
+point has no figure there, and the others go on.
 
-After the appends of each size, holdfast and NATS take --replay more entries, and one client reads
-these: `holdfast read`, and a push consumer without acknowledgements.
+After the appends of each size, holdfast and NATS are filled up to --replay entries, and one client
+reads these again and again for --seconds: `holdfast read`, and a push consumer without
+acknowledgements.  --points "" measures only that.
 
 All systems together need the packages of group [peers] in tools/packages.txt, and in --bin the programs of
 `ninja -C build/release holdfast holdfastd grpc-load zookeeper-load raft-server raft-load nats-load`.
@@ -22,6 +29,7 @@ exit codes: 0 measured; 1 a system failed; 2 bad usage, or a program is missing
 """
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -37,15 +45,19 @@ import urllib.request
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 sys.path[1:1] = [str(BENCH), str(BENCH.parent / "tests")]
 
-from cluster import MEMBERS, free_ports  # noqa: E402
+from cluster import MEMBERS, ClusterError, free_ports  # noqa: E402
 from cluster_testing import Authority  # noqa: E402
+from delays import Delays  # noqa: E402
 from harness import BenchCluster, Failed, processor_seconds, run as run_program, timed  # noqa: E402
 from machine import busy_seconds, device_counts  # noqa: E402
 from nats_servers import NatsServers  # noqa: E402
+from tables import appends_table, replay_table  # noqa: E402
 from zookeeper_servers import ZooKeeperServers  # noqa: E402
 
 # (outstanding, connections)
 POINTS = [(1, 1), (8, 1), (8, 8), (64, 1), (64, 8), (64, 64), (256, 1), (256, 8), (256, 64)]
+# The ways in which a measurement fails.
+FAILURES = (Failed, ClusterError, OSError, subprocess.TimeoutExpired)
 
 
 def metric(port, name):
@@ -65,9 +77,12 @@ class System:
     settles = 1
     # What a reader of its figures must know.
     note = None
+    # Whether it can run with --round-trip.
+    can_be_distant = False
 
-    def __init__(self):
+    def __init__(self, round_trip=0):
         self.processes = []
+        self.delays = Delays(round_trip)
 
     def processor(self):
         return sum(processor_seconds(process.pid) for process in self.processes)
@@ -88,7 +103,11 @@ class System:
 
     def start_up(self):
         """To be called when the processes are there."""
-        wait_for(self.ready, self.name, 2)
+        try:
+            wait_for(self.ready, self.name, 2)
+        except BaseException:
+            self.stop()
+            raise
 
     def pause(self):
         self.signal_all(signal.SIGSTOP)
@@ -102,7 +121,12 @@ class System:
         self.signal_all(signal.SIGTERM)
         self.signal_all(signal.SIGCONT)
         for process in self.processes:
-            process.wait(30)
+            try:
+                process.wait(5)
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.wait()
+        self.delays.close()
 
 
 class Holdfast(System):
@@ -110,13 +134,15 @@ class Holdfast(System):
     programs_wanted = ("holdfast", "holdfastd")
     # Of each member.
     ports = 3
+    can_be_distant = True
 
-    def __init__(self, programs, folder):
-        super().__init__()
+    def __init__(self, programs, folder, round_trip=0, daemon=None):
+        """`daemon` is a folder with another holdfastd."""
+        super().__init__(round_trip)
         self.cluster = BenchCluster(programs, folder / self.name)
         self.configure(folder)
         try:
-            self.cluster.found()
+            self.cluster.found(daemon)
         except BaseException:
             self.cluster.kill_all()
             raise
@@ -127,7 +153,7 @@ class Holdfast(System):
         return self.cluster.coordinator() is not None
 
     def configure(self, _):
-        self.cluster.configure(free_ports(self.ports * MEMBERS))
+        self.cluster.configure_distant(free_ports(self.ports * MEMBERS), self.delays)
 
     def load(self, outstanding, connections, size, seconds):
         done = self.cluster.call("bench", "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
@@ -150,6 +176,7 @@ class Holdfast(System):
 class HoldfastTls(Holdfast):
     """Between members and from the client."""
     name = "TLS"
+    can_be_distant = False
 
     def configure(self, folder):
         authority = Authority(folder / "pki", "authority")
@@ -169,14 +196,26 @@ class HoldfastUnary(Holdfast):
     programs_wanted = ("holdfast", "holdfastd", "grpc-load")
     packages = "libnghttp2-dev"
     ports = 4
+    # The first argument of grpc-load.
+    api = "holdfast"
 
-    def __init__(self, programs, folder):
-        super().__init__(programs, folder)
+    def __init__(self, programs, folder, **options):
+        super().__init__(programs, folder, **options)
         self.loader = pathlib.Path(programs) / "grpc-load"
 
     def load(self, outstanding, connections, size, seconds):
         port = self.cluster.grpc_addresses()[self.cluster.coordinator() - 1].rsplit(":", 1)[1]
-        return call_load(self.loader, "holdfast", "127.0.0.1", port, outstanding, connections, size, seconds)
+        return call_load(self.loader, self.api, "127.0.0.1", port, outstanding, connections, size, seconds)
+
+
+class HoldfastStream(HoldfastUnary):
+    """gRPC's AppendStream, with one entry in a message."""
+    name = api = "stream"
+
+
+class HoldfastPacked(HoldfastUnary):
+    """gRPC's AppendStream, with 64 entries in a message."""
+    name = api = "packed"
 
 
 class Etcd(System):
@@ -190,22 +229,24 @@ class Etcd(System):
     # docs/reference/performance.md has the reasons.
     tuning = ("--backend-batch-interval=1s", "--backend-batch-limit=100000", f"--quota-backend-bytes={8 << 30}",
               "--experimental-backend-bbolt-freelist-type=map")
+    can_be_distant = True
 
-    def __init__(self, programs, folder):
-        super().__init__()
+    def __init__(self, programs, folder, round_trip=0):
+        super().__init__(round_trip)
         self.loader = pathlib.Path(programs) / "grpc-load"
         folder = folder / self.name.replace(" ", "-")
         folder.mkdir(parents=True)
         options = self.options(folder)
         ports = free_ports(3 * MEMBERS)
         self.clients, self.metrics, peers = ports[:MEMBERS], ports[MEMBERS:2 * MEMBERS], ports[2 * MEMBERS:]
-        everybody = ",".join(f"m{i}={self.scheme}://127.0.0.1:{port}" for i, port in enumerate(peers))
+        listed = self.delays.in_front_of(peers)
+        everybody = ",".join(f"m{i}={self.scheme}://127.0.0.1:{port}" for i, port in enumerate(listed))
         for i in range(MEMBERS):
             with open(folder / f"m{i}.log", "ab") as log:
                 self.processes.append(subprocess.Popen(
                     ["etcd", "--name", f"m{i}", "--data-dir", folder / f"data{i}", "--log-level", "error",
                      "--listen-peer-urls", f"{self.scheme}://127.0.0.1:{peers[i]}",
-                     "--initial-advertise-peer-urls", f"{self.scheme}://127.0.0.1:{peers[i]}",
+                     "--initial-advertise-peer-urls", f"{self.scheme}://127.0.0.1:{listed[i]}",
                      "--listen-client-urls", f"{self.scheme}://127.0.0.1:{self.clients[i]}",
                      "--advertise-client-urls", f"{self.scheme}://127.0.0.1:{self.clients[i]}",
                      "--listen-metrics-urls", f"http://127.0.0.1:{self.metrics[i]}",
@@ -359,8 +400,9 @@ class Nats(System):
         return timed(lambda: run_program(self.loader, "127.0.0.1", port, subject, entries))
 
 
-SYSTEMS = {kind.name: kind for kind in (Holdfast, HoldfastTls, HoldfastUnary, Etcd, EtcdTls, ZooKeeper, Raft, Nats)}
-REPLAYING = (Holdfast.name, Nats.name)
+SYSTEMS = {kind.name: kind for kind in (Holdfast, HoldfastTls, HoldfastUnary, HoldfastStream,
+                                        HoldfastPacked, Etcd, EtcdTls, ZooKeeper, Raft, Nats)}
+REPLAYING = (Holdfast, Nats)
 
 
 def wait_for(condition, what, seconds):
@@ -420,92 +462,151 @@ def measure(system, point, size, seconds, folder):
 
 def measure_alone(system, point, size, seconds, folder):
     """Once more if it fails, which is told: a pause may have cost it its leader."""
-    system.resume()
     try:
-        result = measure(system, point, size, seconds, folder)
+        system.resume()
+        return measure(system, point, size, seconds, folder)
     except Failed as problem:
+        if system.ended():
+            raise
         print(f"peers: measured again: {problem}", file=sys.stderr, flush=True)
         system.resume()
-        result = measure(system, point, size, seconds, folder)
-    system.pause()
-    return result
+        return measure(system, point, size, seconds, folder)
+    finally:
+        system.pause()
 
 
-def measure_all(systems, size, arguments, folder):
+@contextlib.contextmanager
+def noting_failure(what, failures):
+    """Prints a failure and adds `what` to `failures`, so that the other measurements go on."""
+    try:
+        yield
+    except FAILURES as problem:
+        print(f"peers: {what} failed: {problem}", file=sys.stderr, flush=True)
+        failures.append(what)
+
+
+def measure_all(systems, size, arguments, folder, failures):
     """A row for each point and system."""
     rows = []
-    for point in (tuple(map(int, text.split("/"))) for text in arguments.points.split(",")):
+    for text in filter(None, arguments.points.split(",")):
+        point = tuple(map(int, text.split("/")))
         runs = {system.name: [] for system in systems}
         syncs = []
         for _ in range(arguments.repetitions):
             syncs.append(raw_syncs(folder))
             for system in systems:
-                runs[system.name].append(measure_alone(system, point, size, arguments.seconds, folder))
+                what = f"{system.name} at {text} with {size} bytes"
+                if what not in failures:
+                    with noting_failure(what, failures):
+                        if ended := system.ended():
+                            raise Failed("\n".join(ended))
+                        runs[system.name].append(measure_alone(system, point, size, arguments.seconds, folder))
         for name, measured in runs.items():
+            if len(measured) < arguments.repetitions:
+                continue
             row = {"system": name, "bytes": size, "outstanding": point[0], "connections": point[1],
-                   "raw_syncs": statistics.median(syncs)}
+                   "round_trip_ms": arguments.round_trip, "raw_syncs": statistics.median(syncs)}
             row |= {key: median_of([each[key] for each in measured]) for key in measured[0]}
             row["throughputs"] = [each["throughput"] for each in measured]
             rows.append(row)
             print(f"{name:9} {size:5} B  {point[0]:3} outstanding, {point[1]:2} connections: {row['throughput']:8.0f}/s  "
+                  f"({min(row['throughputs']):.0f} to {max(row['throughputs']):.0f})  "
                   f"p50 {row['p50_ms']:7.3f}  p99 {row['p99_ms']:7.3f} ms  {row['cpu_per_1000']:.3f} CPU s/1000  "
                   f"{number(row['syncs_per_append'], 3)} syncs  {row['flushes_per_append']:.3f} flushes  {row['bytes_per_append']:.0f} B  {row['memory_mb']:.0f} MB  "
                   f"foreign {row['foreign_cpu']:.2f}", flush=True)
     return rows
 
 
-def measure_replays(systems, size, arguments):
-    """The figures of each system, by its name."""
-    entries, runs = arguments.replay, {system.name: [] for system in systems}
-    for system in systems:
+def measure_replay(system, size, arguments):
+    """Entries read in a second, and the members' processor seconds for 1,000 of them."""
+    try:
         system.resume()
-        wanted = system.end() + entries
-        while system.end() < wanted:
+        while system.end() <= arguments.replay:
             system.load(256, 1, size, 1)
+        first, used = system.end() - arguments.replay + 1, system.processor()
+        entries = seconds = 0
+        while seconds < arguments.seconds:
+            seconds += system.replay(first)
+            entries += arguments.replay
+        return entries / seconds, 1000 * (system.processor() - used) / entries
+    finally:
         system.pause()
+
+
+def measure_replays(systems, size, arguments, failures):
+    """The figures of each system, by its name."""
+    runs = {system.name: [] for system in systems}
     for _ in range(arguments.repetitions):
         for system in systems:
-            system.resume()
-            first, used = system.end() - entries + 1, system.processor()
-            runs[system.name].append((system.replay(first), system.processor() - used))
-            system.pause()
+            what = f"the replay of {system.name} with {size} bytes"
+            if what not in failures:
+                with noting_failure(what, failures):
+                    runs[system.name].append(measure_replay(system, size, arguments))
     replays = {}
     for name, measured in runs.items():
-        seconds, used = map(statistics.median, zip(*measured))
-        replays[name] = {"throughput": entries / seconds, "cpu_per_1000": 1000 * used / entries}
-        print(f"{name:9} {size:5} B  replay of {entries} entries: {entries / seconds:8.0f}/s  "
-              f"{entries * size / seconds / 1e6:.0f} MB/s  {1000 * used / entries:.4f} CPU s/1000", flush=True)
+        if len(measured) < arguments.repetitions:
+            continue
+        rates, costs = zip(*measured)
+        rate, cost = statistics.median(rates), statistics.median(costs)
+        replays[name] = {"throughput": rate, "throughputs": rates, "cpu_per_1000": cost}
+        print(f"{name:9} {size:5} B  replay of {arguments.replay} entries: {rate:8.0f}/s  "
+              f"({min(rates):.0f} to {max(rates):.0f})  {rate * size / 1e6:.0f} MB/s  "
+              f"{cost:.4f} CPU s/1000", flush=True)
     return replays
 
 
-def run_size(size, arguments, folder):
+def start(name, arguments, folder):
+    """Starts and pauses the system that `name` stands for in --systems."""
+    kind, _, daemon = name.partition("@")
+    options = {"round_trip": arguments.round_trip} if arguments.round_trip else {}
+    if daemon:
+        options["daemon"] = pathlib.Path(daemon)
+    system = SYSTEMS[kind](arguments.bin, folder, **options)
+    system.name = name
+    system.pause()
+    return system
+
+
+def run_size(size, arguments, folder, failures):
     """With new systems: nothing is truncated, and all their data together are tens of gigabytes."""
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    systems = []
+    systems, failed_before = [], len(failures)
     try:
-        for name in arguments.systems.split(","):
-            systems.append(SYSTEMS[name](arguments.bin, folder))
-            systems[-1].pause()
-        rows = measure_all(systems, size, arguments, folder)
-        replaying = [system for system in systems if arguments.replay and system.name in REPLAYING]
-        replays = measure_replays(replaying, size, arguments)
+        for index, name in enumerate(arguments.systems.split(",")):
+            with noting_failure(f"the start of {name}", failures):
+                systems.append(start(name, arguments, folder / str(index)))
+        rows = measure_all(systems, size, arguments, folder, failures)
+        replaying = [system for system in systems if arguments.replay and type(system) in REPLAYING]
+        replays = measure_replays(replaying, size, arguments, failures)
         notes = {system.name: system.note for system in systems}
         for row in rows:
             row |= {"replay": replays.get(row["system"]), "note": notes[row["system"]]}
-    except (Failed, OSError, subprocess.TimeoutExpired) as problem:
-        ended = [line for system in systems for line in system.ended()]
-        raise Failed("\n".join([str(problem), *ended, f"logs and data are in {folder}"])) from problem
     finally:
         for system in systems:
             system.stop()
-    shutil.rmtree(folder, ignore_errors=True)
-    return rows
+    if len(failures) > failed_before:
+        print(f"peers: logs and data are in {folder}", file=sys.stderr, flush=True)
+    else:
+        shutil.rmtree(folder, ignore_errors=True)
+    return rows, replays
 
 
-def run(arguments):
+def run(arguments, failures):
+    """Prints the tables of docs/reference/performance.md, and returns the rows."""
     folder = pathlib.Path(arguments.dir).resolve()
-    return [row for size in arguments.sizes.split(",") for row in run_size(int(size), arguments, folder)]
+    shutil.rmtree(folder, ignore_errors=True)
+    rows, replays = [], {}
+    for size in map(int, arguments.sizes.split(",")):
+        more, replays[size] = run_size(size, arguments, folder / f"size{size}", failures)
+        rows += more
+    if not failures:
+        shutil.rmtree(folder, ignore_errors=True)
+    if rows:
+        print("", appends_table(rows), sep="\n")
+    if any(replays.values()):
+        print("", replay_table(replays), sep="\n")
+    return rows
 
 
 def markdown(rows):
@@ -535,20 +636,26 @@ def main():
     parser.add_argument("--sizes", default="100,1024")
     parser.add_argument("--points", default=",".join(f"{o}/{c}" for o, c in POINTS), help="outstanding/connections")
     parser.add_argument("--systems", default=",".join(SYSTEMS), help="systems to measure (%(default)s)")
+    parser.add_argument("--round-trip", type=int, default=0, metavar="MS", help="between members")
     parser.add_argument("--replay", type=int, default=500_000, metavar="ENTRIES", help="0 leaves it out (%(default)s)")
     parser.add_argument("--json")
     parser.add_argument("--markdown")
     arguments = parser.parse_args()
     if arguments.seconds < 1 or arguments.repetitions < 1 or not re.fullmatch(r"\d+(,\d+)*", arguments.sizes):
         parser.error("--seconds, --repetitions and --sizes must be numbers above 0")
-    if not re.fullmatch(r"\d+/\d+(,\d+/\d+)*", arguments.points) or not set(arguments.systems.split(",")) <= SYSTEMS.keys():
+    names = [name.partition("@") for name in arguments.systems.split(",")]
+    if not re.fullmatch(r"(\d+/\d+(,\d+/\d+)*)?", arguments.points) or any(name not in SYSTEMS for name, _, _ in names):
         parser.error("--points must be OUTSTANDING/CONNECTIONS,..; --systems must be from " + ",".join(SYSTEMS))
-    if arguments.replay < 0:
-        parser.error("--replay must not be negative")
+    if arguments.replay < 0 or arguments.round_trip < 0:
+        parser.error("--replay and --round-trip must not be negative")
     # Debian puts nats-server there, and only root has it in its path.
     os.environ["PATH"] += ":/usr/sbin"
-    for name in arguments.systems.split(","):
+    for name, _, daemon in names:
         system = SYSTEMS[name]
+        if arguments.round_trip and not system.can_be_distant:
+            parser.error(f"{name} cannot run with --round-trip; leave it out of --systems")
+        if daemon and not (issubclass(system, Holdfast) and pathlib.Path(daemon, "holdfastd").exists()):
+            parser.error(f"{name}@{daemon} needs a system of holdfast, and a folder with holdfastd")
         for command in system.commands_wanted:
             if shutil.which(command) is None:
                 parser.error(f"{name} needs {command}: apt-get install {system.packages}")
@@ -560,14 +667,14 @@ def main():
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     # Nor are members left behind, half of them stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("told to stop"))
-    try:
-        rows = run(arguments)
-    except Failed as problem:
-        sys.exit(f"peers: {problem}")
+    failures = []
+    rows = run(arguments, failures)
     if arguments.json:
         pathlib.Path(arguments.json).write_text(json.dumps(rows, indent=1) + "\n")
     if arguments.markdown:
         pathlib.Path(arguments.markdown).write_text(markdown(rows))
+    if failures:
+        sys.exit("peers: these failed: " + "; ".join(failures))
 
 
 if __name__ == "__main__":
