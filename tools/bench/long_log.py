@@ -134,7 +134,7 @@ class LongLog:
         self.show("wipe", *self.recover(self.lose_directory()))
 
     def loaded_wipe(self) -> None:
-        cluster, seconds = self.cluster, min(6, max(1, self.appending.seconds))
+        cluster, seconds = self.cluster, min(6, max(1, 2 * self.appending.seconds))
         rate = max(1, int(cluster.append_for(self.size, seconds / 2)["throughput"] / 2))
         cluster.settle()
         usual = cluster.append_for(self.size, seconds, rate)
@@ -178,6 +178,10 @@ def measure(cluster: BenchCluster, arguments: argparse.Namespace) -> None:
     cluster.require_space(5 * arguments.megabytes * MB)
     cluster.configure_three()
     cluster.turn_scrub_off()
+    for member in cluster.members:
+        text = cluster.config(member).read_text()
+        head = "" if "[tunables]" in text else "[tunables]\n"
+        cluster.config(member).write_text(text + head + "\n".join(arguments.tunable))
     cluster.found()
     log = LongLog(cluster, arguments.size)
     print("step           log MB   seconds  x copy  processor s  x copy  for a GB", flush=True)
@@ -197,6 +201,8 @@ def main() -> None:
                         help="size of all entries together (%(default)s)")
     parser.add_argument("--size", type=harness.positive_integer, default=1024, metavar="BYTES",
                         help="size of an entry (%(default)s)")
+    parser.add_argument("--tunable", action="append", default=[], metavar="KEY=VALUE",
+                        help="a line for [tunables] of all members; may be repeated")
     harness.add_steps(parser, STEPS)
     arguments = parser.parse_args()
     with (harness.reporting_failures("long-log"),
