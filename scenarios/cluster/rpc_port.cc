@@ -94,21 +94,33 @@ class RpcPort::AppendStream final : public Transport<protocol_service::RpcAppend
   using Transport::Transport;
 
  private:
-  void read() override {
+  // One, two or three requests arrive together, as far as the call has room for them.
+  void read(const protocol_service::RpcStreamLoad& held) override {
+    held_ = held;
+    if (std::exchange(is_reading_, true)) return;
     after_delay([this] {
+      is_reading_ = false;
       if (ended()) return;
       const auto& requests = std::get<RpcExchange::Stream>(exchange().request);
-      taken_ < requests.size() ? take(requests[taken_++]) : stop_reading(std::nullopt);
+      if (taken_ == requests.size()) return stop_reading(std::nullopt);
+      const std::size_t count = 1 + (requests.size() + taken_) % 3;
+      std::vector<protocol_service::RpcAppends> arrived;
+      while (arrived.size() < count && taken_ < requests.size() && !held_.is_full())
+        held_ += protocol_service::RpcStreamLoad::of(arrived.emplace_back(requests[taken_++]));
+      take(std::move(arrived));
     });
   }
 
-  void write(const std::vector<protocol_service::RpcAppended>& results) override {
-    after_delay([this, results] {
-      exchange().results.push_back(results);
+  void write(const std::vector<std::vector<protocol_service::RpcAppended>>& responses) override {
+    after_delay([this, responses] {
+      for (const auto& results : responses)
+        exchange().results.push_back(results);
       if (!ended()) written();
     });
   }
 
+  protocol_service::RpcStreamLoad held_;
+  bool is_reading_ = false;
   std::size_t taken_ = 0;
 };
 

@@ -9,88 +9,125 @@
 
 namespace holdfast::protocol_service {
 
-void RpcAppendStreamCall::take(RpcAppends request) {
-  HOLDFAST_REQUIRE(reading_);
-  HOLDFAST_CHECK(!has_more());
-  reading_ = false;
-  request_ = std::move(request);
-  handed_on_ = 0;
-  Batch& batch = *batches_.emplace_back(std::make_unique<Batch>());
-  batch.missing = request_.entries.size();
-  batch.results.resize(batch.missing);
-  for (const AppendRequest& entry : request_.entries)
-    batch.entry_bytes += entry.entry->size();
-  entries_ += batch.missing;
-  entry_bytes_ += batch.entry_bytes;
-  hand_on();
-  write_on();
+RpcStreamLoad RpcStreamLoad::of(const RpcAppends& request) {
+  RpcStreamLoad load{.requests = 1, .entries = request.entries.size()};
+  for (const AppendRequest& entry : request.entries)
+    load.bytes += entry.entry->size();
+  return load;
 }
 
-void RpcAppendStreamCall::hand_on() {
-  const Duration timeout = request_.timeout == Duration() ? kTimeout : request_.timeout;
-  while (has_more() && unanswered_ < kEntriesMax) {
-    const std::size_t index = handed_on_++;
-    AppendPack pack(std::move(request_.entries[index]));
-    for (++unanswered_; has_more() && unanswered_ < kEntriesMax; ++handed_on_, ++unanswered_) {
-      AppendRequest& next = request_.entries[handed_on_];
-      if (!pack.add(next.entry, next.key, next.after)) break;
-      next.entry = nullptr;
-    }
-    endpoint().ask(
-        shared_from_this(),
-        {.id = 0, .patience = std::min(timeout, kTimeoutMax), .body = std::move(pack.request())},
-        [this, batch = batches_.back().get(), index, count = handed_on_ - index](
-            const Response& response) { answered(*batch, index, outcomes_of(response, count)); });
+RpcStreamLoad& RpcStreamLoad::operator+=(const RpcStreamLoad& other) {
+  requests += other.requests;
+  entries += other.entries;
+  bytes += other.bytes;
+  return *this;
+}
+
+RpcStreamLoad& RpcStreamLoad::operator-=(const RpcStreamLoad& other) {
+  requests -= other.requests;
+  entries -= other.entries;
+  bytes -= other.bytes;
+  return *this;
+}
+
+void RpcAppendStreamCall::take(std::vector<RpcAppends> requests) {
+  for (RpcAppends& request : requests) {
+    HOLDFAST_REQUIRE(!has_read_all_ && !held_.is_full());
+    const RpcStreamLoad load = RpcStreamLoad::of(request);
+    batches_.push_back({.request = std::move(request),
+                        .load = load,
+                        .results = std::vector<RpcAppended>(load.entries),
+                        .missing = load.entries});
+    held_ += load;
+    unsent_ += load.entries;
   }
+  hand_on();
+  write_on();
   read_on();
 }
 
-void RpcAppendStreamCall::answered(Batch& batch,
-                                   std::size_t index,
-                                   const std::vector<AppendOutcome>& outcomes) {
+// Moves `place` to the first entry at or after it, and returns the batch of that entry.  Requires:
+// there is such an entry.
+RpcAppendStreamCall::Batch& RpcAppendStreamCall::seek(Place& place) {
+  if (place.batch < first_batch_) place = {first_batch_, 0};
+  while (place.index == batches_.at(place.batch - first_batch_).load.entries)
+    place = {place.batch + 1, 0};
+  return batches_[place.batch - first_batch_];
+}
+
+// Entries of consecutive request messages share a request to the member if their timeouts agree.
+void RpcAppendStreamCall::hand_on() {
+  while (may_hand_on()) {
+    RpcAppends& request = seek(next_).request;
+    const Place first = next_;
+    AppendPack pack(std::move(request.entries[next_.index]));
+    const auto add_next = [&] {
+      RpcAppends& later = seek(next_).request;
+      AppendRequest& next = later.entries[next_.index];
+      if (later.timeout != request.timeout || !pack.add(next.entry, next.key, next.after))
+        return false;
+      next.entry = nullptr;
+      return true;
+    };
+    do {
+      ++next_.index;
+      --unsent_;
+      ++unanswered_;
+    } while (may_hand_on() && add_next());
+    const Duration timeout = request.timeout == Duration() ? kTimeout : request.timeout;
+    const std::size_t count = pack.request().count();
+    endpoint().ask(
+        shared_from_this(),
+        {.id = 0, .patience = std::min(timeout, kTimeoutMax), .body = std::move(pack.request())},
+        [this, first, count](const Response& response) {
+          answered(first, outcomes_of(response, count));
+        });
+  }
+}
+
+void RpcAppendStreamCall::answered(Place place, const std::vector<AppendOutcome>& outcomes) {
   if (ended()) return;
-  HOLDFAST_CHECK(outcomes.size() <= batch.missing, outcomes.size(), batch.missing);
   HOLDFAST_CHECK(outcomes.size() <= unanswered_, outcomes.size(), unanswered_);
   for (const auto& [position, failed] : outcomes) {
     if (failed && (!last_failed_ || *last_failed_ != *failed)) last_failed_ = failed;
-    batch.results[index++] = {position, failed ? last_failed_ : nullptr};
+    Batch& batch = seek(place);
+    HOLDFAST_CHECK(batch.missing > 0);
+    --batch.missing;
+    batch.results[place.index++] = {position, failed ? last_failed_ : nullptr};
   }
   unanswered_ -= outcomes.size();
   // The remaining entries are passed on in a later task, because this may be called from inside an
   // event handler of the node.
-  if (has_more() && !std::exchange(will_hand_on_, true)) {
+  if (unsent_ > 0 && !std::exchange(will_hand_on_, true)) {
     post([this] {
       will_hand_on_ = false;
       hand_on();
     });
   }
-  batch.missing -= outcomes.size();
-  if (batch.missing == 0) write_on();
+  write_on();
 }
 
 void RpcAppendStreamCall::write_on() {
-  if (writing_ || batches_.empty() || batches_.front()->missing > 0) return;
-  writing_ = true;
-  write(batches_.front()->results);
+  if (writing_ > 0) return;
+  std::vector<std::vector<RpcAppended>> responses;
+  for (; writing_ < batches_.size() && batches_[writing_].missing == 0; ++writing_)
+    responses.push_back(std::move(batches_[writing_].results));
+  if (writing_ > 0) write(responses);
 }
 
 void RpcAppendStreamCall::written() {
-  HOLDFAST_REQUIRE(writing_);
-  writing_ = false;
-  entries_ -= batches_.front()->results.size();
-  entry_bytes_ -= batches_.front()->entry_bytes;
-  batches_.pop_front();
+  HOLDFAST_REQUIRE(writing_ > 0);
+  for (; writing_ > 0; --writing_, ++first_batch_) {
+    held_ -= batches_.front().load;
+    batches_.pop_front();
+  }
   write_on();
   read_on();
   end_if_done();
 }
 
 void RpcAppendStreamCall::read_on() {
-  if (reading_ || has_read_all_ || has_more()) return;
-  if (entries_ >= kEntriesMax || batches_.size() >= kBatchesMax || entry_bytes_ >= kBytesMax)
-    return;
-  reading_ = true;
-  read();
+  if (!has_read_all_ && !held_.is_full()) read(held_);
 }
 
 void RpcAppendStreamCall::stop_reading(const std::optional<Failed>& refusal) {

@@ -3,6 +3,7 @@
 // The call AppendStream of the gRPC API, without its transport (call.h).
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -21,65 +22,92 @@ struct RpcAppends {
 
 using RpcAppended = AppendOutcome;
 
+// The size of some request messages of one stream.
+struct RpcStreamLoad {
+  static constexpr std::size_t kRequestsMax = 256;
+  static constexpr std::size_t kEntriesMax = 4096;
+  static constexpr std::size_t kBytesMax = 32 << 20;
+
+  std::size_t requests = 0;
+  std::size_t entries = 0;
+  std::size_t bytes = 0;
+
+  static RpcStreamLoad of(const RpcAppends& request);
+
+  RpcStreamLoad& operator+=(const RpcStreamLoad& other);
+  RpcStreamLoad& operator-=(const RpcStreamLoad& other);
+
+  // A stream reads no further request while this is true of its unfinished requests.
+  bool is_full() const {
+    return requests >= kRequestsMax || entries >= kEntriesMax || bytes >= kBytesMax;
+  }
+};
+
 class RpcAppendStreamCall : public RpcCall {
  public:
   using RpcCall::RpcCall;
 
-  void begin() override { read(); }
+  void begin() override { read(held_); }
 
  protected:
-  // The transport starts to read one request message.  It then calls take() with that message, or
-  // stop_reading() if there is none.  `refusal` is the error of an invalid message.
-  virtual void read() = 0;
-  void take(RpcAppends request);
+  // The transport reads request messages until they and `held` together are full, and passes them
+  // to take(), in order.  `held` covers the unfinished requests that take() has got.  A call of
+  // read() replaces the earlier ones, and may come while the transport still reads.  After the last
+  // message the transport calls stop_reading().  `refusal` is the error of an invalid message.
+  virtual void read(const RpcStreamLoad& held) = 0;
+  void take(std::vector<RpcAppends> requests);
   void stop_reading(const std::optional<Failed>& refusal);
 
-  // The transport starts to send the results of one request message, and then calls written().
-  virtual void write(const std::vector<RpcAppended>& results) = 0;
+  // The transport starts to send one response message for each element, which has the results of
+  // one request message.  It calls written() after the last.
+  virtual void write(const std::vector<std::vector<RpcAppended>>& responses) = 0;
   void written();
 
  private:
-  // Each request message carries one batch of entries.  The call reads no further request while
-  // there are kBatchesMax unfinished batches, or while those hold kEntriesMax entries or kBytesMax
-  // bytes.  In addition, at most kEntriesMax entries wait for the member's response at a time.
-  static constexpr std::size_t kEntriesMax = 4096;
-  static constexpr std::size_t kBatchesMax = 256;
-  static constexpr std::size_t kBytesMax = 32 << 20;
+  // At most this many entries wait for the member's response at a time.
+  static constexpr std::size_t kUnansweredMax = RpcStreamLoad::kEntriesMax;
 
   // The state of one request message, kept until its response has been written.
   struct Batch {
+    RpcAppends request;
+    RpcStreamLoad load;
     std::vector<RpcAppended> results;
     std::size_t missing = 0;
-    std::size_t entry_bytes = 0;
+  };
+
+  // The place of an entry in the stream: the number of its request, and its index there.
+  struct Place {
+    std::uint64_t batch = 0;
+    std::size_t index = 0;
   };
 
   bool owes_outcome() const override { return !batches_.empty(); }
 
-  bool has_more() const { return handed_on_ < request_.entries.size(); }
+  bool may_hand_on() const { return unsent_ > 0 && unanswered_ < kUnansweredMax; }
 
+  Batch& seek(Place& place);
   void hand_on();
-  void answered(Batch& batch, std::size_t index, const std::vector<AppendOutcome>& outcomes);
+  void answered(Place place, const std::vector<AppendOutcome>& outcomes);
   void write_on();
   void read_on();
   void end_if_done();
 
-  // The request of the newest batch, and how many of its entries have been passed to the member.
-  RpcAppends request_;
-  std::size_t handed_on_ = 0;
+  // The unfinished batches, in the order of their requests; the number of the first; their size.
+  std::deque<Batch> batches_;
+  std::uint64_t first_batch_ = 0;
+  RpcStreamLoad held_;
+  // The first entry that has not been passed to the member, and the number of such entries.
+  Place next_;
+  std::size_t unsent_ = 0;
   bool will_hand_on_ = false;
   std::size_t unanswered_ = 0;
-  bool reading_ = true;
   bool has_read_all_ = false;
   // The error of an invalid last request.  The call ends with this error once the earlier requests
   // have been answered.
   std::optional<Failed> refusal_;
   std::shared_ptr<const Failed> last_failed_;
-  bool writing_ = false;
-  // The total number and size of the entries in `batches_`.
-  std::size_t entries_ = 0;
-  std::size_t entry_bytes_ = 0;
-  // The unfinished batches, in the order of their requests.
-  std::deque<std::unique_ptr<Batch>> batches_;
+  // The number of batches whose responses the transport is sending.
+  std::size_t writing_ = 0;
 };
 
 }  // namespace holdfast::protocol_service

@@ -12,6 +12,26 @@ namespace {
 // without a text, because the response must fit into the 4 MiB that clients accept by default.
 constexpr std::size_t kTextBytesMax = 1 << 20;
 
+grpc::ByteBuffer stream_response_of(const std::vector<RpcAppended>& results, const Config& config) {
+  v1::AppendStreamResponse response;
+  std::size_t text_bytes = 0;
+  for (const auto& [position, failed] : results) {
+    v1::AppendResult& result = *response.add_results();
+    if (!failed) {
+      result.set_position(position.value);
+    } else if (text_bytes < kTextBytesMax) {
+      v1::Failure& failure = *result.mutable_failure();
+      fill(failure, *failed, config);
+      text_bytes += failure.text().size() + failure.coordinator_address().size();
+    } else {
+      result.mutable_failure()->set_kind(std::string(error_name(failed->kind)));
+      result.mutable_failure()->set_too_old(failed->is_too_old);
+    }
+  }
+  response.set_cluster(config.cluster);
+  return payload_of(response);
+}
+
 }  // namespace
 
 bool Calls::add(const std::shared_ptr<RpcCall>& call) {
@@ -85,40 +105,87 @@ void ReadCall::write(const Entries& page) {
   fill(out, page);
   out.set_next(page.next->value);
   out.set_cluster(config().cluster);
-  send(out);
+  outgoing_ = payload_of(out);
+  StartWrite(&outgoing_);
+}
+
+void ReadCall::OnWriteDone(bool ok) {
+  post([this, ok] {
+    // The buffer is released now, because an idle Tail call would otherwise keep its last page.
+    outgoing_.Clear();
+    ok ? written() : cancel();
+  });
+}
+
+void AppendStreamCall::read(const RpcStreamLoad& held) {
+  const std::lock_guard lock(mutex_);
+  taken_load_ = held;
+  read_if_room();
+}
+
+void AppendStreamCall::read_if_room() {
+  RpcStreamLoad load = taken_load_;
+  load += arrived_load_;
+  if (is_finished_ || is_reading_ || load.is_full()) return;
+  is_reading_ = true;
+  StartRead(&incoming_);
 }
 
 void AppendStreamCall::OnReadDone(bool ok) {
   v1::AppendStreamRequest request;
   const auto refusal = ok ? parse_payload(incoming_, config(), request) : std::nullopt;
+  // `is_reading_` stays true after the last message, so that no further read starts.
   if (!ok || refusal) return post([this, refusal] { stop_reading(refusal); });
   RpcAppends appends{.entries = {}, .timeout = Duration::milliseconds(request.patience_ms())};
   appends.entries.reserve(static_cast<std::size_t>(request.entries_size()));
   for (v1::AppendRequest& entry : *request.mutable_entries())
     appends.entries.push_back(request_of(std::move(entry)));
-  post([this, shared = std::make_shared<RpcAppends>(std::move(appends))] {
-    take(std::move(*shared));
-  });
+  const std::lock_guard lock(mutex_);
+  arrived_load_ += RpcStreamLoad::of(appends);
+  arrived_.push_back(std::move(appends));
+  if (arrived_.size() == 1) post([this] { take_arrived(); });
+  is_reading_ = false;
+  read_if_room();
 }
 
-void AppendStreamCall::write(const std::vector<RpcAppended>& results) {
-  v1::AppendStreamResponse response;
-  std::size_t text_bytes = 0;
-  for (const auto& [position, failed] : results) {
-    v1::AppendResult& result = *response.add_results();
-    if (!failed) {
-      result.set_position(position.value);
-    } else if (text_bytes < kTextBytesMax) {
-      v1::Failure& failure = *result.mutable_failure();
-      fill(failure, *failed, config());
-      text_bytes += failure.text().size() + failure.coordinator_address().size();
-    } else {
-      result.mutable_failure()->set_kind(std::string(error_name(failed->kind)));
-      result.mutable_failure()->set_too_old(failed->is_too_old);
-    }
+void AppendStreamCall::take_arrived() {
+  std::unique_lock lock(mutex_);
+  std::vector<RpcAppends> requests = std::exchange(arrived_, {});
+  taken_load_ += std::exchange(arrived_load_, {});
+  lock.unlock();
+  take(std::move(requests));
+}
+
+void AppendStreamCall::write(const std::vector<std::vector<RpcAppended>>& responses) {
+  std::deque<grpc::ByteBuffer> payloads;
+  for (const std::vector<RpcAppended>& results : responses)
+    payloads.push_back(stream_response_of(results, config()));
+  const std::lock_guard lock(mutex_);
+  outgoing_ = std::move(payloads);
+  write_next();
+}
+
+// With the hint, gRPC keeps a response until the last one, and sends all in one system call.  The
+// first write of a call also carries the headers, and would never complete with the hint.
+void AppendStreamCall::write_next() {
+  grpc::WriteOptions options;
+  if (std::exchange(has_written_, true) && outgoing_.size() > 1) options.set_buffer_hint();
+  StartWrite(&outgoing_.front(), options);
+}
+
+void AppendStreamCall::OnWriteDone(bool ok) {
+  const std::lock_guard lock(mutex_);
+  outgoing_.pop_front();
+  if (ok && !is_finished_ && !outgoing_.empty()) return write_next();
+  post([this, ok] { ok ? written() : cancel(); });
+}
+
+void AppendStreamCall::finish(const RpcEnd& how) {
+  {
+    const std::lock_guard lock(mutex_);
+    is_finished_ = true;
   }
-  response.set_cluster(config().cluster);
-  send(response);
+  ReactorCall::finish(how);
 }
 
 }  // namespace holdfast::real::grpc_api

@@ -3,10 +3,11 @@
 // The gRPC calls in progress, implemented as reactors of gRPC's callback API.  They only carry
 // messages; the classes in protocol/server/rpc make all decisions.
 //
-// gRPC's threads create a call and notify it of events.  Each event is posted to the event loop's
-// thread, which is the only thread that touches the call's state or ends the call.  An ended call
-// is destroyed once gRPC no longer needs it.
+// gRPC's threads create a call and notify it of events.  The events are posted to the event loop's
+// thread, which is the only thread that makes decisions or ends the call.  An ended call is
+// destroyed once gRPC no longer needs it.
 
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -99,9 +100,9 @@ class ReactorCall : public Reactor, public Decisions {
  protected:
   const Config& config() const { return calls_.config(); }
 
- private:
   void finish(const RpcEnd& how) override { this->Finish(final_status(how, context_, config())); }
 
+ private:
   std::optional<Duration> time_left() const override { return time_left_of(context_); }
 
   std::string connection() const override { return connection_; }
@@ -111,30 +112,6 @@ class ReactorCall : public Reactor, public Decisions {
   Calls& calls_;
   grpc::CallbackServerContext& context_;
   const std::string connection_;
-};
-
-// A call that streams several messages to the client, one at a time.
-template <typename Reactor, typename Decisions>
-class WriterCall : public ReactorCall<Reactor, Decisions> {
- public:
-  using ReactorCall<Reactor, Decisions>::ReactorCall;
-
-  void OnWriteDone(bool ok) override {
-    this->post([this, ok] {
-      // The buffer is released now, because an idle Tail call would otherwise keep its last page.
-      outgoing_.Clear();
-      ok ? this->written() : this->cancel();
-    });
-  }
-
- protected:
-  void send(const google::protobuf::MessageLite& message) {
-    outgoing_ = payload_of(message);
-    this->StartWrite(&outgoing_);
-  }
-
- private:
-  grpc::ByteBuffer outgoing_;
 };
 
 // `fill(out, body, config)` converts the member's response into the gRPC message.
@@ -163,28 +140,57 @@ class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor, RpcUnaryCal
   Fill fill_;
 };
 
-class ReadCall final : public WriterCall<grpc::ServerWriteReactor<grpc::ByteBuffer>, RpcReadCall> {
+// A call that streams pages to the client, one at a time.
+class ReadCall final : public ReactorCall<grpc::ServerWriteReactor<grpc::ByteBuffer>, RpcReadCall> {
  public:
-  using WriterCall::WriterCall;
+  using ReactorCall::ReactorCall;
+
+  void OnWriteDone(bool ok) override;
 
  private:
   void write(const Entries& page) override;
+
+  grpc::ByteBuffer outgoing_;
 };
 
+// gRPC reads and writes one message at a time, and a hand-over between threads costs more than a
+// small message.  So gRPC's threads start the next read or write of this call themselves, and the
+// loop takes all requests that have arrived meanwhile.
 class AppendStreamCall final
-    : public WriterCall<grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
-                        RpcAppendStreamCall> {
+    : public ReactorCall<grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
+                         RpcAppendStreamCall> {
  public:
-  using WriterCall::WriterCall;
+  using ReactorCall::ReactorCall;
 
   void OnReadDone(bool ok) override;
+  void OnWriteDone(bool ok) override;
 
  private:
-  void read() override { StartRead(&incoming_); }
+  void read(const RpcStreamLoad& held) override;
+  void write(const std::vector<std::vector<RpcAppended>>& responses) override;
+  void finish(const RpcEnd& how) override;
+  void take_arrived();
 
-  void write(const std::vector<RpcAppended>& results) override;
+  // These two require that `mutex_` is held.
+  void read_if_room();
+  void write_next();
 
+  // Only the read in progress uses this buffer.
   grpc::ByteBuffer incoming_;
+
+  // The mutex guards all fields below.
+  std::mutex mutex_;
+  // No read or write may start once this is true.
+  bool is_finished_ = false;
+  bool is_reading_ = false;
+  // The requests that the loop has not taken yet, and their size.
+  std::vector<RpcAppends> arrived_;
+  RpcStreamLoad arrived_load_;
+  // The size of the unfinished requests that the loop has taken, or more.
+  RpcStreamLoad taken_load_;
+  // The responses to send.  The first one is being written.
+  std::deque<grpc::ByteBuffer> outgoing_;
+  bool has_written_ = false;
 };
 
 }  // namespace holdfast::real::grpc_api

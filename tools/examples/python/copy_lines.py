@@ -22,6 +22,7 @@ import holdfast_pb2_grpc as stubs
 
 PATIENCE = 30  # seconds without progress, after which it gives up
 ATTEMPT = 5  # seconds for one call: a member that is frozen says nothing
+# Many entries in one request are several times faster than one in each.
 # A request takes lines until it has so many, or so many bytes; holdfast.proto states the limits.
 BATCH_LINES, BATCH_BYTES = 1000, 1 << 20
 # Kinds of failures after which the same call may succeed soon.
