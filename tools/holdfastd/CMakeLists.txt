@@ -7,5 +7,5 @@ holdfast_layer(daemon PARSED tool
 
 if(HOLDFAST_DAEMON)
   add_executable(holdfastd main.cc)
-  target_link_libraries(holdfastd PRIVATE holdfast::daemon holdfast_warnings)
+  target_link_libraries(holdfastd PRIVATE holdfast::daemon absl::synchronization holdfast_warnings)
 endif()

@@ -1,5 +1,7 @@
 // The program `holdfastd`: one member of a holdfast log.
 
+#include <absl/synchronization/mutex.h>
+
 #include "tools/holdfastd/command_line.h"
 
 // jemalloc reads these settings from the symbol malloc_conf.  MALLOC_CONF in the environment
@@ -9,5 +11,8 @@ extern "C" const char* const kAllocatorSettings asm("malloc_conf");
 const char* const kAllocatorSettings = "narenas:1,thp:always";
 
 int main(int argc, char** argv) {
+  // Some distributions build Abseil, whose mutexes gRPC uses, with a detection of deadlocks that
+  // costs 6 % of a call.  The setting holds for the whole process, so the library leaves it alone.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   return holdfast::tools::daemon_main(argc, argv, "holdfastd", nullptr);
 }
