@@ -76,7 +76,7 @@ void on_crash(int number, siginfo_t* info, void*) {
 
 }  // namespace
 
-// Writes the record to its file from a thread of its own, at most once a second.
+// Writes the changes of the record to its file from a thread of its own, at most once a second.
 class FlightRecord::Saver {
  public:
   explicit Saver(std::unique_ptr<TraceFile> file)
@@ -116,10 +116,12 @@ class FlightRecord::Saver {
     while (!stopping_) {
       wake_.wait(lock, [this] { return changed_ || stopping_; });
       changed_ = false;
-      file_->update_copy(copy);
+      const auto parts = file_->update_copy(copy);
       lock.unlock();
       ++saves_under_way;
-      if (!has_crashed) file_->save(copy);
+      const auto save = [&](TraceFile::Part part) { return file_->save_part(copy, part); };
+      // After a failed write, the empty copy makes the next save write the whole record.
+      if (!has_crashed && !std::ranges::all_of(parts, save)) copy.clear();
       --saves_under_way;
       lock.lock();
       wake_.wait_for(lock, std::chrono::seconds(1), [this] { return stopping_; });

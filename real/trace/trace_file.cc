@@ -121,26 +121,40 @@ std::string_view TraceFile::ring() const {
   return {reinterpret_cast<const char*>(head_), first_bytes()};
 }
 
-void TraceFile::update_copy(std::string& copy) {
-  const std::size_t from = std::exchange(copied_, at_);
-  if (copy.empty() || from == 0) {
+std::vector<TraceFile::Part> TraceFile::update_copy(std::string& copy) {
+  const std::size_t ring_bytes = size_.windows * size_.window_bytes;
+  const std::uint64_t end = (windows_opened_ - 1) * size_.window_bytes + at_;
+  const std::uint64_t from = std::exchange(copied_, end);
+  // The size field of 0 after the last record has changed too.
+  const std::size_t bytes = end - from + sizeof(std::uint32_t);
+  if (copy.empty() || bytes >= ring_bytes) {
     copy = ring();
-    return;
+    return {{0, copy.size()}};
   }
-  std::memcpy(copy.data(), head_, kHeadBytes);
-  std::memcpy(copy.data() + (window_ - ring().data()) + from,
-              window_ + from,
-              at_ - from + sizeof(std::uint32_t));
+  std::vector<Part> parts;
+  if (std::memcmp(copy.data(), head_, kHeadBytes) != 0) parts.push_back({0, kHeadBytes});
+  const std::size_t before_wrap = std::min<std::size_t>(bytes, ring_bytes - from % ring_bytes);
+  parts.push_back({kHeadBytes + from % ring_bytes, before_wrap});
+  if (before_wrap < bytes) parts.push_back({kHeadBytes, bytes - before_wrap});
+  for (const Part& part : parts)
+    ring().copy(copy.data() + part.at, part.bytes, part.at);
+  return parts;
 }
 
 void TraceFile::save(std::string_view ring) const {
-  for (off_t at = 0; !ring.empty();) {
-    const ssize_t count = ::pwrite(file_, ring.data(), ring.size(), at);
+  maybe(save_part(ring, {0, ring.size()}));
+}
+
+bool TraceFile::save_part(std::string_view ring, Part part) const {
+  while (part.bytes > 0) {
+    const ssize_t count =
+        ::pwrite(file_, ring.data() + part.at, part.bytes, static_cast<off_t>(part.at));
     if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return;
-    ring.remove_prefix(static_cast<std::size_t>(count));
-    at += count;
+    if (count <= 0) return false;
+    part.at += static_cast<std::size_t>(count);
+    part.bytes -= static_cast<std::size_t>(count);
   }
+  return true;
 }
 
 // Writing to a mapped page of a file can block until the disk responds, so a ring (a trace of fixed
@@ -185,7 +199,6 @@ bool TraceFile::open_window() {
   const std::uint64_t shown = number + 1;
   std::memcpy(window_, &shown, sizeof(shown));
   at_ = kWindowHeadBytes;
-  copied_ = 0;
   ++windows_opened_;
   return true;
 }

@@ -79,12 +79,22 @@ class TraceFile {
   // For a ring only: returns its memory, which is an image of the whole file.
   std::string_view ring() const;
 
-  // Makes `copy` equal to ring().  Requires: it is empty, or as the last call has left it.
-  void update_copy(std::string& copy);
+  // A range of bytes of ring(), and so of the file.
+  struct Part {
+    std::size_t at = 0;
+    std::size_t bytes = 0;
+  };
+
+  // Makes `copy` equal to ring(), and returns the parts that may have changed, oldest first.
+  // Requires: it is empty, or as the last call has left it.
+  std::vector<Part> update_copy(std::string& copy);
 
   // Writes `ring`, the result of ring() or a copy of it, to the file.  Write errors are ignored.
   // May be called from any thread and from signal handlers.
   void save(std::string_view ring) const;
+
+  // Like save(), but writes only `part`.  Returns false after a write error.
+  bool save_part(std::string_view ring, Part part) const;
 
   // Appends `event`.  Returns false if the disk is full, and then for all later events too.  A ring
   // never returns false.
@@ -121,8 +131,8 @@ class TraceFile {
   // The offset of the next record in the current window.
   std::size_t at_ = 0;
   bool full_ = false;
-  // The offset in the current window up to which update_copy() has copied; 0 in a new window.
-  std::size_t copied_ = 0;
+  // How far update_copy() has copied, as an offset in the sequence of all windows ever opened.
+  std::uint64_t copied_ = 0;
 };
 
 // Reads a trace file, even while it is being written.

@@ -106,6 +106,31 @@ TEST_F(TraceFileTest, ARingKeepsTheLast) {
   expect_events(from, 1000 - from);
 }
 
+TEST_F(TraceFileTest, SavingOnlyTheChangesOfARingKeepsItsFileComplete) {
+  const auto made = TraceFile::create(path_, kHead, {.window_bytes = 4096, .windows = 2});
+  ASSERT_TRUE(made.has_value()) << made.error();
+  TraceFile& file = **made;
+  std::string copy;
+  EXPECT_EQ(file.update_copy(copy).size(), 1u);
+  std::uint64_t next = 0;
+  // The saves come after ever more events, in the end after more than the ring holds.
+  for (std::size_t events = 0; events < 200; ++events) {
+    for (std::size_t i = 0; i < events; ++i)
+      EXPECT_TRUE(file.record(event(next++)));
+    if (events == 100) file.mark({.kind = ProcessEnd::Kind::kEnded});
+    std::size_t written = 0;
+    for (const TraceFile::Part part : file.update_copy(copy)) {
+      EXPECT_TRUE(file.save_part(copy, part));
+      written += part.bytes;
+    }
+    // An event has at most 64 bytes, and the end of a window may leave as many unused.
+    EXPECT_TRUE(events >= 100 || written <= 64 * (events + 2)) << events << " " << written;
+    std::string stored(copy.size(), '\0');
+    std::ifstream(path_).read(stored.data(), static_cast<std::streamsize>(stored.size()));
+    ASSERT_TRUE(stored == file.ring() && copy == file.ring()) << events;
+  }
+}
+
 TEST_F(TraceFileTest, OutlivesAProcessThatIsKilled) {
   const pid_t child = ::fork();
   if (child == 0) {
