@@ -20,7 +20,7 @@ inline constexpr std::size_t kFrameHeaderBytes = 4;
 // Returns the length prefix for a frame of `bytes` bytes.  Requires: bytes < 4 GiB.
 std::array<char, kFrameHeaderBytes> frame_header(std::size_t bytes);
 
-// Splits a byte stream into frames.  It allocates memory only for bytes that have arrived, so a
+// Splits a byte stream into frames.  Its memory grows only with the bytes that have arrived, so a
 // large length prefix alone costs nothing.
 class FrameDecoder {
  public:

@@ -37,6 +37,19 @@ RC_GTEST_PROP(Framing, FramesComeOutAsTheyWentIn, (const std::vector<std::string
   RC_ASSERT(!decoder.refused());
 }
 
+TEST(Framing, ALongFrameGetsItsRoomInOneStep) {
+  const std::string stream = framed(std::string(400'000, 'x'));
+  FrameDecoder decoder(1 << 20);
+  Frame frame;
+  for (std::size_t at = 0; at < stream.size(); at += 64 << 10) {
+    std::string_view arrived = std::string_view(stream).substr(at, 64 << 10);
+    frame = decoder.next(arrived);
+  }
+  ASSERT_NE(frame, nullptr);
+  EXPECT_EQ(frame->size(), 400'000u);
+  EXPECT_LT(frame->capacity(), 401'000u) << "doubling would end at 512 KiB";
+}
+
 // For any input, the decoder yields no more bytes than have arrived, and does not crash.
 RC_GTEST_PROP(Framing, GarbageIsCutOrRefused, (const std::string& garbage)) {
   constexpr std::size_t kMax = 32;
