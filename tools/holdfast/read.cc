@@ -26,6 +26,7 @@
 
 #include "tools/common/interrupt.h"
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/page_reader.h"
 #include "tools/holdfast/status.h"
 #include "tools/holdfast/times.h"
 
@@ -219,15 +220,14 @@ struct PagedRead {
     }
     // The read stops at a fixed position.  Otherwise a reader slower than the writers would never
     // finish, and its unread entries would hold back automatic truncation forever.
-    const std::optional<Position> to = range.to ? range.to : end;
+    PageReader reader(client, at, {.to = range.to ? range.to : end, .learned = end}, call.patience);
     while (page) {
-      const bool has_more = page->next && (!to || *page->next <= *to);
-      if (has_more) client.read_ahead(at, {.from = page->next, .to = to}, call.patience);
+      const bool has_more = reader.ask_after(*page);
       for (const real::ReadEntry& entry : page->entries)
         printer.print(entry);
       if (!has_more || !printer.output.flush()) return 0;
       maybe(keep(*page->next));
-      page = client.read(at, {.from = page->next, .to = to}, call.patience);
+      page = reader.next();
     }
     return complain_of(client, at, call, page.error());
   }
