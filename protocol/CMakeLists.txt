@@ -1,7 +1,7 @@
 # One member, and the log that it offers to a program.
 holdfast_layer(protocol
-  HEADERS follower.h host.h log.h node.h own_files.h
-  SOURCES follower.cc host.cc log.cc node.cc node_state.cc own_files.cc
+  HEADERS barrier_rounds.h follower.h host.h log.h node.h own_files.h
+  SOURCES barrier_rounds.cc follower.cc host.cc log.cc node.cc node_state.cc own_files.cc
   WITH_OBJECTS_OF replica paxos recovery members
   DEPS env fiber model codec replica paxos recovery members)
 

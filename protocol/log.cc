@@ -194,7 +194,7 @@ ReadResult<void> Log::Reader::await(Position to, Duration patience) {
 }
 
 ReadResult<std::optional<Position>> Log::Reader::barrier_by_member(Instant deadline) {
-  const auto reply = member_barrier_.ask(deadline);
+  const auto reply = listener_rounds_.run(deadline, [&] { return member_barrier_.ask(deadline); });
   if (!reply) {
     const Position missing = w_.replica.image().first_missing(Position{});
     return tl::unexpected(ReadError{ReadError::Kind::kNoQuorum, missing});
@@ -215,26 +215,31 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
     if (!w_.replica.has_membership()) return barrier_by_member(deadline);
     return tl::unexpected(ReadError{ReadError::Kind::kNotVoting, begin});
   }
-  // A StackNote hashes local variables for the model checker.  This one leaves out `bounds`,
+  // A StackNote hashes local variables for the model checker.  This one leaves out `reply`,
   // because the waits that depend on it have their own notes.
   const StackNote note(w_.scheduler, "barrier", [&](StateHash& hash) { hash.add(begin); });
-  const auto bounds = proposer_.recover_bounds(deadline);
-  if (!bounds) {
+  const auto reply = quorum_rounds_.run(deadline, [&]() -> BarrierRounds::Answer {
+    const auto bounds = proposer_.recover_bounds(deadline);
+    if (!bounds) return std::nullopt;
+    return BarrierReply{.is_known = true, .upto = bounds->end};
+  });
+  if (!reply) {
     w_.ports.tracer.reach(Point::kBarrierFails);
     return tl::unexpected(ReadError{ReadError::Kind::kNoQuorum, begin});
   }
+  const Position end = reply->upto.value_or(Position{});
   // The end 0 may mean that the log is empty.  Position 0 never holds a client's entry, so the
   // barrier does not wait for it, and returns no position.
-  if (bounds->end == Position{} && image.missing(Position{})) return std::optional<Position>();
-  if (image.first_missing(Position{}) <= bounds->end) {
+  if (end == Position{} && image.missing(Position{})) return std::optional<Position>();
+  if (image.first_missing(Position{}) <= end) {
     w_.ports.tracer.reach(Point::kBarrierWaits);
-    if (const auto error = learn_to(bounds->end, deadline, Unlearned::kClosed)) {
+    if (const auto error = learn_to(end, deadline, Unlearned::kClosed)) {
       w_.ports.tracer.reach(Point::kBarrierFails);
       return tl::unexpected(*error);
     }
   }
   if (const auto error = await_begin(deadline)) return tl::unexpected(*error);
-  return std::optional(bounds->end);
+  return std::optional(end);
 }
 
 ReadResult<std::optional<Position>> Log::Reader::barrier(Duration patience) {

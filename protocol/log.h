@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/barrier_rounds.h"
 #include "protocol/members/member_barrier.h"
 #include "protocol/model/read_error.h"
 #include "protocol/paxos/coordinator.h"
@@ -108,7 +109,7 @@ class Log {
     // Learns every entry that was acknowledged to any client before the call.  Returns the last
     // position that a read may include, or nullopt if the log is empty.  Waits for writes in
     // flight, and waits for a coordinator if only a coordinator can decide those writes.  Does not
-    // rely on clocks, and starts no Paxos ballot.
+    // rely on clocks, and starts no Paxos ballot.  Concurrent calls share their messages.
     ReadResult<std::optional<Position>> barrier(Duration patience);
 
     // A copy of the whole log, for example for a standby: all entries from `begin` to `end`.
@@ -131,12 +132,14 @@ class Log {
       kClosed,  // Ask the coordinator to get these positions decided.
     };
 
-    explicit Reader(const Log& log)
+    explicit Reader(Log& log)
         : w_(log.w_),
           proposer_(log.proposer_),
           catchup_(log.catchup_),
           coordinator_(log.coordinator_),
           member_barrier_(log.member_barrier_),
+          quorum_rounds_(log.quorum_rounds_),
+          listener_rounds_(log.listener_rounds_),
           calls_(log.calls_) {}
 
     // The implementations of the public calls above, without the recording that record_calls()
@@ -155,6 +158,8 @@ class Log {
     CatchUp& catchup_;
     Coordinator& coordinator_;
     MemberBarrier& member_barrier_;
+    BarrierRounds& quorum_rounds_;
+    BarrierRounds& listener_rounds_;
     const Calls& calls_;
   };
 
@@ -224,6 +229,8 @@ class Log {
         catchup_(catchup),
         coordinator_(coordinator),
         member_barrier_(member_barrier),
+        quorum_rounds_(wiring.scheduler),
+        listener_rounds_(wiring.scheduler),
         calls_{wiring.ports.tracer, nullptr, nullptr} {}
 
   Reader reader() { return Reader(*this); }
@@ -253,12 +260,17 @@ class Log {
  private:
   // Follower needs access to the replica, to wait until the replica learns more positions.
   friend class Follower;
+  // Node hashes the rounds for the model checker.
+  friend class Node;
 
   Proposer::Wiring w_;
   Proposer& proposer_;
   CatchUp& catchup_;
   Coordinator& coordinator_;
   MemberBarrier& member_barrier_;
+  // A voting member asks a quorum for its barriers, and a listener asks one member.
+  BarrierRounds quorum_rounds_;
+  BarrierRounds listener_rounds_;
   Calls calls_;
 };
 

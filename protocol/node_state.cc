@@ -228,6 +228,8 @@ void Node::add_surroundings(StateHash& hash) const {
   list_search_.add_state(hash);
   listener_.add_state(hash);
   member_barrier_.add_state(hash);
+  log_.quorum_rounds_.add_state(hash);
+  log_.listener_rounds_.add_state(hash);
   standing_query_.add_state(hash);
   hash.add(barriers_);
   changer_.add_state(hash);

@@ -48,11 +48,29 @@ WriteResult append(Cluster& cluster, std::uint8_t id, std::string bytes, Idempot
   return cluster.wait(start_append(cluster, id, std::move(bytes), k));
 }
 
+Later<ReadResult<std::optional<Position>>> start_barrier(Cluster& cluster,
+                                                         std::uint8_t id,
+                                                         Duration patience = Duration::seconds(1)) {
+  return cluster.spawn(id, [patience](Node& n) { return n.log().reader().barrier(patience); });
+}
+
+// Starts a barrier that the test will cancel, and returns its fiber.
+Fiber start_barrier_to_cancel(Cluster& cluster, std::uint8_t id, Duration patience) {
+  Node& n = cluster.node(id);
+  const Fiber fiber = n.scheduler().spawn(
+      [&n, patience] { maybe(n.log().reader().barrier(patience).has_value()); });
+  n.on_alarm();
+  return fiber;
+}
+
+test::Rule hold_status_replies() {
+  return test::hold([](const SentMessage& m) { return m.as<RecoverReply>() != nullptr; });
+}
+
 ReadResult<std::optional<Position>> barrier(Cluster& cluster,
                                             std::uint8_t id,
                                             Duration patience = Duration::seconds(1)) {
-  return cluster.wait(
-      cluster.spawn(id, [patience](Node& n) { return n.log().reader().barrier(patience); }));
+  return cluster.wait(start_barrier(cluster, id, patience));
 }
 
 ReadResult<void> await(Cluster& cluster,
@@ -382,6 +400,97 @@ TEST_F(LogTest, ABarrierFindsWhatWasAcknowledgedAMomentAgo) {
   EXPECT_TRUE(cluster.reached(Point::kBarrierWaits));
   EXPECT_THAT(cluster.texts(3, 0, 2), ElementsAre("a", "b"));
   EXPECT_TRUE(cluster.node(1).coordinating()) << "it deposes nobody";
+}
+
+TEST_F(LogTest, BarriersThatWaitShareTheNextRound) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  idle(cluster);
+  int requests = 0;
+  cluster.rule = [&](const SentMessage& m) {
+    requests += m.to.value == 2 && m.as<RecoverRequest>() ? 1 : 0;
+    return Fate::kDeliver;
+  };
+  std::vector<Later<ReadResult<std::optional<Position>>>> reads(50);
+  for (auto& read : reads)
+    read = start_barrier(cluster, 3);
+  for (const auto& read : reads)
+    EXPECT_EQ(cluster.wait(read).value(), Position{1});
+  EXPECT_EQ(requests, 2) << "the first read has a round, and all others share one";
+}
+
+TEST_F(LogTest, ABarrierNeitherUsesNorAwaitsARoundThatBeganBeforeIt) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  idle(cluster);
+  cluster.rule = hold_status_replies();
+  const auto early = start_barrier(cluster, 3);
+  cluster.run_for(Duration::milliseconds(2));
+  ASSERT_TRUE(cluster.append(1, "b").ok());
+  cluster.rule = {};
+  const auto late = start_barrier(cluster, 3);
+  EXPECT_EQ(cluster.wait(late).value(), Position{2});
+  EXPECT_FALSE(early->has_value());
+  cluster.release();
+  EXPECT_TRUE(cluster.wait(early));
+}
+
+TEST_F(LogTest, BarriersThatShareARoundKeepTheirDeadlines) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  idle(cluster);
+  cluster.rule = hold_status_replies();
+  const Instant began = cluster.now();
+  start_barrier(cluster, 3);
+  const auto hasty = start_barrier(cluster, 3, Duration::milliseconds(30));
+  const auto patient = start_barrier(cluster, 3, Duration::milliseconds(31));
+  EXPECT_EQ(cluster.wait(hasty).error().kind, Kind::kNoQuorum);
+  EXPECT_EQ(cluster.now() - began, Duration::milliseconds(30));
+  // The replies arrive at the last moment, which is too late for another round.
+  for (const SentMessage& reply : cluster.held)
+    cluster.deliver(reply.to, reply.frame, Duration::microseconds(500));
+  EXPECT_TRUE(cluster.wait(patient));
+}
+
+TEST_F(LogTest, ABarrierOutlivesTheCancellationOfThoseThatShareItsRound) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  idle(cluster);
+  cluster.rule = hold_status_replies();
+  start_barrier(cluster, 3);
+  const auto read = start_barrier(cluster, 3);
+  // The later deadlines make each of these two in turn the read that is to run the round.
+  Fiber running = start_barrier_to_cancel(cluster, 3, Duration::milliseconds(1100));
+  Fiber waiting = start_barrier_to_cancel(cluster, 3, Duration::milliseconds(1200));
+  waiting.cancel();
+  cluster.node(3).on_alarm();
+  cluster.run_for(Duration::milliseconds(10));
+  cluster.rule = {};
+  running.cancel();
+  cluster.node(3).on_alarm();
+  const Instant cancelled = cluster.now();
+  EXPECT_TRUE(cluster.wait(read));
+  EXPECT_LE(cluster.now() - cancelled, Duration::milliseconds(5));
+}
+
+TEST_F(LogTest, BarriersOfAListenerShareTheNextRequest) {
+  Cluster cluster({.newcomers = 1});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  idle(cluster);
+  int requests = 0;
+  cluster.rule = [&](const SentMessage& m) {
+    requests += m.as<RecoverRequest>() ? 1 : 0;
+    return Fate::kDeliver;
+  };
+  std::vector<Later<ReadResult<std::optional<Position>>>> reads(50);
+  for (auto& read : reads)
+    read = start_barrier(cluster, 4, Duration::seconds(10));
+  for (const auto& read : reads)
+    EXPECT_EQ(cluster.wait(read).value(), Position{1});
+  EXPECT_EQ(requests, 4) << "in each of two rounds, one member asks the two others";
 }
 
 TEST_F(LogTest, ABarrierOnAnEmptyLogIsPassedAtOnce) {
