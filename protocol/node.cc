@@ -223,6 +223,8 @@ bool Node::may_have_an_old_list() const {
 // the election timeouts or the recovery set alarms often enough.
 void Node::on_alarm() {
   if (may_have_an_old_list()) list_search_.ask(scheduler_.now());
+  coordinator_.prolong_election();
+  feeds_.keep_places();
   end_step();
 }
 

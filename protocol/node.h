@@ -112,6 +112,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The number of bytes that are queued in memory until the disk finishes its current write.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
+  // The size of the entries that this coordinator has in flight.
+  std::size_t window_bytes() const { return coordinator_.window_bytes(); }
+
   // Every stored record has been checked, or written, within this time.  Absent without a scrub.
   std::optional<Duration> scrub_age() const { return replica_.scrub_age(); }
 

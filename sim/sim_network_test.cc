@@ -47,6 +47,21 @@ TEST(SimNetwork, DelaysAreUniformOverTheSpread) {
   }
 }
 
+TEST(SimNetwork, FramesQueueForTheBandwidthOfALink) {
+  NetworkOptions options = plain();
+  options.bandwidth_kbit = 8000;
+  options.queue_bytes = 2500;
+  SimNetwork network(options, 1, 3);
+  const auto send = [&](NodeId to) {
+    return network.send(kOne, to, Instant(), SimNetwork::Carrier::kNetwork, 1000);
+  };
+  for (const std::int64_t ms : {2, 3, 4})
+    EXPECT_EQ(send(kTwo).copy[0].at, Instant() + Duration::milliseconds(ms));
+  EXPECT_EQ(send(kTwo).loss, SimNetwork::Fate::Loss::kOverflowed);
+  EXPECT_EQ(send(kThree).copy[0].at, Instant() + Duration::milliseconds(2));
+  EXPECT_EQ(network.bytes_sent(kOne, kTwo), 4000u);
+}
+
 TEST(SimNetwork, TheTailIsGeometric) {
   NetworkOptions options = plain();
   options.tail_ppm = 500'000;

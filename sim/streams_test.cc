@@ -46,6 +46,8 @@ class StreamsTest : public testing::Test, private Network {
     caller.connection = one_.dial(NodeId{2}, kLimits, caller.events());
   }
 
+  void split_frames() { one_.tune({.segment_bytes = 7}); }
+
   void run_for(Duration time) {
     for (const Instant end = clock_.now() + time; clock_.now() < end;) {
       for (const auto& [to, frame] : std::exchange(flying_, {})) {
@@ -85,6 +87,17 @@ TEST_F(StreamsTest, FramesArriveOnceAndInOrderBeforeTheEnd) {
   EXPECT_EQ(callee.frames, sent);
   EXPECT_EQ(callee.ended, "the other side closed the connection");
   EXPECT_EQ(accepted, 1);
+}
+
+TEST_F(StreamsTest, AFrameInSegmentsArrivesWhole) {
+  split_frames();
+  const std::vector<std::string> sent{std::string(100, 'a'), "", "fourteen bytes"};
+  for (const std::string& text : sent)
+    ASSERT_TRUE(caller.send(text));
+  run_for(Duration::seconds(10));
+  EXPECT_EQ(callee.frames, sent);
+  EXPECT_EQ(caller.connection->moved_bytes().sent, 114u);
+  EXPECT_EQ(callee.connection->moved_bytes().received, 114u);
 }
 
 TEST_F(StreamsTest, AReaderThatPausesFillsTheQueueOfItsSender) {

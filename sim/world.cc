@@ -358,7 +358,7 @@ void World::send(NodeId from, Requests::Send& send) {
   const auto carrier = SimNonVoterNetwork::is_on_a_line(*send.frame)
                            ? SimNetwork::Carrier::kConnection
                            : SimNetwork::Carrier::kNetwork;
-  const SimNetwork::Fate fate = network_.send(from, to, now(), carrier);
+  const SimNetwork::Fate fate = network_.send(from, to, now(), carrier, send.frame->size());
   if (fate.copies == 0) {
     using Loss = SimNetwork::Fate::Loss;
     const FrameMoment moment = fate.loss == Loss::kCut          ? FrameMoment::kCut

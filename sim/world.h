@@ -157,6 +157,9 @@ class World final : private DiskHost, private FaultHost {
   // them back), in either direction.
   bool linked(NodeId a, NodeId b) const { return network_.open(a, b) && network_.open(b, a); }
 
+  // The size of all frames that were sent on this directed link.
+  std::uint64_t bytes_sent(NodeId from, NodeId to) const { return network_.bytes_sent(from, to); }
+
   // The time that the node's own clock shows now.
   Instant local_time(NodeId node) const { return node_of(node).clock().read(now()); }
 

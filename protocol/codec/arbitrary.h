@@ -263,6 +263,7 @@ inline Message pick_message(std::size_t kind) {
       FetchRequest request;
       request.from = pick_position();
       request.to = pick_position();
+      request.is_abridged = request.to.value % 2 == 1;
       return request;
     }
     case 6:
@@ -355,7 +356,7 @@ inline bool same(const Learned& a, const Learned& b) {
 }
 
 inline bool same(const FetchRequest& a, const FetchRequest& b) {
-  return a.from == b.from && a.to == b.to;
+  return a.from == b.from && a.to == b.to && a.is_abridged == b.is_abridged;
 }
 
 inline bool same(const FetchReply& a, const FetchReply& b) {

@@ -1,5 +1,6 @@
 #include "protocol/codec/codec.h"
 
+#include <array>
 #include <bit>
 #include <cstring>
 #include <limits>
@@ -115,7 +116,36 @@ tl::expected<Stored, CodecError> read_stored(std::string_view bytes,
   return out;
 }
 
+bool carries_entries(const Message& message) {
+  if (const auto* const reply = std::get_if<WriteReply>(&message))
+    return reply->learned.has_value();
+  if (const auto* const reply = std::get_if<PromiseReply>(&message))
+    return reply->action.has_value();
+  if (const auto* const reply = std::get_if<FetchReply>(&message)) return !reply->actions.empty();
+  if (const auto* const reply = std::get_if<RecallReply>(&message)) return !reply->votes.empty();
+  return std::holds_alternative<WriteRequest>(message) || std::holds_alternative<Learned>(message);
+}
+
 }  // namespace
+
+FrameLabel label_of(const Message& message) {
+  using E = wire::Envelope;
+  // The kinds are in the order of the alternatives of Message.
+  constexpr auto kKinds = std::to_array<std::uint8_t>({
+      E::kPromiseRequestFieldNumber, E::kPromiseReplyFieldNumber,    E::kWriteRequestFieldNumber,
+      E::kWriteReplyFieldNumber,     E::kLearnedFieldNumber,         E::kFetchRequestFieldNumber,
+      E::kFetchReplyFieldNumber,     E::kRecoverRequestFieldNumber,  E::kRecoverReplyFieldNumber,
+      E::kChosenNoticeFieldNumber,   E::kHeartbeatFieldNumber,       E::kHeartbeatReplyFieldNumber,
+      E::kCanvassRequestFieldNumber, E::kCanvassReplyFieldNumber,    E::kHandOverFieldNumber,
+      E::kCloseRequestFieldNumber,   E::kWatermarkNoticeFieldNumber, E::kRecallRequestFieldNumber,
+      E::kRecallReplyFieldNumber,
+  });
+  static_assert(kKinds.size() == std::variant_size_v<Message>);
+  const auto* const fetch = std::get_if<FetchRequest>(&message);
+  return {.kind = kKinds[message.index()],
+          .is_urgent = !carries_entries(message),
+          .needs_pacing = fetch != nullptr && fetch->is_abridged};
+}
 
 struct Codec::Scratch {
   log::Record record;

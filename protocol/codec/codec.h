@@ -59,6 +59,10 @@ struct RunPart {
   bool has_payloads = true;
 };
 
+// Returns the label of the frame that carries `message`.  Its kind is the number of the message's
+// field in the Envelope of wire.proto.
+FrameLabel label_of(const Message& message);
+
 // A Codec reuses its internal buffers between calls, so only one thread may use it.
 class Codec {
  public:

@@ -115,6 +115,7 @@ bool Parser::write_reply(wire::WriteReply& in, WriteReply& out) {
 
 bool Parser::fetch_request(const wire::FetchRequest& in, FetchRequest& out) {
   constexpr std::string_view kWhere = "FetchRequest";
+  out.is_abridged = in.abridged();
   out.bytes_max = in.bytes_max();
   if (out.bytes_max > FetchRequest::kBytesMax)
     return number_fail(kWhere, "bytes_max", out.bytes_max);

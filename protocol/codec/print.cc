@@ -215,6 +215,7 @@ void print_body(const FetchRequest& m, wire::Envelope& envelope) {
   out.set_from(m.from.value);
   out.set_to(m.to.value);
   if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
+  if (m.is_abridged) out.set_abridged(true);
 }
 
 void print_fetched(const FetchReply& m, wire::FetchReply& out, bool packs_runs) {

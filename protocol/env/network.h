@@ -2,16 +2,52 @@
 
 // The interface through which a member sends messages to the other members.
 
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "protocol/env/node_id.h"
+#include "protocol/env/time.h"
 
 namespace holdfast {
 
 // The bytes of one message.  A frame is immutable and shared, so that a broadcast encodes its
 // message only once.
 using Frame = std::shared_ptr<const std::string>;
+
+// What the sender of a frame knows about it, so that the network need not parse the frame.
+struct FrameLabel {
+  // The kind of message, for metrics; 0 if it is not known.
+  std::uint8_t kind = 0;
+  // True if the frame carries no entries, and should overtake those that do.
+  bool is_urgent = false;
+  // True if the frame must be dropped on a link that is not paced (LinkView::is_paced), because the
+  // receiver's release cannot read it.
+  bool needs_pacing = false;
+};
+
+// What the network knows about its connections to another machine.  The values are hints for
+// timeouts, and safety never depends on them.  The defaults say that nothing is known.
+struct LinkView {
+  // True if there is no connection to the machine.
+  bool is_down = false;
+  // True if both ends confirm what they receive.  Otherwise only `round_trip` may be known.
+  bool is_paced = false;
+  Duration round_trip;
+  // The bytes that may be on their way at once, which follow the link's bandwidth.
+  std::uint64_t window_bytes = 0;
+  // The age of the oldest frame, except urgent ones, whose arrival has not been confirmed.
+  Duration queued_for;
+  // True if many bytes wait for their confirmation.  `sent_ago` is then the time since the last.
+  bool is_sending = false;
+  Duration sent_ago;
+  // The bytes that have arrived, and those that the other machine has queued for this one.  While
+  // it has any, `received_ago` is the time since the last bytes arrived.
+  std::uint64_t received_bytes = 0;
+  std::uint64_t expected_bytes = 0;
+  Duration received_ago;
+};
 
 // Best-effort datagrams between the members of a cluster.
 //
@@ -27,6 +63,15 @@ class Network {
   // when the node has finished handling the current event.  If `to` is unknown, the frame is lost.
   // `to` must not be the sender itself.
   virtual void send(NodeId to, Frame frame) = 0;
+
+  // Like send(), for a sender that knows the frame's label.
+  virtual void send_labelled(NodeId to, Frame frame, FrameLabel) { send(to, std::move(frame)); }
+
+  // Reports FrameLabel::kind of the frame that the node is handling, once it has decoded it.
+  virtual void note_kind(std::uint8_t) {}
+
+  // Returns what is known about the link to a member.  Call it only within a step.
+  virtual LinkView view_of(NodeId) { return {}; }
 };
 
 }  // namespace holdfast

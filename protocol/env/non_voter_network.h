@@ -41,6 +41,9 @@ class NonVoterNetwork {
   // Closes a connection that this process opened.  No more frames arrive on it, and
   // Process::on_line_end is not called for it.
   virtual void hang_up(ConnectionId line) = 0;
+
+  // Returns what is known about the connection.  Call it only within a step.
+  virtual LinkView line_view(ConnectionId) { return {}; }
 };
 
 }  // namespace holdfast

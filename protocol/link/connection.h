@@ -5,6 +5,7 @@
 // simulator.
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -51,6 +52,17 @@ class Connection {
 
   // Returns the memory used by the frames in the send queue.
   virtual std::size_t queued_bytes() const = 0;
+
+  // Counts the bytes that the other machine has acknowledged, and those that have arrived from it,
+  // including parts of frames.  Only changes of these numbers have a meaning.
+  struct Moved {
+    std::uint64_t sent = 0;
+    std::uint64_t received = 0;
+
+    bool operator==(const Moved&) const = default;
+  };
+
+  virtual Moved moved_bytes() const { return {}; }
 
   // Sets the limits that apply to future frames.
   virtual void set_limits(const Limits& limits) = 0;

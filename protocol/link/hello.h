@@ -20,7 +20,7 @@ namespace holdfast::protocol_link {
 // The newest and the oldest version of the protocol between members that this release supports.  A
 // release that adds a version also supports the previous one, so that members can be upgraded or
 // downgraded one at a time.  Each connection uses the newest version that both sides support.
-inline constexpr std::uint16_t kWireVersion = 4;
+inline constexpr std::uint16_t kWireVersion = 5;
 inline constexpr std::uint16_t kWireVersionMin = 1;
 // From this version on, a calling member must echo Welcome::challenge before it sends anything
 // else.
@@ -30,16 +30,20 @@ inline constexpr std::uint16_t kProvenVersion = 2;
 inline constexpr std::uint16_t kListsVersion = 3;
 // From this version on, members read format 3, and the handshake names their processes.
 inline constexpr std::uint16_t kFormat3Version = 4;
+// From this version on, large frames travel in pieces, and receivers confirm them (pacer.h).
+inline constexpr std::uint16_t kPacedVersion = 5;
 
 // Versions of the protocol between clients and members.  kClientVersion is the newest.  From
 // kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
 // on, all other features that are newer than release 0.1.0 are supported, such as membership
 // changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
-// such as a machine's age in its status.
-inline constexpr std::uint16_t kClientVersion = 5;
+// such as a machine's age in its status.  From kLinksVersion on, a member's status includes its
+// links to the other members.
+inline constexpr std::uint16_t kClientVersion = 6;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;
 inline constexpr std::uint16_t kAgesVersion = 5;
+inline constexpr std::uint16_t kLinksVersion = 6;
 
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;

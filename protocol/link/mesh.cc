@@ -46,11 +46,9 @@ class Mesh::Link {
   void call() {
     late_.set(mesh_.loop_.now() + mesh_.options_.call_deadline);
     connection_ = mesh_.dial_(to_.address,
-                              {.frame_bytes_max = kHelloBytesMax,
-                               .queue_bytes_max = mesh_.options_.limits.queue_bytes_max,
-                               .goes_first = true},
+                              limits(),
                               {.connected = [this] { greet(); },
-                               .frame = [this](const Frame& frame) { on_frame(*frame); },
+                               .frame = [this](const Frame& frame) { on_frame(frame); },
                                .closed = [this](const std::string& why) { lost(why); }});
   }
 
@@ -97,32 +95,46 @@ class Mesh::Link {
   std::string host() const { return up_ ? connection_->remote_host() : ""; }
 
   LinkState state() const {
-    return {.up = up_,
-            .version = up_ ? version_ : std::uint16_t{0},
-            .queued_bytes = up_ ? connection_->queued_bytes() : waiting_bytes_};
+    if (!up_) return {.queued_bytes = waiting_bytes_};
+    const LinkView link = view();
+    return {.up = true,
+            .version = version_,
+            .queued_bytes = pacer_->queued_bytes(),
+            .round_trip = link.round_trip,
+            .backlog_bytes = link.is_paced ? pacer_->backlog_bytes() : pacer_->queued_bytes(),
+            .backlog_age = link.queued_for};
   }
 
-  bool send(Frame frame) {
-    if (up_) return pass_on(std::move(frame));
+  LinkView view() const { return up_ ? pacer_->view() : LinkView{.is_down = true}; }
+
+  bool send(Frame frame, FrameLabel label) {
+    if (up_) return pass_on(std::move(frame), label);
     // The frame is queued, because the connection may be established soon.
     const std::size_t max = mesh_.options_.limits.queue_bytes_max;
     if (!waiting_.empty() && waiting_bytes_ + frame->size() > max) return false;
     waiting_bytes_ += frame->size();
-    waiting_.push_back(std::move(frame));
+    waiting_.emplace_back(std::move(frame), label);
     return true;
   }
 
  private:
   void drop_impostors();
 
-  bool is_understood(const Frame& frame) const {
-    const auto& version_of = mesh_.options_.version_of;
-    return version_ == kWireVersion || !version_of || version_of(mesh_.kind_of(frame)) <= version_;
+  Connection::Limits limits() const {
+    return {.frame_bytes_max = kHelloBytesMax,
+            .queue_bytes_max = mesh_.options_.limits.queue_bytes_max,
+            .goes_first = true};
   }
 
-  bool pass_on(Frame frame) {
-    if (!is_understood(frame)) return false;
-    if (frame->size() <= frame_bytes_max_) return connection_->send(std::move(frame));
+  bool is_understood(FrameLabel label) const {
+    if (label.needs_pacing && version_ < kPacedVersion) return false;
+    const auto& version_of = mesh_.options_.version_of;
+    return version_ == kWireVersion || !version_of || version_of(label.kind) <= version_;
+  }
+
+  bool pass_on(Frame frame, FrameLabel label) {
+    if (!is_understood(label)) return false;
+    if (frame->size() <= frame_bytes_max_) return pacer_->send(std::move(frame), label.is_urgent);
     std::uint64_t held_back = 0;
     if (mesh_.quiet_.allows("frame to " + text_of(to_.id), mesh_.loop_.now(), held_back)) {
       mesh_.journal_.say(Level::kError,
@@ -138,12 +150,19 @@ class Mesh::Link {
   void greet() {
     Hello hello = mesh_.options_.hello;
     hello.receiver = to_.id;
+    greeted_at_ = mesh_.loop_.now();
     connection_->send(std::make_shared<const std::string>(encode(hello)));
   }
 
-  void on_frame(const std::string& bytes) {
-    if (up_) return fail("it sent an unexpected reply");
-    const auto welcome = decode_welcome(bytes);
+  // Once the connection is up, only receipts may arrive on it.
+  void on_receipt(const Frame& frame) {
+    const auto taken = pacer_->take(frame);
+    if (!taken || *taken) fail(taken ? "it sent an unexpected reply" : taken.error());
+  }
+
+  void on_frame(const Frame& frame) {
+    if (up_) return on_receipt(frame);
+    const auto welcome = decode_welcome(*frame);
     if (!welcome) return fail("the server at this address is not a holdfast member");
     if (const auto why = refusal_in(*welcome, mesh_.options_.hello); !why.empty()) {
       return fail("it refused the connection: " + std::string(why));
@@ -153,6 +172,8 @@ class Mesh::Link {
     }
     up_ = true;
     version_ = welcome->version;
+    pacer_.emplace(mesh_.loop_, *connection_, version_, limits(), mesh_.options_.pace);
+    pacer_->keep_measuring(mesh_.loop_.now() - greeted_at_);
     process_ = welcome->process;
     copy_.reset();
     drop_impostors();
@@ -165,10 +186,8 @@ class Mesh::Link {
         {{"member", text_of(to_.id)},
          {"address", to_.address.text()},
          {"version", std::to_string(welcome->version)}});
-    for (Frame& frame : waiting_) {
-      const std::size_t kind = mesh_.kind_of(frame);
-      if (!pass_on(std::move(frame))) did_not_send(kind);
-    }
+    for (auto& [waited, label] : waiting_)
+      if (!pass_on(std::move(waited), label)) did_not_send(label.kind);
     forget_waiting();
   }
 
@@ -184,11 +203,12 @@ class Mesh::Link {
   }
 
   void lost(const std::string& why) {
+    pacer_.reset();
     connection_.reset();
     up_ = false;
     late_.cancel();
-    for (const Frame& frame : waiting_)
-      did_not_send(mesh_.kind_of(frame));
+    for (const auto& [frame, label] : waiting_)
+      did_not_send(label.kind);
     forget_waiting();
     // Each reason is logged only once, because a member that is down for a day is called all day.
     if (std::exchange(complained_, why) != why) {
@@ -226,6 +246,9 @@ class Mesh::Link {
   MemberAddress to_;
   Duration pause_;
   ConnectionPtr connection_;
+  // The pacer exists while the link is up.
+  std::optional<Pacer> pacer_;
+  Instant greeted_at_;
   bool up_ = false;
   std::uint16_t version_ = 0;
   std::uint64_t process_ = 0;
@@ -239,7 +262,7 @@ class Mesh::Link {
   // The other member accepts frames up to this size.
   std::size_t frame_bytes_max_ = 0;
   std::string complained_;
-  std::deque<Frame> waiting_;
+  std::deque<std::pair<Frame, FrameLabel>> waiting_;
   std::size_t waiting_bytes_ = 0;
   Timer again_;
   Timer late_;
@@ -309,15 +332,18 @@ class Mesh::Caller {
     line_ = line;
     version_ = version;
     deadline_.cancel();
-    connection_->set_limits(mesh_.options_.limits);
     say(welcome(Verdict::kWelcome, version));
   }
 
   void let_in(NodeId id) {
     member_ = id;
     deadline_.cancel();
-    connection_->set_limits(mesh_.options_.limits);
+    const NetworkOptions& options = mesh_.options_;
+    pacer_.emplace(mesh_.loop_, *connection_, version_, options.limits, options.pace);
   }
+
+  // Requires: the caller is a member.
+  LinkView view() const { return pacer_->view(); }
 
   // Notes that this connection replaces `old`, a connection of the same member that was still open.
   void take_place_of(const Caller& old) {
@@ -376,11 +402,14 @@ class Mesh::Caller {
   void on_frame(const Frame& frame) {
     if (!stranger() && version_ < mesh_.options_.hello.version_min)
       return gone(std::string(verdict_text(Verdict::kVersion)));
-    if (line_ != ConnectionId{}) return mesh_.lines_.heard(line_, frame);
-    if (is_impostor()) return;
+    if (line_ != ConnectionId{}) {
+      if (const std::string wrong = mesh_.lines_.heard(line_, frame); !wrong.empty()) gone(wrong);
+      return;
+    }
     if (!stranger()) {
-      mesh_.count(mesh_.kind_of(frame), &FrameCounts::received);
-      mesh_.callbacks_.deliver(frame);
+      const auto whole = pacer_->take(frame);
+      if (!whole) return gone(whole.error());
+      if (*whole && !is_impostor()) mesh_.deliver(*whole);
       return;
     }
     if (claimed_ != NodeId{}) {
@@ -409,6 +438,8 @@ class Mesh::Caller {
   Mesh& mesh_;
   std::uint64_t number_;
   ConnectionPtr connection_;
+  // The pacer exists once the caller is a member.
+  std::optional<Pacer> pacer_;
   // `claimed_` is the member id from the hello.  `member_` is set once the handshake is complete.
   NodeId claimed_;
   NodeId member_;
@@ -509,10 +540,35 @@ std::optional<Address> Mesh::reached_at(NodeId member) const {
 }
 
 void Mesh::send(NodeId to, Frame frame) {
-  const std::size_t kind = kind_of(frame);
+  const FrameLabel label{.kind = static_cast<std::uint8_t>(kind_of(frame))};
+  send_labelled(to, std::move(frame), label);
+}
+
+void Mesh::send_labelled(NodeId to, Frame frame, FrameLabel label) {
   const auto link = links_.find(to);
-  const bool sent = link != links_.end() && link->second->send(std::move(frame));
-  count(kind, sent ? &FrameCounts::sent : &FrameCounts::dropped);
+  const bool sent = link != links_.end() && link->second->send(std::move(frame), label);
+  count(label.kind, sent ? &FrameCounts::sent : &FrameCounts::dropped);
+}
+
+// The frame is parsed for its kind only if the node has not decoded it.
+void Mesh::deliver(const Frame& frame) {
+  noted_kind_ = 0;
+  callbacks_.deliver(frame);
+  count(noted_kind_ != 0 ? noted_kind_ : kind_of(frame), &FrameCounts::received);
+}
+
+// A member sends on its own connection, and receives on the one that the other member has opened.
+LinkView Mesh::view_of(NodeId member) {
+  const auto link = links_.find(member);
+  LinkView view = link == links_.end() ? LinkView{.is_down = true} : link->second->view();
+  for (const auto& [number, caller] : callers_) {
+    if (member == NodeId{} || caller->member() != member || caller->is_impostor()) continue;
+    const LinkView incoming = caller->view();
+    view.received_bytes = incoming.received_bytes;
+    view.expected_bytes = incoming.expected_bytes;
+    view.received_ago = incoming.received_ago;
+  }
+  return view;
 }
 
 std::size_t Mesh::kind_of(const Frame& frame) const {
@@ -577,7 +633,7 @@ void Mesh::admit(Caller& caller, const Hello& hello) {
 }
 
 void Mesh::admit_non_voter(Caller& caller, std::uint16_t version) {
-  const auto line = lines_.take(caller.connection());
+  const auto line = lines_.take(caller.connection(), version);
   if (!line) return refuse(caller, Verdict::kFull);
   strangers_.erase(caller.number());
   caller.welcome_non_voter(*line, version);

@@ -22,6 +22,7 @@
 #include "protocol/link/lingering_connections.h"
 #include "protocol/link/loop.h"
 #include "protocol/link/non_voter_port.h"
+#include "protocol/link/pacer.h"
 #include "protocol/link/refusal_log.h"
 
 namespace holdfast::protocol_link {
@@ -63,12 +64,14 @@ struct NetworkOptions {
   Duration hello_deadline = Duration::seconds(5);
   std::size_t strangers_max = 64;
 
-  // Returns the kind of a frame, for NetworkCounters::by_kind.  If unset, frames are not counted by
-  // kind.
+  // Returns the kind of a frame that has no label (FrameLabel), for NetworkCounters::by_kind.  If
+  // unset, frames are not counted by kind.
   std::function<std::size_t(std::string_view frame)> kind_of;
   // Returns the first protocol version that supports a kind of frame.  Such frames are dropped on
   // connections with an older version.  If unset, every version supports every frame.
   std::function<std::uint16_t(std::size_t kind)> version_of = {};
+
+  Pace pace = {};
 };
 
 struct FrameCounts {
@@ -92,6 +95,12 @@ struct LinkState {
   std::uint16_t version = 0;
   // The memory used by the frames that wait to be sent to the member.
   std::size_t queued_bytes = 0;
+  // The measured round trip, or 0 while there is no connection.
+  Duration round_trip = {};
+  // The bytes of entries whose arrival the member has not confirmed, and the age of the oldest.
+  // Before kPacedVersion, these are `queued_bytes` and 0.
+  std::uint64_t backlog_bytes = 0;
+  Duration backlog_age = {};
 };
 
 // Implements the Network interface on top of connections.  Each member opens a connection to every
@@ -140,6 +149,11 @@ class Mesh : public Network {
   void end();
 
   void send(NodeId to, Frame frame) override;
+  void send_labelled(NodeId to, Frame frame, FrameLabel label) override;
+
+  void note_kind(std::uint8_t kind) override { noted_kind_ = kind; }
+
+  LinkView view_of(NodeId member) override;
 
   // Switches to a new member list.  Connections to and from removed members stay allowed, so that
   // those members learn of their removal.  `founders` is the digest of the member list with which
@@ -190,6 +204,7 @@ class Mesh : public Network {
   void make_room_for_stranger();
   void note_refusal(const Caller& caller, const std::string& sort, std::string_view why);
   void drop(Caller& caller);
+  void deliver(const Frame& frame);
   std::size_t kind_of(const Frame& frame) const;
   // Adds `change` to the counter `what`, in the totals and for frames of this `kind`.
   void count(std::size_t kind, std::uint64_t FrameCounts::*what, int change = 1);
@@ -202,6 +217,8 @@ class Mesh : public Network {
   Callbacks callbacks_;
   std::function<std::uint64_t()> wall_ms_;
   NetworkCounters counters_;
+  // The kind of the frame that is being delivered, once the node has reported it.
+  std::uint8_t noted_kind_ = 0;
   OncePerMinute quiet_;
   RefusalLog refusals_;
   LingeringConnections lingering_connections_;

@@ -8,6 +8,17 @@
 #include "protocol/link/mesh.h"
 
 namespace holdfast::protocol_link {
+namespace {
+
+// Frames on these connections have no labels.  A small one needs no receipt, so it counts as
+// urgent.
+void send_by_size(Pacer& pacer, Frame frame) {
+  constexpr std::size_t kSmallBytes = 1 << 10;
+  const bool is_urgent = frame->size() <= kSmallBytes;
+  pacer.send(std::move(frame), is_urgent);
+}
+
+}  // namespace
 
 // A Call is a connection that this machine has opened.
 class NonVoterPort::Call {
@@ -40,8 +51,8 @@ class NonVoterPort::Call {
   }
 
   void send(Frame frame) {
-    if (is_up_) {
-      connection_->send(std::move(frame));
+    if (pacer_) {
+      send_by_size(*pacer_, std::move(frame));
     } else {
       waiting_.push_back(std::move(frame));
     }
@@ -49,8 +60,13 @@ class NonVoterPort::Call {
 
   // The connection lingers, so that the frames already queued are still sent.
   void hang_up() {
-    if (is_up_) port_.lingering_connections_.say(std::exchange(connection_, nullptr));
+    if (!pacer_) return;
+    pacer_->flush();
+    pacer_.reset();
+    port_.lingering_connections_.say(std::exchange(connection_, nullptr));
   }
+
+  LinkView view() const { return pacer_ ? pacer_->view() : LinkView(); }
 
  private:
   void greet() {
@@ -61,7 +77,12 @@ class NonVoterPort::Call {
   }
 
   void on_frame(const Frame& frame) {
-    if (is_up_) return port_.callbacks_.deliver(line_, frame);
+    if (pacer_) {
+      const auto whole = pacer_->take(frame);
+      if (!whole) return fail(whole.error());
+      if (*whole) port_.callbacks_.deliver(line_, *whole);
+      return;
+    }
     const auto welcome = decode_welcome(*frame);
     if (!welcome) return fail("the server at this address is not a holdfast member");
     if (welcome->verdict == Verdict::kGarbage) {
@@ -70,11 +91,11 @@ class NonVoterPort::Call {
     if (const auto why = refusal_in(*welcome, port_.options_.hello); !why.empty()) {
       return fail(std::string(why));
     }
-    is_up_ = true;
     late_.cancel();
-    connection_->set_limits(port_.options_.limits);
+    const NetworkOptions& options = port_.options_;
+    pacer_.emplace(port_.loop_, *connection_, welcome->version, options.limits, options.pace);
     for (Frame& each : waiting_)
-      connection_->send(std::move(each));
+      send_by_size(*pacer_, std::move(each));
     waiting_.clear();
   }
 
@@ -95,7 +116,8 @@ class NonVoterPort::Call {
   NonVoterPort& port_;
   ConnectionId line_;
   ConnectionPtr connection_;
-  bool is_up_ = false;
+  // The pacer exists once the other side has accepted the call.
+  std::optional<Pacer> pacer_;
   std::deque<Frame> waiting_;
   std::string problem_;
   Timer late_;
@@ -121,8 +143,23 @@ void NonVoterPort::send(ConnectionId line, Frame frame) {
   if (const auto call = calls_.find(line); call != calls_.end()) {
     call->second->send(std::move(frame));
   } else if (const auto caller = callers_.find(line); caller != callers_.end()) {
-    caller->second->send(std::move(frame));
+    send_by_size(*caller->second.pacer, std::move(frame));
   }
+}
+
+LinkView NonVoterPort::line_view(ConnectionId line) {
+  if (const auto call = calls_.find(line); call != calls_.end()) return call->second->view();
+  const auto caller = callers_.find(line);
+  return caller == callers_.end() ? LinkView{.is_down = true} : caller->second.pacer->view();
+}
+
+std::string NonVoterPort::heard(ConnectionId line, const Frame& frame) {
+  const auto caller = callers_.find(line);
+  if (caller == callers_.end()) return "";
+  const auto whole = caller->second.pacer->take(frame);
+  if (!whole) return whole.error();
+  if (*whole) callbacks_.deliver(line, *whole);
+  return "";
 }
 
 void NonVoterPort::hang_up(ConnectionId line) {
@@ -132,10 +169,12 @@ void NonVoterPort::hang_up(ConnectionId line) {
   calls_.erase(call);
 }
 
-std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection) {
+std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection, std::uint16_t version) {
   if (callers_.size() >= kCallersMax) return std::nullopt;
   const ConnectionId line{2 * ++answered_};
-  callers_.emplace(line, std::move(connection));
+  Caller& caller = callers_[line];
+  caller.connection = std::move(connection);
+  caller.pacer.emplace(loop_, *caller.connection, version, options_.limits, options_.pace);
   return line;
 }
 

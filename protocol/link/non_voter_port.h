@@ -16,6 +16,7 @@
 #include "protocol/link/dial.h"
 #include "protocol/link/lingering_connections.h"
 #include "protocol/link/loop.h"
+#include "protocol/link/pacer.h"
 
 namespace holdfast::protocol_link {
 
@@ -41,13 +42,16 @@ class NonVoterPort final : public NonVoterNetwork {
   void call(ConnectionId line, const std::string& address) override;
   void send(ConnectionId line, Frame frame) override;
   void hang_up(ConnectionId line) override;
+  LinkView line_view(ConnectionId line) override;
 
   // Registers an incoming connection whose handshake (hello.h) has succeeded, and returns its id.
   // The caller of this function must then report each frame to heard() and the end of the
   // connection to lost().  Returns nullopt if there are already kCallersMax incoming connections.
-  std::optional<ConnectionId> take(ConnectionPtr connection);
+  // `version` is the one that the handshake has agreed on.
+  std::optional<ConnectionId> take(ConnectionPtr connection, std::uint16_t version = 0);
 
-  void heard(ConnectionId line, const Frame& frame) { callbacks_.deliver(line, frame); }
+  // Returns why the connection must be closed, or an empty string.
+  std::string heard(ConnectionId line, const Frame& frame);
 
   void lost(ConnectionId line, const std::string& why);
 
@@ -57,13 +61,18 @@ class NonVoterPort final : public NonVoterNetwork {
  private:
   class Call;
 
+  struct Caller {
+    ConnectionPtr connection;
+    std::optional<Pacer> pacer;
+  };
+
   Loop& loop_;
   const Dial& dial_;
   const NetworkOptions& options_;
   Callbacks callbacks_;
   LingeringConnections lingering_connections_{kCallersMax};
   std::map<ConnectionId, std::unique_ptr<Call>> calls_;
-  std::map<ConnectionId, ConnectionPtr> callers_;
+  std::map<ConnectionId, Caller> callers_;
   std::uint64_t answered_ = 0;
 };
 

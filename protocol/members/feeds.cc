@@ -5,6 +5,7 @@
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
+#include "protocol/paxos/links.h"
 
 namespace holdfast {
 namespace {
@@ -24,6 +25,12 @@ constexpr Duration kAgeTold = Duration::seconds(24 * 3600);
 
 bool Feeds::is_free(const Place& place) const {
   return !place.is_open && place.asked + feed_hold(w_.options) * kHoldsKept < w_.scheduler.now();
+}
+
+void Feeds::keep_places() {
+  const Links links(w_);
+  for (auto& [line, place] : places_)
+    if (!place.is_open && links.is_sending(links.on(line))) place.asked = w_.scheduler.now();
 }
 
 std::size_t Feeds::count() const {

@@ -46,6 +46,10 @@ class Feeds {
 
   void on_line_end(ConnectionId line) { places_.erase(line); }
 
+  // Keeps the places of listeners whose last reply is still moving on their connections, so that
+  // they cannot ask again yet.  Call it at each alarm.
+  void keep_places();
+
   // Returns the number of listeners that have sent a request recently.
   std::size_t count() const;
 

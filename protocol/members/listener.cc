@@ -5,6 +5,7 @@
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
+#include "protocol/paxos/links.h"
 #include "protocol/replica/state_names.h"
 
 namespace holdfast {
@@ -214,21 +215,29 @@ void Listener::ask() {
   non_voter_channel_.say(line_, std::move(question));
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
   const Instant asked = w_.scheduler.now();
-  const Instant deadline = asked + least * patience_;
+  Instant deadline = asked + least * patience_;
+  bool is_long = false;
   const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });
   {
     // The wait goes on even if this machine becomes a voting member meanwhile, because the
     // membership change cannot continue until the machine has the entries in the reply.
     const NotedWait wait(w_.scheduler, "for an answer");
-    const bool heard =
-        news_.await_until(deadline, [&] { return reply_ || line_ == ConnectionId{}; });
+    const auto is_over = [&] { return reply_ || line_ == ConnectionId{}; };
+    const Links links(w_);
+    bool heard = news_.await_until(deadline, is_over);
+    while (!heard && links.is_receiving(links.on(line_))) {
+      is_long = true;
+      deadline = w_.scheduler.now() + least;
+      heard = news_.await_until(deadline, is_over);
+    }
     has_timed_out_ |= !heard;
     if (!heard) return leave("it does not answer");
   }
   if (!reply_) return;
   is_answered_ = true;
   const Duration taken = w_.scheduler.now() - asked;
-  for (patience_ = 1; patience_ < kPatienceMax && least * patience_ < taken * 2;)
+  // The time of a long reply that was seen to move says nothing about the time to its first byte.
+  for (patience_ = 1; !is_long && patience_ < kPatienceMax && least * patience_ < taken * 2;)
     patience_ *= 2;
   window_.on_reply(reply_->learned);
   maybe(window_.on_round(taken));

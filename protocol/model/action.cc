@@ -1,5 +1,7 @@
 #include "protocol/model/action.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "protocol/env/hash.h"
@@ -38,6 +40,16 @@ Value Value::members(MemberListPtr list) {
   HOLDFAST_REQUIRE(list && list->version > 0 && !list->members.empty());
   Value value;
   value.list = std::move(list);
+  return value;
+}
+
+Value Value::abridged() const {
+  constexpr std::size_t kShortBytes = 64;
+  if (type != ValueType::kAppend || bytes->size() <= kShortBytes) return *this;
+  const std::string summary =
+      std::to_string(bytes->size()) + " bytes with the hash " + std::to_string(hash_bytes(*bytes));
+  Value value = append(std::make_shared<const std::string>(summary), key);
+  value.stamp = stamp;
   return value;
 }
 

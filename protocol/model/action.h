@@ -120,6 +120,10 @@ struct Value {
   static Value truncate(Position to);
   static Value members(MemberListPtr list);
 
+  // Returns this value with a hash in the place of a long payload.  Two values are equal, except by
+  // a collision of hashes, if their abridged forms are.
+  Value abridged() const;
+
   // Compares everything that a client can see, so `checksum` and `begin_at` are ignored.  Payloads
   // are compared by their contents.
   bool operator==(const Value& other) const;

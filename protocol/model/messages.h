@@ -138,6 +138,8 @@ struct FetchRequest {
   // From format 3 on: a reply with several actions has at most this size, counted by bytes_of().
   // With 0, the answering machine's NodeOptions::fetch_bytes_max applies.
   std::uint64_t bytes_max = 0;
+  // From wire version 5 on: the reply has abridged() values, which are good only for a comparison.
+  bool is_abridged = false;
 };
 
 // The actions in [from, upto] that the replica has learned, in ascending order.  Any requested

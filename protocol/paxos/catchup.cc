@@ -6,6 +6,7 @@
 #include "protocol/fiber/scope.h"
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
+#include "protocol/paxos/links.h"
 
 namespace holdfast {
 namespace {
@@ -21,6 +22,11 @@ std::size_t size_of(const FetchReply& reply) {
   return bytes;
 }
 
+// The low byte of a ballot is the id of its proposer.
+NodeId proposer_of(Ballot ballot) {
+  return NodeId{static_cast<std::uint8_t>(ballot.value)};
+}
+
 // Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
 // so there are none while nothing is appended.
 class Pace {
@@ -32,15 +38,22 @@ class Pace {
                                 const CopyWindow& window) {
     const std::optional<Position> before = std::exchange(chosen_, chosen);
     if (before != chosen) busy_until_ = now + options.fetch_pause * kBusyPauses;
+    has_paused_ = false;
     if (now >= busy_until_) return std::nullopt;
     if (!window.is_on()) return options.fetch_pause;
-    return window.pause(chosen.value - std::min(before.value_or(chosen), chosen).value);
+    const Duration time =
+        window.pause(chosen.value - std::min(before.value_or(chosen), chosen).value);
+    has_paused_ = time > Duration();
+    return time;
   }
+
+  bool has_paused() const { return has_paused_; }
 
   void add_state(StateHash& hash) const {
     if (!chosen_) return;
     hash.add(*chosen_);
     hash.add(busy_until_);
+    if (has_paused_) hash.add(std::uint64_t{1});
   }
 
   // A catch-up counts as long if more than kLongPositions are left to fetch, or if one reply had at
@@ -54,6 +67,7 @@ class Pace {
 
   std::optional<Position> chosen_;
   Instant busy_until_;
+  bool has_paused_ = false;
 };
 
 }  // namespace
@@ -74,11 +88,28 @@ class CatchUp::Turn {
   CatchUp& catchup_;
 };
 
+class CatchUp::Round {
+ public:
+  explicit Round(CatchUp& catchup) : catchup_(catchup) { ++catchup_.rounds_; }
+
+  ~Round() {
+    --catchup_.rounds_;
+    catchup_.round_ended_.notify_all();
+  }
+
+  Round(const Round&) = delete;
+  Round& operator=(const Round&) = delete;
+
+ private:
+  CatchUp& catchup_;
+};
+
 CatchUp::CatchUp(Proposer::Wiring wiring, Proposer& proposer)
     : w_(wiring),
       proposer_(proposer),
       window_(wiring.options),
       answer_time_(wiring.options.resend_min),
+      round_ended_(wiring.scheduler),
       chosen_rose_(wiring.scheduler) {}
 
 bool CatchUp::complete(Position to, Means means, const RetryLimit& patience) {
@@ -103,10 +134,13 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     hash.add(deadline);
   });
   while (true) {
+    await_other_rounds(deadline);
     if (!await_begin(deadline)) return false;
-    const auto gaps = image.missing(Position{}, to, window_.plan(w_.members.format()).requests);
-    if (gaps.empty()) break;
-    if (patience.over(w_.scheduler.now())) return false;
+    if (image.first_missing(Position{}) > to) break;
+    const auto gaps = image.missing(Position{},
+                                    means == Means::kFetch ? fetchable_upto(to) : to,
+                                    window_.plan(w_.members.format()).requests);
+    if (gaps.empty() || patience.over(w_.scheduler.now())) return false;
     if (w_.replica.overloaded() && !w_.replica.make_room(deadline)) return false;
     if (w_.options.mesos_compat.d8) {
       if (means == Means::kFetch) return false;
@@ -116,7 +150,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     const Instant began = w_.scheduler.now();
     const Fetched fetched = fetch_round(gaps, means);
     if (fetched == Fetched::kLearned) {
-      if (window_.on_round(w_.scheduler.now() - began))
+      if (window_.on_round(w_.scheduler.now() - began, pace.has_paused()))
         w_.ports.tracer.reach(Point::kCopyWindowGrows);
       if (!w_.replica.make_room(deadline)) return false;
       const bool is_long = to.value - gaps.front().first.value > Pace::kLongPositions ||
@@ -133,11 +167,33 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     if (means == Means::kFetch) return false;
     // A fill runs ballots to decide one missing position.  Members that were too busy to answer a
     // fetch would not keep up with many ballots either, so then only one fill runs at a time.
-    fill_round(to, patience, fetched == Fetched::kSilence ? 1 : w_.options.fills_in_flight);
+    fill_round(to, patience, fetched == Fetched::kSilence ? 1 : Links(w_).fills());
   }
   silent_.clear();
   w_.ports.tracer.record(EventKind::kCaughtUp, {from.value, to.value});
   return true;
+}
+
+// Waits while another fiber's fetch is being answered, because this fiber would ask for the same
+// chosen entries.  A fetch from a silent member holds this fiber up only for one timeout.
+void CatchUp::await_other_rounds(Instant deadline) {
+  const Links links(w_);
+  const bool lacks_chosen = w_.replica.image().first_missing(Position{}) <= w_.peers.chosen().upto;
+  if (rounds_ == 0 || !lacks_chosen || !links.all_are_paced()) return;
+  while (!round_ended_.await_until(std::min(deadline, w_.scheduler.now() + links.resend_delay()),
+                                   [this] { return rounds_ == 0; })) {
+    if (w_.scheduler.now() >= deadline || !links.any_moves()) return;
+  }
+}
+
+// Returns up to which position a fetch brings no entry twice.  Writes arrive in order, so while
+// the coordinator has frames queued for a voter, they may hold any position above the voter's end.
+Position CatchUp::fetchable_upto(Position to) const {
+  const LogImage& image = w_.replica.image();
+  if (image.metadata().status != Status::kVoting) return to;
+  const Links links(w_);
+  const bool is_arriving = links.is_receiving(links.to(proposer_of(w_.peers.chosen().ballot)));
+  return is_arriving ? std::min(to, image.voting_end()) : to;
 }
 
 bool CatchUp::await_begin(Instant deadline) {
@@ -148,6 +204,7 @@ bool CatchUp::await_begin(Instant deadline) {
 
 CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means means) {
   HOLDFAST_REQUIRE(!gaps.empty());
+  const Round counted(*this);
   bool learned = false;
   bool silence = false;
   const StackNote note(w_.scheduler, "fetch round", [&](StateHash& hash) {
@@ -208,8 +265,16 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
   // One member is asked first for a large range, because all members would send the same bytes.
-  const bool is_long = range.last.value - range.first.value > 2 * w_.options.window;
-  const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare;
+  // Paced links lose nothing, so there any chosen range is treated as large.  A range that is not
+  // known to be chosen is never long there, because a distant coordinator has a larger window.
+  const Links links(w_);
+  const bool is_paced = links.all_are_paced();
+  const bool is_chosen = range.first <= w_.peers.chosen().upto;
+  const bool is_long =
+      range.last.value - range.first.value > 2 * w_.options.window && (is_chosen || !is_paced);
+  const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare ||
+                       (is_paced && is_chosen);
+  const Duration timeout = std::max(answer_time_, links.resend_delay());
   if (is_much) {
     const NodeId chosen = choose_source();
     const StackNote note(w_.scheduler, "one", [&](StateHash& hash) {
@@ -218,7 +283,8 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     });
     proposer_.fetch(
         request,
-        asked + answer_time_ + window_.last_round() * 3,
+        asked + std::max(timeout + window_.last_round() * 3,
+                         is_paced ? w_.options.election_timeout : Duration()),
         [chosen](NodeId id) { return id == chosen; },
         sink);
     if (progressed) return Fetched::kLearned;
@@ -232,7 +298,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
   });
   proposer_.fetch(
       request,
-      asked + answer_time_,
+      asked + std::max(answer_time_, timeout),
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
         // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any
@@ -255,13 +321,14 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
 NodeId CatchUp::choose_source() {
   std::vector<NodeId> sources = w_.members.now().members;
   std::erase(sources, w_.options.self);
+  const auto is_down = [this](NodeId id) { return Links(w_).to(id).is_down; };
+  if (!std::ranges::all_of(sources, is_down)) std::erase_if(sources, is_down);
   const auto is_silent = [this](NodeId id) { return silent_.contains(id); };
   if (std::ranges::all_of(sources, is_silent)) silent_.clear();
   std::erase_if(sources, is_silent);
-  // The coordinator is the busiest member, so another member is asked if possible.  The low byte of
-  // a ballot is the id of its proposer.
+  // The coordinator is the busiest member, so another member is asked if possible.
   if (window_.is_on() && sources.size() > 1)
-    std::erase(sources, NodeId{static_cast<std::uint8_t>(w_.peers.chosen().ballot.value)});
+    std::erase(sources, proposer_of(w_.peers.chosen().ballot));
   return sources[w_.ports.random.below(RandomStream::kPeerChoice, sources.size())];
 }
 
@@ -341,7 +408,10 @@ void CatchUp::follow() {
     w_.scheduler.sleep_for(w_.options.fetch_delay);
     const Instant deadline = w_.scheduler.now() + w_.options.election_deadline;
     const RetryLimit patience{deadline, [this] { return turns_ > 0; }};
-    const bool complete = learn_up_to(w_.peers.chosen().upto, Means::kFetch, patience);
+    const Position to = w_.peers.chosen().upto;
+    const Position from = image.first_missing(Position{});
+    const bool is_arriving = from <= to && from > fetchable_upto(to);
+    const bool complete = !is_arriving && learn_up_to(to, Means::kFetch, patience);
     w_.replica.end_catch_up();
     if (complete) continue;
     const Duration backoff = w_.options.backoff;

@@ -59,11 +59,15 @@ class CatchUp {
   // A guard that pauses follow() while complete() runs, because both would fetch the same
   // positions.
   class Turn;
+  // A guard that counts a round of fetches in `rounds_`.
+  class Round;
 
   bool learn_up_to(Position to, Means means, const RetryLimit& patience);
   // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
   Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
   Fetched fetch_range(const FetchRequest& request, Means means);
+  void await_other_rounds(Instant deadline);
+  Position fetchable_upto(Position to) const;
   NodeId choose_source();
   void note_answer_time(std::optional<Duration> last_answer);
   void fill_round(Position to, const RetryLimit& patience, std::size_t fills_max);
@@ -80,6 +84,9 @@ class CatchUp {
   std::set<NodeId> silent_;
   // The number of calls of complete() in progress.
   std::size_t turns_ = 0;
+  // The number of rounds of fetches in progress, and an event for the end of each.
+  std::size_t rounds_ = 0;
+  Event round_ended_;
   // Notified when more positions are known to be chosen, and when the last call of complete() ends.
   Event chosen_rose_;
 };

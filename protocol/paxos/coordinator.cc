@@ -132,6 +132,7 @@ ElectResult Coordinator::elect() {
   acknowledged_ = end;
   stamp_ = w_.replica.image().last_stamp();
   open_request();
+  follow_links();
   last_broadcast_ = w_.scheduler.now();
   w_.ports.tracer.record(EventKind::kElected, {ballot.value, end.value});
   // The election has learned every position up to `end`, so all of them are chosen.
@@ -177,8 +178,12 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
   // An election that can no longer be won stops running ballots for missing positions, because they
   // would only obstruct the rival candidate.
   const auto lost = [this] { return superseded_ || abandoned_ != Failure::kNone; };
-  const bool complete =
-      catchup_.complete(end, CatchUp::Means::kFetchFill, RetryLimit{deadline_, lost});
+  bool complete = false;
+  // The loop repeats only if prolong_election() has moved the deadline.
+  for (Instant tried; !complete && (tried == Instant() || (tried < deadline_ && !lost()));) {
+    tried = deadline_;
+    complete = catchup_.complete(end, CatchUp::Means::kFetchFill, RetryLimit{deadline_, lost});
+  }
   if (superseded_) return Failure::kHigherPromise;
   if (abandoned_ != Failure::kNone) return abandoned_;
   if (!complete) {
@@ -186,6 +191,14 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
     return Failure::kDeadline;
   }
   return settle(ballot, end);
+}
+
+// A candidate that lacks chosen entries gets no more time, because another member may have them all
+// and be elected at once.
+void Coordinator::prolong_election() {
+  if (!electing() || !promised_ || !Links(w_).any_moves()) return;
+  if (w_.replica.image().first_missing(Position{}) <= w_.peers.chosen().upto) return;
+  deadline_ = std::max(deadline_, w_.scheduler.now() + w_.options.election_deadline);
 }
 
 Failure Coordinator::settle(Ballot ballot, Position end) {
@@ -299,11 +312,21 @@ void Coordinator::open_request() {
       [] {});
 }
 
+void Coordinator::follow_links() {
+  const Links links(w_);
+  limit_ = links.window();
+  resend_delay_ = links.resend_delay();
+}
+
+bool Coordinator::has_room() const {
+  return window_.size() < limit_.positions && window_bytes_ < limit_.bytes;
+}
+
 void Coordinator::fill_window() {
   // A coordinator whose own disk stalls can go on with the votes of other members, but only until
   // its unwritten entries reach the memory limit.
   if (changing_ || (w_.replica.overloaded() && !retiring_)) return;
-  while (state_ == State::kElected && !queue_.empty() && window_.size() < w_.options.window) {
+  while (state_ == State::kElected && !queue_.empty() && has_room()) {
     put(std::move(queue_.front()));
     queue_.pop_front();
   }
@@ -322,7 +345,7 @@ void Coordinator::stamp(Value& value, Position position) {
 }
 
 void Coordinator::put(std::shared_ptr<Pending> pending) {
-  HOLDFAST_REQUIRE(elected() && window_.size() < w_.options.window, window_.size());
+  HOLDFAST_REQUIRE(elected() && has_room(), window_.size());
   Slot slot;
   slot.position = acknowledged_ + (window_.size() + 1);
   slot.pending = std::move(pending);
@@ -331,7 +354,14 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   // has slept.  One poll interval is added, because the fiber's current sleep began before this
   // write but will count in full.
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
-  slot.resend = w_.options.resend_min;
+  window_bytes_ += slot.pending->value.size();
+  slot.resend = resend_delay_;
+  if (w_.options.resend_round_trips != 0) {
+    // A large write also needs time at the disks, which are assumed to take 10 MB a second.
+    const Duration writing = Duration::nanoseconds(static_cast<std::int64_t>(window_bytes_) * 100);
+    slot.resend = std::min(slot.resend + writing, w_.options.resend_max);
+  }
+  slot.sent_at = now;
   slot.resend_at = now + slot.resend;
   stamp(slot.pending->value, slot.position);
   record(EventKind::kProposed, slot);
@@ -353,39 +383,34 @@ bool Coordinator::send_new() {
   return true;
 }
 
-// Sends the next unsent writes in one frame.  The frame's size is limited, because a large frame
-// would delay the messages behind it, or be refused by the receiver.
-void Coordinator::send_run() {
+// Returns a request for the slots from the index `from` to below `end`, or for as many of them as
+// fit into one frame.  The frame's size is limited, because the receiver would refuse a larger one.
+WriteRequest Coordinator::run_of(std::size_t from, std::size_t end) const {
   // This is an upper bound on the encoding overhead of one value.
   constexpr std::size_t kValueBytes = 64;
 
-  HOLDFAST_REQUIRE(unsent_ > 0 && unsent_ <= window_.size(), unsent_, window_.size());
-  const std::size_t from = window_.size() - unsent_;
   WriteRequest request{ballot_, window_[from].position, window_[from].pending->value};
-  request.rest.reserve(window_.size() - from - 1);
+  request.rest.reserve(end - from - 1);
   std::size_t bytes = request.value.size() + kValueBytes;
-  for (std::size_t i = from + 1; i < window_.size(); ++i) {
+  for (std::size_t i = from + 1; i < end; ++i) {
     const Value& value = window_[i].pending->value;
     bytes += value.size() + kValueBytes;
     if (bytes > w_.options.fetch_bytes_max) break;
     request.rest.push_back(value);
   }
+  return request;
+}
+
+// Sends the next unsent writes in one frame.
+void Coordinator::send_run() {
+  HOLDFAST_REQUIRE(unsent_ > 0 && unsent_ <= window_.size(), unsent_, window_.size());
+  WriteRequest request = run_of(window_.size() - unsent_, window_.size());
   if (!request.rest.empty()) w_.ports.tracer.reach(Point::kWritesTogether);
   unsent_ -= request.rest.size() + 1;
   last_broadcast_ = w_.scheduler.now();
   request = w_.peers.broadcast_write(request_, std::move(request));
   // The local replica is asked last, because its reply may make this coordinator step down.
   w_.replica.on_write({w_.options.self, w_.peers.boot(), request_}, request);
-}
-
-void Coordinator::resend(Slot& slot) {
-  HOLDFAST_REQUIRE(!slot.chosen && slot.position > acknowledged_, slot.position, acknowledged_);
-  const WriteRequest request{ballot_, slot.position, slot.pending->value};
-  const auto silent = [&](NodeId id) { return !slot.votes[id.value] && !slot.ignored[id.value]; };
-  last_broadcast_ = w_.scheduler.now();
-  w_.peers.broadcast(request_, request, silent);
-  const Asker self{w_.options.self, w_.peers.boot(), request_};
-  if (silent(w_.options.self)) w_.replica.on_write(self, request);
 }
 
 Coordinator::Slot* Coordinator::slot_at(Position position) {
@@ -491,6 +516,7 @@ void Coordinator::acknowledge() {
   while (!window_.empty() && window_.front().chosen) {
     HOLDFAST_CHECK(window_.front().position == acknowledged_.next(), acknowledged_);
     done.push_back(std::move(window_.front().pending));
+    window_bytes_ -= done.back()->value.size();
     if (done.back()->value.list) list = done.back()->value.list;
     acknowledged_ = window_.front().position;
     window_.pop_front();
@@ -536,7 +562,7 @@ void Coordinator::finish(Pending& pending, Outcome outcome, Failure failure, Pos
 
 void Coordinator::step_down(Failure reason) {
   HOLDFAST_CHECK(state_ == State::kElected);
-  if (window_.size() == w_.options.window) w_.ports.tracer.reach(Point::kStepDownFull);
+  if (!has_room()) w_.ports.tracer.reach(Point::kStepDownFull);
   state_ = State::kIdle;
   retiring_ = false;
   changing_ = false;
@@ -569,6 +595,7 @@ void Coordinator::give_up_writes(Failure reason) {
   for (const auto& pending : queue_)
     finish(*pending, Outcome::kFailed, reason, Position{});
   window_.clear();
+  window_bytes_ = 0;
   unsent_ = 0;
   queue_.clear();
   HOLDFAST_CHECK(keyed_.empty(), keyed_.size());
@@ -734,6 +761,7 @@ void Coordinator::drive() {
       step_down(Failure::kDeadline);
       continue;
     }
+    follow_links();
     resend_overdue(now);
     if (!elected()) continue;
     // Appends that were queued while the replica was overloaded may fit into the window now.
@@ -744,19 +772,73 @@ void Coordinator::drive() {
     }
     w_.scheduler.rest("coordinator");
     w_.scheduler.sleep_for(poll_interval());
-    waited_ = waited_ + poll_interval();
+    if (!is_front_moving()) waited_ = waited_ + poll_interval();
   }
 }
 
+// Returns true if bytes move to a member whose vote the oldest write needs.
+bool Coordinator::is_front_moving() const {
+  if (window_.empty()) return false;
+  const Links links(w_);
+  return std::ranges::any_of(w_.members.now().members, [&](NodeId id) {
+    return window_.front().awaits(id) && links.is_sending(links.to(id));
+  });
+}
+
 void Coordinator::resend_overdue(Instant now) {
-  for (std::size_t i = 0; i < window_.size() && elected(); ++i) {
+  std::vector<std::size_t> due;
+  for (std::size_t i = 0; i < window_.size(); ++i) {
     Slot& slot = window_[i];
     if (slot.chosen || slot.resend_at > now) continue;
-    w_.ports.tracer.reach(Point::kWriteResent);
     slot.resend = std::min(slot.resend * 2, w_.options.resend_max);
     slot.resend_at = now + slot.resend;
-    resend(slot);
+    due.push_back(i);
   }
+  if (due.empty()) return;
+  w_.ports.tracer.reach(Point::kWriteResent);
+  last_broadcast_ = now;
+  for (const NodeId id : w_.members.now().members)
+    if (id != w_.options.self) resend(id, due, now);
+  // The local replica is asked last, because its reply may make this coordinator step down.
+  resend(w_.options.self, due, now);
+}
+
+// Repeats to `member` the writes that it has not answered among the slots with the indexes `due`.
+// Consecutive positions go as one run.
+void Coordinator::resend(NodeId member, const std::vector<std::size_t>& due, Instant now) {
+  std::vector<std::size_t> lacking;
+  for (const std::size_t i : due)
+    if (window_[i].awaits(member)) lacking.push_back(i);
+  if (lacking.empty() || !may_resend(member, window_[lacking.back()], now)) return;
+  for (std::size_t first = 0, end = 0; first < lacking.size() && elected();) {
+    for (end = std::max(end, first + 1); end < lacking.size(); ++end)
+      if (lacking[end] != lacking[end - 1] + 1) break;
+    WriteRequest request = run_of(lacking[first], lacking[end - 1] + 1);
+    first += request.rest.size() + 1;
+    if (member == w_.options.self) {
+      w_.replica.on_write({member, w_.peers.boot(), request_}, request);
+    } else {
+      w_.peers.ask(member, request_, std::move(request));
+    }
+  }
+}
+
+// Returns false if the last copy of `slot` may still be queued on the link to `member`, or has only
+// just arrived.  The longer a copy was queued, the more a needless repeat costs, and the longer the
+// member gets to answer it.
+bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
+  const LinkView link = Links(w_).to(member);
+  if (!link.is_paced) return true;
+  Repeats& repeats = repeats_[member];
+  // The link and the node read their clocks at different moments, so half the age counts as equal.
+  const Duration age = now - std::max(slot.sent_at, repeats.last);
+  if (link.queued_for > Duration() && link.queued_for * 2 >= age) {
+    const Duration more = std::min(link.queued_for * 2, w_.options.write_deadline / 2);
+    repeats.not_before = now + more;
+  }
+  if (now < repeats.not_before) return false;
+  repeats.last = now;
+  return true;
 }
 
 void Coordinator::on_implicit_promise(Ballot ballot) {

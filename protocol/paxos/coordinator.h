@@ -2,8 +2,8 @@
 
 // The coordinator is the multi-Paxos leader of a log.  It is elected once, when a quorum promises
 // its ballot for all empty positions (an *implicit promise*).  It then writes each position in one
-// round trip.  The writes in flight form its *window*, which holds at most NodeOptions::window
-// positions.  A *term* lasts from an election until the coordinator steps down.  A position is
+// round trip.  The writes in flight form its *window*, whose size Links::window()
+// limits.  A *term* lasts from an election until the coordinator steps down.  A position is
 // *learned* when this member knows its chosen value.  The *writer* is the Log::Writer
 // (protocol/log.h) through which the application calls this class.
 //
@@ -27,6 +27,7 @@
 #include <bitset>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -35,6 +36,7 @@
 #include "protocol/model/events.h"
 #include "protocol/paxos/catchup.h"
 #include "protocol/paxos/keyed_writes.h"
+#include "protocol/paxos/links.h"
 
 namespace holdfast {
 
@@ -155,6 +157,13 @@ class Coordinator {
   // Returns true if no append is waiting for room in the window.
   bool quiet() const { return queue_.empty(); }
 
+  // Returns the size of the entries in the window.
+  std::size_t window_bytes() const { return window_bytes_; }
+
+  // Postpones the deadline of the election in progress while the entries of its open positions
+  // move.  Node calls this at each alarm.
+  void prolong_election();
+
   // Steps down, or makes the election in progress fail, with the given reason.
   void abandon(Failure reason);
 
@@ -240,9 +249,18 @@ class Coordinator {
     bool chosen = false;
     // The write times out when `waited_` reaches this value.
     Duration deadline;
+    Instant sent_at;
     Instant resend_at;
     Duration resend;
     std::shared_ptr<Pending> pending;
+
+    bool awaits(NodeId member) const { return !votes[member.value] && !ignored[member.value]; }
+  };
+
+  // When writes were last repeated to a member, and the earliest time for the next repeat.
+  struct Repeats {
+    Instant last;
+    Instant not_before;
   };
 
   // A write that is under way, or its result.
@@ -259,6 +277,8 @@ class Coordinator {
   Failure campaign(Ballot ballot, Position& end);
   Failure settle(Ballot ballot, Position end);
   void open_request();
+  void follow_links();
+  bool has_room() const;
   void fill_window();
   void put(std::shared_ptr<Pending> pending);
   void record(EventKind kind, const Slot& slot);
@@ -269,7 +289,10 @@ class Coordinator {
   // Returns true if the window contains a new member list.
   bool writes_list() const;
   void send_run();
-  void resend(Slot& slot);
+  WriteRequest run_of(std::size_t from, std::size_t end) const;
+  bool may_resend(NodeId member, const Slot& slot, Instant now);
+  void resend(NodeId member, const std::vector<std::size_t>& due, Instant now);
+  bool is_front_moving() const;
   void on_write_reply(NodeId from, WriteReply& reply);
   void on_ignored(NodeId from, Position first, Position last);
   void on_accept(NodeId from, Position first, Position last);
@@ -313,6 +336,12 @@ class Coordinator {
   // Valid only while elected.  The window holds consecutive positions from acknowledged_ + 1.
   Position acknowledged_;
   std::deque<Slot> window_;
+  std::size_t window_bytes_ = 0;
+  // These two follow the links, at each check of drive().
+  Links::Window limit_;
+  Duration resend_delay_;
+  // Only members with a paced link have an entry.
+  std::map<NodeId, Repeats> repeats_;
   // The stamp (time and cumulative size) of the last entry in the window or, if the window has
   // none, in the log.
   Stamp stamp_;
@@ -324,7 +353,7 @@ class Coordinator {
   Instant last_broadcast_;
   // The total time that drive() has slept, counted by adding poll_interval() for each sleep,
   // without reading the clock.  This way a clock jump or a paused process does not make writes time
-  // out.
+  // out.  A sleep does not count if the oldest write is then moving on a link.
   Duration waited_;
   bool retiring_ = false;
   // True while a new member list is being prepared or written.  No other write may enter the window

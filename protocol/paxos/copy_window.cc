@@ -27,14 +27,14 @@ void CopyWindow::on_reply(const FetchReply& reply) {
     present_.bytes += FetchRequest::bytes_of(action);
 }
 
-bool CopyWindow::on_round(Duration taken) {
+bool CopyWindow::on_round(Duration taken, bool has_paused) {
   if (present_.positions == 0) return false;
   last_ = std::exchange(present_, {});
   // The time is capped because the timeout of fetches is derived from it, and the whole process may
   // have been paused during the round.
   last_round_ = std::min(taken, options_.recovery_deadline);
   const Duration fastest = std::min(fastest_.value_or(taken), taken);
-  const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / 2;
+  const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / (has_paused ? 200 : 2);
   const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
   // If a round of fetches is slow even with the smallest window (bytes requested per round), the
   // window is not the cause, so this round's time becomes the new baseline.

@@ -1,8 +1,8 @@
 #pragma once
 
 // Decides how much a machine that catches up asks for in one *round* of parallel requests.  The
-// *window* doubles while rounds are quick.  It halves when they get slow, because votes and
-// heartbeats wait behind the answers on the same connection.
+// *window* doubles while rounds are quick.  It halves when they get slow, because appends wait
+// while a member reads, sends or stores a large answer.
 
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +37,9 @@ class CopyWindow {
   void on_reply(const FetchReply& reply);
 
   // Reports the end of a round that was answered.  Returns true if the window has grown.
-  bool on_round(Duration taken);
+  // `has_paused` says that the catch-up has paused for clients before this round.  Rounds then stay
+  // short, because an append may have to wait for a whole round.
+  bool on_round(Duration taken, bool has_paused = false);
 
   // Call when a round has brought nothing.
   void close();

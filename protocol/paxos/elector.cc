@@ -86,6 +86,7 @@ void Elector::heard(const KnownCoordinator& belief) {
   known_coordinator_ = belief;
   silent_ = 0;
   disconnected_ = false;
+  has_canvassed_ = false;
   // Another coordinator or candidate is alive, so this member abandons its own election.  It does
   // so only with automatic elections (on()), and not if the application started the election.
   if (on()) coordinator_.forgo();
@@ -138,6 +139,7 @@ bool Elector::ready() const {
 
 void Elector::on_canvass(const Asker& asker) {
   if (!on()) return;
+  if (asker.node == known_coordinator_.node) has_canvassed_ = true;
   const auto known = coordinator();
   w_.peers.answer(asker,
                   CanvassReply{.supports = grant_support(asker),
@@ -183,8 +185,19 @@ bool Elector::disk_stalls() const {
   return disk_silent_ == kStalledTimeouts * patience_;
 }
 
+// Returns true if a long transfer to or from `member` has moved in the last interval.  That counts
+// as a sign of life, because heartbeats can be held up on a link that has suddenly become slow.
+bool Elector::has_moved(NodeId member) const {
+  const LinkView link = Links(w_).to(member);
+  const Duration interval = w_.options.heartbeat_interval;
+  return coordinator_.claims() ? link.is_sending && link.sent_ago <= interval
+                               : link.expected_bytes > 0 && link.received_ago <= interval;
+}
+
 void Elector::listen() {
   heartbeat_.reset();
+  if (silent_ > 0 && silent_ < patience_ && !has_canvassed_ && has_moved(known_coordinator_.node))
+    silent_ = 0;
   if (favoured_for_ > 0) --favoured_for_;
   if (++silent_ < patience_) return;
   if (silent_ == patience_) absent_[std::exchange(known_coordinator_.node, NodeId{}).value] = true;
@@ -220,6 +233,7 @@ void Elector::beat() {
   disconnected_ = false;
   for (const NodeId id : configuration().members) {
     HeartbeatState& hearing = heartbeat_states_[id.value];
+    if (hearing.answered && hearing.missed > 1 && has_moved(id)) hearing.missed = 1;
     if (++hearing.missed > patience_) hearing.ready = 0;
   }
   if (!reachable()) {

@@ -141,6 +141,7 @@ class Elector {
   bool grant_support(const Asker& asker);
   bool ready() const;
   void heard(const KnownCoordinator& belief);
+  bool has_moved(NodeId member) const;
   void listen();
   void beat();
   void on_heartbeat_reply(NodeId from, const HeartbeatReply& reply);
@@ -166,6 +167,8 @@ class Elector {
   // True if the connection to the coordinator has ended since that sign, and less than an election
   // timeout ago.
   bool disconnected_ = false;
+  // True if the coordinator has asked for support since that sign, and so has stepped down.
+  bool has_canvassed_ = false;
   // The candidate that this member supports in canvasses, and the number of intervals for which it
   // will support no other.  When that number is 0, it may support any candidate.
   NodeId favourite_;

@@ -1,10 +1,12 @@
 #include "protocol/paxos/proposer.h"
 
 #include <algorithm>
+#include <bitset>
 #include <utility>
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
+#include "protocol/paxos/links.h"
 #include "protocol/replica/state_names.h"
 
 namespace holdfast {
@@ -98,11 +100,46 @@ std::vector<NodeId> accepted_by(const std::vector<std::pair<NodeId, PromiseReply
 // `whole`, which asks members to confirm that they have the whole log before the member list
 // changes: appends wait for that, and a member that lacks a few entries answers only when it is
 // asked again.
-Duration first_resend(const Message& message, const NodeOptions& options) {
+Duration first_resend(const Message& message, const Proposer::Wiring& w) {
   const auto* const promise = std::get_if<PromiseRequest>(&message);
-  if (promise == nullptr || !promise->whole) return options.resend_min;
-  return std::max(options.resend_min / 16, Duration::microseconds(100));
+  if (promise == nullptr || !promise->whole) return Links(w).resend_delay();
+  return std::max(w.options.resend_min / 16, Duration::microseconds(100));
 }
+
+// Watches the links during a request that carries an entry, or whose replies may.
+class Transfers {
+ public:
+  Transfers(const Proposer::Wiring& w, const Message& request) : w_(w) {
+    const auto* const promise = std::get_if<PromiseRequest>(&request);
+    is_on_ = promise == nullptr || promise->position.has_value();
+  }
+
+  // Looks at the links to the members that have not answered.  Returns true if bytes move on one of
+  // them, or did at the last look: a member needs some time to answer what has just arrived.
+  template <typename Reply>
+  bool look(const Gather<Reply>& gather) {
+    const Links links(w_);
+    const bool has_moved = std::exchange(is_moving_, false);
+    was_busy_ = std::exchange(busy_, {});
+    for (const NodeId id : w_.members.now().members) {
+      if (!is_on_ || gather.answered(id)) continue;
+      const LinkView link = links.to(id);
+      busy_[id.value] = link.is_sending || links.is_receiving(link);
+      is_moving_ = is_moving_ || links.is_moving(link);
+    }
+    return is_moving_ || has_moved;
+  }
+
+  // Returns true if the request or its reply may still be on the link to `member`.
+  bool is_busy(NodeId member) const { return busy_[member.value] || was_busy_[member.value]; }
+
+ private:
+  const Proposer::Wiring& w_;
+  bool is_on_ = false;
+  bool is_moving_ = false;
+  std::bitset<256> busy_;
+  std::bitset<256> was_busy_;
+};
 
 }  // namespace
 
@@ -137,10 +174,13 @@ bool Proposer::call(const Message& message,
         ended = true;
         gather.wake();
       });
-  Duration resend = first_resend(message, w_.options);
+  Duration resend = first_resend(message, w_);
+  Transfers transfers(w_, message);
   while (true) {
     if (!gather.answered(w_.options.self)) ask_self(request.id(), message);
-    w_.peers.broadcast(request.id(), message, [&](NodeId id) { return !gather.answered(id); });
+    w_.peers.broadcast(request.id(), message, [&](NodeId id) {
+      return !gather.answered(id) && !transfers.is_busy(id);
+    });
     const StackNote note(w_.scheduler, "call", [&](StateHash& hash) {
       add_to(hash, message);
       hash.add(request.id());
@@ -151,8 +191,10 @@ bool Proposer::call(const Message& message,
     const NotedWait wait(w_.scheduler, "for answers");
     const Instant again = std::min(deadline, w_.scheduler.now() + resend);
     const auto over = [&](const auto& replies) { return ended || enough(replies); };
-    if (gather.wait_until(again, over) || w_.scheduler.now() >= deadline) return !ended;
+    if (gather.wait_until(again, over)) return !ended;
     resend = std::min(resend * 2, w_.options.resend_max);
+    if (transfers.look(gather)) deadline = std::max(deadline, w_.scheduler.now() + resend);
+    if (w_.scheduler.now() >= deadline) return !ended;
   }
 }
 
@@ -402,7 +444,7 @@ void Proposer::interview_once(const RecoverRequest& request,
         heard.clear();
         answered.notify_all();
       });
-  Duration resend = w_.options.resend_min;
+  Duration resend = Links(w_).resend_delay();
   while (true) {
     if (!known(w_.options.self)) ask_self(open.id(), request);
     w_.peers.broadcast(open.id(), request, [&](NodeId id) { return !known(id); });
@@ -482,7 +524,25 @@ void Proposer::fetch(const FetchRequest& request,
       hash.add(member);
   });
   const NotedWait wait(w_.scheduler, "for actions");
-  maybe(answered.await_until(deadline, [&] { return enough || heard.size() >= expected; }));
+  const auto is_over = [&] { return enough || heard.size() >= expected; };
+  if (answered.await_until(deadline, is_over)) return;
+  for (const NodeId id : std::vector(w_.members.now().members)) {
+    const auto has_answered = [&] { return is_over() || std::ranges::count(heard, id) != 0; };
+    if (wanted(id)) await_queued(id, answered, has_answered);
+  }
+}
+
+// Waits, while bytes arrive, for the frames that `member` has queued for this member, because the
+// reply may be among them.  A member with a slow disk may queue its reply only meanwhile, so the
+// wait has a second turn.  More turns would never end on a link that is always busy.
+void Proposer::await_queued(NodeId member, Event& answered, const std::function<bool()>& is_over) {
+  const Links links(w_);
+  for (int turn = 0; turn < 2 && !is_over(); ++turn) {
+    LinkView link = links.to(member);
+    const std::uint64_t end = link.received_bytes + link.expected_bytes;
+    for (; links.is_receiving(link) && link.received_bytes < end; link = links.to(member))
+      if (answered.await_until(w_.scheduler.now() + links.resend_delay(), is_over)) return;
+  }
 }
 
 }  // namespace holdfast

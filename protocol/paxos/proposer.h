@@ -157,7 +157,7 @@ class Proposer {
 
   // Sends `request` once, without resending, to each other member for which `wanted` returns true.
   // Calls `sink` with the first reply of each member.  Returns when `sink` returns true, when all
-  // have replied, or at the deadline.  Call only from a fiber.
+  // have replied, or at the deadline, unless a reply may then be arriving.  Call only from a fiber.
   void fetch(const FetchRequest& request,
              Instant deadline,
              const std::function<bool(NodeId)>& wanted,
@@ -165,9 +165,12 @@ class Proposer {
 
  private:
   // Broadcasts and resends `message` until `enough` accepts the replies or the deadline passes.
+  // The deadline is postponed while an entry moves to or from a member that has not answered.
   // Returns false if the member list changed meanwhile, in which case no reply counts.
   template <typename Reply, typename Enough>
   bool call(const Message& message, Instant deadline, Gather<Reply>& gather, Enough enough);
+
+  void await_queued(NodeId member, Event& answered, const std::function<bool()>& is_over);
 
   // Passes a request of this member directly to its own replica.
   void ask_self(RequestId request, const Message& message);

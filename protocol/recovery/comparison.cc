@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "protocol/paxos/links.h"
+
 namespace holdfast {
 namespace {
 
@@ -15,9 +17,10 @@ constexpr std::uint64_t kPositions = 8;
 constexpr int kRounds = 3;
 
 // Compares two learned records of the same position.  A tombstone replaces a truncated value, so it
-// matches any value.
+// matches any value.  The other member's record, `b`, may be abridged.
 bool same(const Action& a, const Action& b) {
-  return a.value->tombstone || b.value->tombstone || *a.value == *b.value;
+  return a.value->tombstone || b.value->tombstone || *a.value == *b.value ||
+         a.value->abridged() == *b.value;
 }
 
 }  // namespace
@@ -75,7 +78,7 @@ Comparison::Result Comparison::compare(Position first, Position last) {
     // `unanswered` is the first position that no member has either sent or truncated.
     Position unanswered = first;
     proposer_.fetch(
-        {first, last},
+        {.from = first, .to = last, .is_abridged = Links(w_).all_are_paced()},
         w_.scheduler.now() + w_.options.resend_max,
         [](NodeId) { return true; },
         [&](FetchReply& reply) {

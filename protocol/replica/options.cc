@@ -61,7 +61,7 @@ constexpr Setting time(std::string_view name,
                        Numbers numbers,
                        std::string_view text) {
   if (numbers.max == 0) numbers.max = kHour;
-  numbers.simulated_max = kHour;
+  numbers.simulated_max = numbers.max;
   return {name, field, Unit::kTime, numbers, text};
 }
 
@@ -71,11 +71,12 @@ constexpr Setting kSettings[] = {
     number("window",
            &NodeOptions::window,
            {.max = kWindowMax, .configured = kWindow, .simulated = 16},
-           "positions in flight at the coordinator; from 256 on, full windows cause extra syncs"),
+           "positions in flight at the coordinator; unset, it follows the links up to 4096"),
     time("resend_min",
          &NodeOptions::resend_min,
          {.simulated = 50 * kMs},
-         "delay before a request is sent again; doubles up to resend_max"),
+         "delay before a request is sent again; doubles up to resend_max; unset, it follows the "
+         "links"),
     time("resend_max",
          &NodeOptions::resend_max,
          {.simulated = kSecond},
@@ -202,6 +203,16 @@ constexpr Setting kSettings[] = {
           &NodeOptions::scrub_bytes,
           {.max = 1 << 30},
           "what that check reads in a second"),
+    // A configuration file has no keys for these two.  It turns them off by setting `window` and
+    // `resend_min`.
+    number("window_max",
+           &NodeOptions::window_max,
+           {.min = 0, .max = kWindowMax, .configured = kWindowMax, .only_in = Place::kSimulator},
+           "the window follows the links up to this many positions; 0: it is fixed"),
+    number("resend_round_trips",
+           &NodeOptions::resend_round_trips,
+           {.min = 0, .max = 16, .configured = 2, .only_in = Place::kSimulator},
+           "round trips that are added to resend_min"),
 };
 
 }  // namespace
@@ -255,6 +266,7 @@ std::string NodeOptions::invalid() const {
   if (window < 1 || window > kWindowMax) {
     return "window: must be 1 to " + std::to_string(kWindowMax) + " positions";
   }
+  if (window_max > kWindowMax) return "window_max: must be at most " + std::to_string(kWindowMax);
   if (key_positions < 1 || key_positions > kKeyPositionsMax) {
     return "key_positions: must be 1 to " + std::to_string(kKeyPositionsMax);
   }

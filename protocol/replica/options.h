@@ -194,6 +194,13 @@ struct NodeOptions {
   Duration scrub_interval{};
   std::size_t scrub_bytes = 8 << 20;
 
+  // These two make `window` and `resend_min` follow the links (protocol/paxos/links.h).  The window
+  // grows with the round trip up to `window_max` positions, and is limited in bytes by the
+  // bandwidth; a value that is not above `window` turns that off.  A request is first repeated
+  // after `resend_min` and `resend_round_trips` round trips.
+  std::size_t window_max = 0;
+  std::size_t resend_round_trips = 0;
+
   // Returns the size of the largest answer to a fetch that this machine asks for, or 0 if the
   // answering machine decides.
   std::size_t catch_up_answer_bytes() const { return catch_up_bytes / 4; }

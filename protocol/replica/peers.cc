@@ -79,9 +79,13 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .founding = members_.founding()};
 }
 
+void Peers::send(NodeId to, const Envelope& envelope) {
+  ports_.network.send_labelled(to, codec_.encode(envelope), label_of(envelope.body));
+}
+
 void Peers::ask(NodeId to, RequestId request, Message message) {
   HOLDFAST_REQUIRE(to != options_.self);
-  ports_.network.send(to, codec_.encode(envelope(request, BootNonce{}, std::move(message))));
+  send(to, envelope(request, BootNonce{}, std::move(message)));
 }
 
 void Peers::broadcast(RequestId request, Message message) {
@@ -96,8 +100,9 @@ WriteRequest Peers::broadcast_write(RequestId request, WriteRequest write) {
 
 void Peers::broadcast(const Envelope& envelope) {
   const Frame frame = codec_.encode(envelope);
+  const FrameLabel label = label_of(envelope.body);
   for (const NodeId id : members_.now().members) {
-    if (id != options_.self) ports_.network.send(id, frame);
+    if (id != options_.self) ports_.network.send_labelled(id, frame, label);
   }
 }
 
@@ -108,14 +113,13 @@ void Peers::broadcast(RequestId request,
   for (const NodeId id : members_.now().members) {
     if (id == options_.self || !wanted(id)) continue;
     if (!frame) frame = codec_.encode(envelope(request, BootNonce{}, message));
-    ports_.network.send(id, frame);
+    ports_.network.send_labelled(id, frame, label_of(message));
   }
 }
 
 void Peers::answer(const Asker& asker, Message message) {
   HOLDFAST_REQUIRE(asker.node != options_.self);
-  ports_.network.send(asker.node,
-                      codec_.encode(envelope(asker.request, asker.boot, std::move(message))));
+  send(asker.node, envelope(asker.request, asker.boot, std::move(message)));
 }
 
 std::optional<Envelope> Peers::accept(const Frame& frame) {
@@ -125,6 +129,7 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
     return std::nullopt;
   }
   const Envelope& envelope = *decoded;
+  ports_.network.note_kind(label_of(envelope.body).kind);
   if (envelope.cluster != options_.cluster || envelope.log != options_.log ||
       !members_.may_be_of(envelope.config) || envelope.sender == options_.self) {
     ports_.tracer.reach(Point::kFrameForeign);
@@ -194,7 +199,7 @@ void Peers::settle_lists(const Envelope& envelope) {
   } else {
     ports_.tracer.reach(Point::kListAskedFor);
   }
-  ports_.network.send(envelope.sender, codec_.encode(notice));
+  send(envelope.sender, notice);
 }
 
 // Tells `member` that a higher incarnation (disk generation) exists for its id, because it may
@@ -204,7 +209,7 @@ void Peers::tell_outdated(NodeId member) {
   HOLDFAST_REQUIRE(member != options_.self, member);
   Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});
   notice.known = seen_;
-  ports_.network.send(member, codec_.encode(notice));
+  send(member, notice);
 }
 
 }  // namespace holdfast

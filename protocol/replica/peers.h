@@ -117,6 +117,7 @@ class Peers {
  private:
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
   void broadcast(const Envelope& envelope);
+  void send(NodeId to, const Envelope& envelope);
   void see(const Incarnations& known);
   void tell_outdated(NodeId member);
   void refuse_another_log(const Envelope& envelope);

@@ -22,6 +22,10 @@ void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
 void Replica::serve_fetch(const Asker& asker, const FetchRequest& request) {
   FetchReply reply = read_for(request);
   if (reply.upto < request.to) ports_.tracer.reach(Point::kFetchCut);
+  if (request.is_abridged) {
+    for (Action& action : reply.actions)
+      action.value = action.value->abridged();
+  }
   send(asker, std::move(reply));
 }
 

@@ -103,17 +103,20 @@ TEST(Together, SoMuchGoesIntoAFrame) {
   EXPECT_THAT(writes, ElementsAre(2, 1, 1, 1)) << "each with what surrounds it; one goes always";
 }
 
-// The writes of a lost frame are resent one by one.
+// The writes of a lost frame are repeated as one run.
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
-  cluster.rule = drop([](const SentMessage& m) {
+  std::vector<std::size_t> writes;
+  cluster.rule = drop([&](const SentMessage& m) {
     const auto* request = m.as<WriteRequest>();
-    return request && !request->rest.empty();
+    if (request) writes.push_back(request->rest.size() + 1);
+    return request && writes.size() <= 2;
   });
   const auto all = append_together(cluster, {"a", "b"});
   for (std::uint64_t i = 0; i < 2; ++i)
     EXPECT_EQ(cluster.wait(all[i]).position, Position{i + 1});
+  EXPECT_THAT(writes, ElementsAre(2, 2, 2, 2));
   EXPECT_TRUE(cluster.reached(Point::kWriteResent));
   EXPECT_THAT(cluster.trace.disagreements, IsEmpty());
 }

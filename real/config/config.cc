@@ -377,6 +377,8 @@ class Loader : public ConfigReader {
       if (const auto value = read(tunables, setting)) setting.set(config_.node, *value);
     }
     known(tunables, names);
+    if (tunables.contains("window")) config_.node.window_max = 0;
+    if (tunables.contains("resend_min")) config_.node.resend_round_trips = 0;
     // A file that changes the `fetch_` settings below but does not set `catch_up_bytes` may be
     // older than that key.  The key is then set to 0, which means that the `fetch_` settings alone
     // decide how fast a member copies the entries that it has missed.
@@ -533,7 +535,13 @@ void Config::give_id(NodeId id) {
 }
 
 NodeOptions Config::member_options() const {
-  return node.as_deployed();
+  // A program may have set these two fields after it has loaded the file.  Like the file's keys,
+  // they then no longer follow the links.
+  const NodeOptions unset = Setting::defaults(Setting::Place::kConfiguration);
+  NodeOptions options = node.as_deployed();
+  if (node.window != unset.window) options.window_max = 0;
+  if (node.resend_min != unset.resend_min) options.resend_round_trips = 0;
+  return options;
 }
 
 std::size_t Config::member_frame_bytes_max() const {

@@ -38,6 +38,17 @@ std::string replaced(std::string text, const std::string& what, const std::strin
   return text.replace(at, what.size(), with);
 }
 
+TEST(Config, UnsetWindowAndResendMinFollowTheLinks) {
+  Config config = parse_config(sound(), "m.toml").value();
+  EXPECT_EQ(config.member_options().window_max, 4096u);
+  EXPECT_EQ(config.member_options().resend_round_trips, 2u);
+  config.node.window = 16;
+  EXPECT_EQ(config.member_options().window_max, 0u);
+  const auto set = parse_config(sound() + "[tunables]\nwindow = 250\n", "m.toml");
+  EXPECT_EQ(set->member_options().window_max, 0u);
+  EXPECT_EQ(set->member_options().resend_round_trips, 2u);
+}
+
 // Returns all errors, one per line.
 std::string errors_of(const std::string& text) {
   const auto config = parse_config(text, "/etc/holdfast/m.toml");
@@ -81,6 +92,8 @@ reserve = "3MiB"
   // A running member always remembers the idempotency keys of the last 65,536 log positions, which
   // is the maximum, so that no member forgets a key sooner than another.
   EXPECT_EQ(config->member_options().key_positions, 65'536u);
+  EXPECT_EQ(config->member_options().window_max, 0u);
+  EXPECT_EQ(config->member_options().resend_round_trips, 0u);
   EXPECT_EQ(config->node.entry_bytes_max, 64u << 10);
   EXPECT_EQ(config->node.resend_min, Duration::milliseconds(20));
   EXPECT_EQ(config->write_buffer_bytes, 1u << 20);

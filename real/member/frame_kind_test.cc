@@ -31,11 +31,13 @@ template <std::size_t... index>
 std::set<std::string_view> names_of_all(std::index_sequence<index...>) {
   Codec codec;
   const auto name = [&codec](Message body) {
+    const FrameLabel label = label_of(body);
     const Frame frame = codec.encode({.sender = {1},
                                       .boot = {7},
                                       .request = {8},
                                       .chosen = {{3}, {4}},
                                       .body = std::move(body)});
+    EXPECT_EQ(label.kind, frame_kind(*frame));
     return frame_kind_name(frame_kind(*frame));
   };
   return {name(message<index>())...};

@@ -167,6 +167,33 @@ struct Recording::Impl final : public Clock,
     ports->network.send(to, std::move(frame));
   }
 
+  void send_labelled(NodeId to, Frame frame, FrameLabel label) override {
+    if (writer) came.add_sent(digest_of_send(to, frame));
+    ports->network.send_labelled(to, std::move(frame), label);
+  }
+
+  void note_kind(std::uint8_t kind) override { ports->network.note_kind(kind); }
+
+  LinkView view_of(NodeId member) override { return noted(ports->network.view_of(member)); }
+
+  LinkView line_view(ConnectionId line) override { return noted(ports->lines->line_view(line)); }
+
+  LinkView noted(const LinkView& view) {
+    if (!writer) return view;
+    recording::Link& link = *came.add_links();
+    if (view.is_down) link.set_is_down(true);
+    if (view.is_paced) link.set_is_paced(true);
+    if (view.is_sending) link.set_is_sending(true);
+    link.set_round_trip(view.round_trip.ns());
+    link.set_window_bytes(view.window_bytes);
+    link.set_queued_for(view.queued_for.ns());
+    link.set_sent_ago(view.sent_ago.ns());
+    link.set_received_bytes(view.received_bytes);
+    link.set_expected_bytes(view.expected_bytes);
+    link.set_received_ago(view.received_ago.ns());
+    return view;
+  }
+
   void call(ConnectionId line, const std::string& address) override {
     if (writer)
       came.add_lines(digest_of_connection_action(ConnectionAction::kCalled, line, address));

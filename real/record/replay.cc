@@ -202,6 +202,8 @@ class RecordedWorld final : public Clock,
   void expect(const recording::Came& came) {
     draws_ = &came.draws();
     drawn_ = 0;
+    links_ = &came.links();
+    viewed_ = 0;
   }
 
   void pass_time(const recording::Given& step) {
@@ -243,6 +245,23 @@ class RecordedWorld final : public Clock,
     wake_at_.reset();
   }
 
+  // A recording without the view, such as one of an earlier release, gives an unmeasured link.  If
+  // that matters, the node's outputs differ.
+  LinkView next_view() {
+    if (viewed_ == links_->size()) return {};
+    const recording::Link& link = links_->Get(viewed_++);
+    return {.is_down = link.is_down(),
+            .is_paced = link.is_paced(),
+            .round_trip = Duration::nanoseconds(link.round_trip()),
+            .window_bytes = link.window_bytes(),
+            .queued_for = Duration::nanoseconds(link.queued_for()),
+            .is_sending = link.is_sending(),
+            .sent_ago = Duration::nanoseconds(link.sent_ago()),
+            .received_bytes = link.received_bytes(),
+            .expected_bytes = link.expected_bytes(),
+            .received_ago = Duration::nanoseconds(link.received_ago())};
+  }
+
   // Returns nullopt if the job was never submitted, or has already ended.
   std::optional<std::pair<Job, Done>> take_job(std::uint64_t number) {
     const std::uint64_t place = number - jobs_ended_;
@@ -260,6 +279,10 @@ class RecordedWorld final : public Clock,
   void set_alarm(Instant at) override { wake_at_ = at; }
 
   void send(NodeId to, Frame frame) override { sent_.push_back(digest_of_send(to, frame)); }
+
+  LinkView view_of(NodeId) override { return next_view(); }
+
+  LinkView line_view(ConnectionId) override { return next_view(); }
 
   void call(ConnectionId line, const std::string& address) override {
     lines_.push_back(digest_of_connection_action(ConnectionAction::kCalled, line, address));
@@ -318,6 +341,8 @@ class RecordedWorld final : public Clock,
   const ReplayOptions& options_;
   const google::protobuf::RepeatedPtrField<recording::Draw>* draws_ = nullptr;
   int drawn_ = 0;
+  const google::protobuf::RepeatedPtrField<recording::Link>* links_ = nullptr;
+  int viewed_ = 0;
   std::vector<std::uint64_t> events_;
   std::vector<std::uint64_t> sent_;
   std::vector<std::uint64_t> lines_;

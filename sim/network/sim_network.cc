@@ -97,8 +97,23 @@ Instant SimNetwork::arrival(Link& on, Instant at) const {
   return on.last_arrival;
 }
 
-SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier carrier) {
+bool SimNetwork::is_full(const Link& on, Instant now) const {
+  const auto queue_bytes = static_cast<std::uint64_t>(options_.queue_bytes);
+  return on.in_flight >= static_cast<std::uint64_t>(options_.queue_frames) ||
+         (queue_bytes != 0 && on.busy_until > now + time_to_carry(options_, queue_bytes));
+}
+
+// Puts a frame into the link's queue, and returns the time at which its last byte leaves.
+Instant SimNetwork::departure(Link& on, Instant now, std::size_t bytes) const {
+  if (now < Instant() + options_.bandwidth_from) return now;
+  on.busy_until = std::max(on.busy_until, now) + time_to_carry(options_, bytes);
+  return on.busy_until;
+}
+
+SimNetwork::Fate SimNetwork::send(
+    NodeId from, NodeId to, Instant now, Carrier carrier, std::size_t bytes) {
   Link& on = link(from, to);
+  on.bytes += bytes;
   const std::uint64_t frame = on.frames++;
   ++counters_.sent;
   Fate fate;
@@ -113,7 +128,7 @@ SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier c
       fate.loss = Fate::Loss::kLost;
       return fate;
     }
-    if (on.in_flight >= static_cast<std::uint64_t>(options_.queue_frames)) {
+    if (is_full(on, now)) {
       ++counters_.overflowed;
       fate.loss = Fate::Loss::kOverflowed;
       return fate;
@@ -124,7 +139,10 @@ SimNetwork::Fate SimNetwork::send(NodeId from, NodeId to, Instant now, Carrier c
           mix(on.keys.trouble[static_cast<std::size_t>(FrameFault::kCorrupt)], ~frame) | 1;
     }
   }
-  const Duration travel = clamp_travel(travel_time(on, frame, now));
+  const std::int64_t slow = options_.bandwidth_node;
+  const bool is_limited = slow == 0 || slow == from.value || slow == to.value;
+  const Duration queued = is_limited ? departure(on, now, bytes) - now : Duration();
+  const Duration travel = clamp_travel(queued + travel_time(on, frame, now));
   const auto tie_break = static_cast<std::uint32_t>(mix(on.keys.delay, ~frame));
   fate.copies = 1;
   fate.copy[0] = {arrival(on, now + travel), tie_break};

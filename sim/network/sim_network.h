@@ -65,7 +65,11 @@ class SimNetwork {
 
   // Says how a frame is carried.  Frames sent over a connection are never duplicated.
   enum class Carrier : std::uint8_t { kNetwork, kConnection };
-  Fate send(NodeId from, NodeId to, Instant now, Carrier carrier = Carrier::kNetwork);
+  Fate send(NodeId from,
+            NodeId to,
+            Instant now,
+            Carrier carrier = Carrier::kNetwork,
+            std::size_t bytes = 0);
 
   // Uses `seed` for all further random decisions.
   void rekey(std::uint64_t seed);
@@ -113,6 +117,9 @@ class SimNetwork {
   // Returns the number of frames in flight on the link, including held ones.
   std::uint64_t in_flight(NodeId from, NodeId to) const { return link(from, to).in_flight; }
 
+  // Returns the size of all frames that were sent on the link, including lost ones.
+  std::uint64_t bytes_sent(NodeId from, NodeId to) const { return link(from, to).bytes; }
+
   const NetworkCounters& counters() const { return counters_; }
 
  private:
@@ -131,6 +138,9 @@ class SimNetwork {
     std::uint64_t frames = 0;
     std::uint64_t in_flight = 0;
     std::uint64_t releases = 0;
+    std::uint64_t bytes = 0;
+    // The last frame in the link's queue has left by this time.
+    Instant busy_until;
     Instant last_arrival;
     Instant clogged_since;
     std::int64_t clog_percent = 0;
@@ -155,6 +165,8 @@ class SimNetwork {
                FrameFault trouble,
                std::uint64_t frame,
                std::int64_t base_ppm) const;
+  bool is_full(const Link& on, Instant now) const;
+  Instant departure(Link& on, Instant now, std::size_t bytes) const;
   Duration travel_time(const Link& on, std::uint64_t frame, Instant now);
   Instant arrival(Link& on, Instant at) const;
   void release(NodeId from, NodeId to, Instant now, std::vector<Released>& out);

@@ -15,10 +15,6 @@ namespace holdfast::sim {
 namespace {
 
 constexpr std::uint32_t kMagic = 0x6d727473;
-// A receiver accepts this number of segments beyond the last one that it has passed to its reader.
-constexpr std::uint32_t kWindow = 16;
-constexpr Duration kResendMin = Duration::milliseconds(30);
-constexpr Duration kResendMax = Duration::milliseconds(200);
 // After this time, an idle connection asks whether the other side is still there.
 constexpr Duration kProbeAfter = Duration::milliseconds(700);
 // A stream's id contains the number of the port that was dialled, shifted left by this many bits.
@@ -27,7 +23,8 @@ constexpr int kPortShift = 24;
 
 }  // namespace
 
-enum class SegmentKind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset };
+// A frame consists of any number of segments of the kind kPart, and then one of the kind kData.
+enum class SegmentKind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset, kPart };
 
 struct Streams::Head {
   // The checksum of the rest of the frame.  It comes first, because World hashes a frame by its
@@ -56,6 +53,7 @@ class Streams::End final : public protocol_link::Connection,
         stream_(stream),
         life_(life),
         heard_(streams.loop_.now()),
+        resend_(streams.tuning_.resend_min),
         timer_(streams.loop_, [this] { on_timer(); }) {
     set_timer();
   }
@@ -69,11 +67,13 @@ class Streams::End final : public protocol_link::Connection,
     if (is_over_ || is_finishing_) return false;
     if (!out_.empty() && queued_ + frame->size() > limits_.queue_bytes_max) return false;
     queued_ += frame->size();
-    push(std::move(frame));
+    push(frame);
     return true;
   }
 
   std::size_t queued_bytes() const override { return queued_; }
+
+  Moved moved_bytes() const override { return moved_; }
 
   void set_limits(const Limits& limits) override { limits_ = limits; }
 
@@ -128,15 +128,15 @@ class Streams::End final : public protocol_link::Connection,
     if (is_over_ || life_ == 0 || (head.kind != SegmentKind::kOpen && head.life != life_)) return;
     heard_ = streams_.loop_.now();
     if (head.kind == SegmentKind::kAck) return acknowledged(head.number);
-    if (head.kind == SegmentKind::kData && head.received > first_)
-      acknowledged(static_cast<std::uint32_t>(head.received));
+    const bool has_data = head.kind == SegmentKind::kData || head.kind == SegmentKind::kPart;
+    if (has_data && head.received > first_) acknowledged(static_cast<std::uint32_t>(head.received));
     if (is_over_) return;
-    const bool is_segment = head.kind == SegmentKind::kData || head.kind == SegmentKind::kFinish;
-    if (is_segment && head.number >= received_ && head.number < handed_over_ + kWindow) {
-      in_[head.number] =
-          head.kind == SegmentKind::kData ? std::make_shared<const std::string>(payload) : nullptr;
-      while (in_.contains(received_))
-        ++received_;
+    if ((has_data || head.kind == SegmentKind::kFinish) && head.number >= received_ &&
+        head.number < handed_over_ + tuning().window) {
+      const Frame frame = std::make_shared<const std::string>(payload);
+      in_[head.number] = {head.kind, frame, *frame};
+      for (; in_.contains(received_); ++received_)
+        moved_.received += in_[received_].bytes.size();
     }
     say(SegmentKind::kAck, received_);
     hand_over();
@@ -150,6 +150,15 @@ class Streams::End final : public protocol_link::Connection,
   }
 
  private:
+  // `bytes` is a part of `frame`, which keeps it alive.
+  struct Segment {
+    SegmentKind kind = SegmentKind::kFinish;
+    Frame frame;
+    std::string_view bytes;
+  };
+
+  const Tuning& tuning() const { return streams_.tuning_; }
+
   void end() {
     const auto self = shared_from_this();
     is_over_ = true;
@@ -165,40 +174,54 @@ class Streams::End final : public protocol_link::Connection,
   }
 
   // A null frame marks the end of the stream.
-  void push(Frame frame) {
+  void push(const Frame& frame) {
     const bool was_idle = out_.empty();
-    out_.push_back(std::move(frame));
+    std::string_view rest = frame ? *frame : std::string_view();
+    for (; rest.size() > tuning().segment_bytes; rest.remove_prefix(tuning().segment_bytes))
+      out_.push_back({SegmentKind::kPart, frame, rest.substr(0, tuning().segment_bytes)});
+    out_.push_back({frame ? SegmentKind::kData : SegmentKind::kFinish, frame, rest});
     send_new();
     if (was_idle) set_timer();
   }
 
   void send_new() {
-    for (; life_ != 0 && sent_ < std::min<std::size_t>(out_.size(), kWindow); ++sent_) {
-      const Frame& frame = out_[sent_];
-      const auto number = static_cast<std::uint32_t>(first_ + sent_);
-      frame ? say(SegmentKind::kData, number, *frame) : say(SegmentKind::kFinish, number);
+    const std::size_t end = life_ == 0 ? 0 : std::min<std::size_t>(out_.size(), tuning().window);
+    for (; sent_ < end && sent_bytes_ < tuning().window_bytes; ++sent_) {
+      const Segment& segment = out_[sent_];
+      sent_bytes_ += segment.bytes.size();
+      say(segment.kind, static_cast<std::uint32_t>(first_ + sent_), segment.bytes);
     }
   }
 
   void acknowledged(std::uint32_t missing) {
     const bool is_news = first_ < missing;
     for (; first_ < missing; ++first_) {
-      if (out_.front()) queued_ -= out_.front()->size();
+      const std::size_t bytes = out_.front().bytes.size();
       out_.pop_front();
-      if (sent_ > 0) --sent_;
+      queued_ -= bytes;
+      moved_.sent += bytes;
+      if (sent_ == 0) continue;
+      --sent_;
+      sent_bytes_ -= bytes;
     }
     if (is_finishing_ && out_.empty()) return end();
     send_new();
     if (!is_news) return;
-    resend_ = kResendMin;
+    resend_ = tuning().resend_min;
     set_timer();
   }
 
   void hand_over() {
     while (!is_over_ && (reads_ || is_finishing_) && handed_over_ < received_) {
-      const Frame frame = std::move(in_.extract(handed_over_++).mapped());
-      if (!frame) return lose("the other side closed the connection");
+      const Segment segment = std::move(in_.extract(handed_over_++).mapped());
+      if (segment.kind == SegmentKind::kFinish) return lose("the other side closed the connection");
       if (is_finishing_) continue;
+      Frame frame = segment.frame;
+      if (segment.kind == SegmentKind::kPart || !partial_.empty()) {
+        partial_.append(segment.bytes);
+        if (segment.kind == SegmentKind::kPart) continue;
+        frame = std::make_shared<const std::string>(std::exchange(partial_, {}));
+      }
       if (frame->size() <= limits_.frame_bytes_max) {
         events_.frame(frame);
         continue;
@@ -215,17 +238,17 @@ class Streams::End final : public protocol_link::Connection,
 
   void on_timer() {
     const Duration silence = streams_.loop_.now() - heard_;
-    if (silence > kGiveUp) return lose("Connection timed out");
+    if (silence > tuning().give_up) return lose("Connection timed out");
     if (life_ == 0) {
       call();
     } else if (!out_.empty()) {
-      sent_ = 0;
+      sent_ = sent_bytes_ = 0;
       send_new();
     } else if (silence >= kProbeAfter) {
       say(SegmentKind::kProbe, 0);
-      return timer_.set(streams_.loop_.now() + kResendMax);
+      return timer_.set(streams_.loop_.now() + tuning().resend_max);
     }
-    if (life_ == 0 || !out_.empty()) resend_ = std::min(resend_ * 2, kResendMax);
+    if (life_ == 0 || !out_.empty()) resend_ = std::min(resend_ * 2, tuning().resend_max);
     set_timer();
   }
 
@@ -240,18 +263,22 @@ class Streams::End final : public protocol_link::Connection,
   bool is_finishing_ = false;
   bool is_over_ = false;
   // The segments that are not acknowledged yet.  The first has the number `first_`, and `sent_` of
-  // them are in flight.
-  std::deque<Frame> out_;
+  // them, with `sent_bytes_`, are in flight.
+  std::deque<Segment> out_;
   std::uint32_t first_ = 0;
   std::size_t sent_ = 0;
+  std::size_t sent_bytes_ = 0;
   std::size_t queued_ = 0;
   // The segments that the reader has not taken yet, by number.  All segments below `received_` have
   // arrived.
-  std::map<std::uint32_t, Frame> in_;
+  std::map<std::uint32_t, Segment> in_;
+  // The segments of the next frame that the reader has taken.
+  std::string partial_;
+  Moved moved_;
   std::uint32_t received_ = 0;
   std::uint32_t handed_over_ = 0;
   Instant heard_;
-  Duration resend_ = kResendMin;
+  Duration resend_;
   protocol_link::Timer timer_;
 };
 
@@ -262,6 +289,23 @@ Streams::Streams(Network& network, protocol_link::Loop& loop, NodeId self, std::
       life_(life) {}
 
 Streams::~Streams() = default;
+
+Streams::Tuning Streams::tuned_to(const NetworkOptions& network) {
+  constexpr std::int64_t kUnlimitedKbit = 10'000'000;
+  const Duration trip = round_trip_of(network);
+  const std::int64_t kbit = network.bandwidth_kbit == 0 ? kUnlimitedKbit : network.bandwidth_kbit;
+  const auto carried = static_cast<std::size_t>(trip.ns() / 1000 * kbit / 8000);
+  const std::size_t window_bytes = carried + kQueuedBytes;
+  // Only a segment that has waited behind the windows of several connections counts as lost.
+  const Duration resend =
+      Duration::milliseconds(200) + trip * 2 + time_to_carry(network, kQueuedBytes) * 6;
+  return {.segment_bytes = std::clamp<std::size_t>(carried / 8, 5 << 10, 64 << 10),
+          .window = 1 << 14,
+          .window_bytes = window_bytes,
+          .resend_min = resend,
+          .resend_max = resend,
+          .give_up = Duration::seconds(10)};
+}
 
 void Streams::listen(const protocol_link::Connection::Limits& limits, Accepted accepted) {
   limits_ = limits;

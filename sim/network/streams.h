@@ -3,13 +3,14 @@
 // TCP-like connections on top of the simulated network.  The network carries frames (datagrams).
 // On a connection, data arrives exactly once and in order, lost frames are retransmitted, and a
 // reader that pauses blocks its sender.  A connection closes when the other side has been silent
-// for kGiveUp.
+// for Tuning::give_up.
 //
 // The process passes its incoming frames to this class like this:
 //   if (Streams::carries(frame)) streams.hear(frame);
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,6 +20,8 @@
 #include "protocol/link/connection.h"
 #include "protocol/link/loop.h"
 
+#include "sim/plan/options.h"
+
 namespace holdfast::sim {
 
 class Streams {
@@ -26,6 +29,28 @@ class Streams {
   using Accepted = std::function<void(protocol_link::ConnectionPtr)>;
 
   static constexpr Duration kGiveUp = Duration::milliseconds(1500);
+
+  // The defaults suit small frames on links that are fast and near.
+  struct Tuning {
+    // A larger frame is sent in several segments.
+    std::size_t segment_bytes = std::numeric_limits<std::size_t>::max();
+    // These two limit the segments on their way.  A receiver accepts `window` segments beyond the
+    // last one that it has passed to its reader.
+    std::uint32_t window = 16;
+    std::size_t window_bytes = std::numeric_limits<std::size_t>::max();
+    Duration resend_min = Duration::milliseconds(30);
+    Duration resend_max = Duration::milliseconds(200);
+    Duration give_up = kGiveUp;
+  };
+
+  // Returns the values at which TCP would settle on these links.  A connection then fills the link,
+  // and keeps kQueuedBytes in the link's queue.
+  static Tuning tuned_to(const NetworkOptions& network);
+
+  static constexpr std::size_t kQueuedBytes = 64 << 10;
+
+  // Call it before the first connection, with the same values in all processes.
+  void tune(const Tuning& tuning) { tuning_ = tuning; }
 
   // `network` and `loop` must outlive this object, and this object must outlive its connections.
   // `life` must be different for each boot of the process.
@@ -74,6 +99,7 @@ class Streams {
   protocol_link::Loop& loop_;
   const NodeId self_;
   const std::uint64_t life_;
+  Tuning tuning_;
   protocol_link::Connection::Limits limits_;
   Accepted accepted_;
   // The open connections, by the id that the dialling side assigned.

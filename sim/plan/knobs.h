@@ -120,6 +120,13 @@ void visit_network(Options& o, Visit& visit) {
         o.release_shuffled);
   visit(time("network.release_spread", 0, "time span over which held frames are released"),
         o.release_spread);
+  visit(count("network.bandwidth_kbit", 0, kMany, "kilobits a second on each link; 0: no limit"),
+        o.bandwidth_kbit);
+  visit(count("network.bandwidth_node", 0, kMaxNodes, "only this node's links are limited; 0: all"),
+        o.bandwidth_node);
+  visit(time("network.bandwidth_from", 0, "when the limit on bandwidth begins"), o.bandwidth_from);
+  visit(count("network.queue_bytes", 0, 10 * kMany, "bytes that wait for a link; 0: no limit"),
+        o.queue_bytes);
 }
 
 template <typename Lane, typename Visit>

@@ -58,7 +58,27 @@ struct NetworkOptions {
   // If 1, a frozen link releases the frames that it held in random order.
   std::int64_t release_shuffled = 1;
   Duration release_spread = Duration::milliseconds(1);
+  // From the time `bandwidth_from` on, each directed link carries this many kilobits a second; 0
+  // means no limit.  Frames wait for the link in a queue, which drops those that would make it
+  // longer than `queue_bytes`, unless that is 0.  If `bandwidth_node` is not 0, only the links to
+  // and from that node have the limit.
+  std::int64_t bandwidth_kbit = 0;
+  std::int64_t bandwidth_node = 0;
+  Duration bandwidth_from = {};
+  std::int64_t queue_bytes = 0;
 };
+
+// Returns the longest round trip of an idle link without faults.
+inline Duration round_trip_of(const NetworkOptions& network) {
+  return (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
+}
+
+// Returns the time that a link with the limit on bandwidth takes for `bytes`.
+inline Duration time_to_carry(const NetworkOptions& network, std::uint64_t bytes) {
+  if (network.bandwidth_kbit == 0) return {};
+  return Duration::nanoseconds(static_cast<std::int64_t>(bytes) * 8'000'000 /
+                               network.bandwidth_kbit);
+}
 
 struct ClockOptions {
   // The upper limit for the random time that a clock shows when its machine boots.

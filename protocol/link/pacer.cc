@@ -1,0 +1,235 @@
+#include "protocol/link/pacer.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "protocol/link/hello.h"
+#include "protocol/link/little_endian.h"
+
+namespace holdfast::protocol_link {
+namespace {
+
+// A pacer's own frames consist of this prefix, one byte of flags, the number of bytes that still
+// wait at the sender (four bytes), and a piece.  All other frames pass as they are.
+constexpr std::string_view kPrefix = "\xffpaced:";
+constexpr std::size_t kWaitingBytes = 4;
+constexpr std::size_t kHeaderBytes = kPrefix.size() + 1 + kWaitingBytes;
+
+constexpr std::uint8_t kAsk = 1;
+constexpr std::uint8_t kReceipt = 2;
+constexpr std::uint8_t kPiece = 4;
+constexpr std::uint8_t kLastPiece = 8;
+
+// A queued frame takes about this much memory in addition to its bytes.
+constexpr std::size_t kQueueEntryBytes = 64;
+// A receipt that takes longer says more about a paused process or a clock than about the link.
+constexpr Duration kLongestSample = Duration::seconds(4);
+
+}  // namespace
+
+Pacer::Pacer(Loop& loop,
+             Connection& connection,
+             std::uint16_t version,
+             const Connection::Limits& limits,
+             const Pace& pace)
+    : loop_(loop),
+      connection_(connection),
+      is_on_(version >= kPacedVersion),
+      limits_(limits),
+      pace_(pace),
+      window_(pace.window_bytes_min),
+      receipt_due_(loop,
+                   [this] {
+                     if (asked_ < sent_) ask();
+                   }),
+      probe_due_(loop, [this] { on_probe_due(); }) {
+  // The connection must not refuse a piece, so this class applies the limit on the queue.
+  Connection::Limits unlimited = limits;
+  unlimited.queue_bytes_max = std::numeric_limits<std::size_t>::max() / 2;
+  connection_.set_limits(is_on_ ? unlimited : limits);
+}
+
+void Pacer::keep_measuring(Duration handshake) {
+  round_trip_ = std::min(handshake, kLongestSample);
+  if (is_on_) probe_due_.set(loop_.now() + pace_.probe_interval);
+}
+
+void Pacer::on_probe_due() {
+  if (asks_.empty()) ask();
+  probe_due_.set(loop_.now() + pace_.probe_interval);
+}
+
+std::size_t Pacer::queued_bytes() const {
+  return connection_.queued_bytes() + (accepted_ - sent_) + queue_.size() * kQueueEntryBytes;
+}
+
+std::size_t Pacer::piece_bytes() const {
+  return std::min(window_ / 4, pace_.piece_bytes_max);
+}
+
+bool Pacer::send(Frame frame, bool is_urgent) {
+  if (!is_on_) return connection_.send(std::move(frame));
+  const std::size_t queued = queued_bytes();
+  if (is_urgent && !frame->starts_with(kPrefix)) {
+    const std::size_t room = std::max(limits_.queue_bytes_max, filled_to_) + pace_.window_bytes_min;
+    return (queued == 0 || queued + frame->size() <= room) && connection_.send(std::move(frame));
+  }
+  const bool is_first = queue_.empty() && queued <= pace_.window_bytes_min;
+  if (!is_first && queued + frame->size() > limits_.queue_bytes_max) return false;
+  const Instant now = loop_.now();
+  if (frames_.empty()) delivered_at_ = now;
+  accepted_ += frame->size();
+  frames_.push_back({.upto = accepted_, .at = now});
+  queue_.push_back(std::move(frame));
+  filled_to_ = queued_bytes();
+  pump();
+  return true;
+}
+
+void Pacer::flush() {
+  while (!queue_.empty())
+    send_next();
+}
+
+void Pacer::pump() {
+  while (!queue_.empty() && in_flight() < window_)
+    send_next();
+  // An urgent frame may now overtake the waiting ones, so the other side must know of them first.
+  if (has_announced_more_ == queue_.empty()) ask();
+  if (asked_ < sent_ && !receipt_due_.is_set()) receipt_due_.set(loop_.now() + pace_.receipt_delay);
+}
+
+// Sends the first waiting frame if it is small, and else its next piece.
+void Pacer::send_next() {
+  const Frame frame = queue_.front();
+  const std::size_t most = piece_bytes();
+  if (offset_ == 0 && frame->size() <= most + kHeaderBytes && !frame->starts_with(kPrefix)) {
+    queue_.pop_front();
+    sent_ += frame->size();
+    connection_.send(frame);
+    if (sent_ - asked_ >= most) ask();
+    return;
+  }
+  const std::string_view piece = std::string_view(*frame).substr(offset_, most);
+  sent_ += piece.size();
+  offset_ += piece.size();
+  if (offset_ < frame->size()) return ask(kPiece, piece);
+  queue_.pop_front();
+  offset_ = 0;
+  ask(kLastPiece, piece);
+}
+
+void Pacer::ask(std::uint8_t flags, std::string_view piece) {
+  asked_ = sent_;
+  asks_.push_back({.upto = sent_, .at = loop_.now(), .in_flight = in_flight()});
+  has_announced_more_ = !queue_.empty();
+  say(flags | kAsk, piece);
+}
+
+void Pacer::say(std::uint8_t flags, std::string_view piece) {
+  std::string bytes;
+  bytes.reserve(kHeaderBytes + piece.size());
+  bytes.append(kPrefix);
+  put_number(bytes, flags, 1);
+  constexpr std::uint64_t kWaitingMax = std::numeric_limits<std::uint32_t>::max();
+  put_number(bytes, std::min(accepted_ - sent_, kWaitingMax), kWaitingBytes);
+  bytes.append(piece);
+  connection_.send(std::make_shared<const std::string>(std::move(bytes)));
+}
+
+void Pacer::on_receipt() {
+  const Mark asked = asks_.front();
+  asks_.pop_front();
+  delivered_ = asked.upto;
+  delivered_at_ = loop_.now();
+  while (!frames_.empty() && frames_.front().upto <= delivered_)
+    frames_.pop_front();
+
+  const Duration taken =
+      std::clamp(delivered_at_ - asked.at, Duration::microseconds(1), kLongestSample);
+  // The round trip is the shortest time that a receipt has taken.  It rises again, slowly, if
+  // receipts take longer although hardly any bytes were on their way.
+  Duration trip = std::min(round_trip_.value_or(taken), taken);
+  if (asked.in_flight <= pace_.window_bytes_min * 3 / 2) trip = trip + (taken - trip) / 4;
+  round_trip_ = trip;
+
+  // The link has carried `in_flight` bytes in the time `taken`.  If it had room for more, that
+  // figure is too low, so a quick receipt never shrinks the window.
+  const Duration aim = trip + std::max(trip, pace_.delay);
+  const auto percent =
+      static_cast<std::uint64_t>(std::min<std::int64_t>(aim.ns() * 100 / taken.ns(), 200));
+  const std::size_t fitting = asked.in_flight * percent / 100;
+  window_ = std::clamp(taken > aim ? fitting : std::max(window_, fitting),
+                       pace_.window_bytes_min,
+                       pace_.window_bytes_max);
+  pump();
+}
+
+tl::expected<Frame, std::string> Pacer::take(const Frame& arrived) {
+  if (!is_on_) return arrived;
+  if (arrived->starts_with(kPrefix)) return take_own(*arrived);
+  received_ += arrived->size();
+  if (expected_ > 0) received_at_ = loop_.now();
+  return arrived;
+}
+
+tl::expected<Frame, std::string> Pacer::take_own(std::string_view frame) {
+  if (frame.size() < kHeaderBytes)
+    return tl::unexpected(std::string("it sent a piece without a header"));
+  frame.remove_prefix(kPrefix.size());
+  const std::uint64_t flags = take_number(frame, 1);
+  const std::uint64_t waiting = take_number(frame, kWaitingBytes);
+  if (flags == kReceipt && frame.empty()) {
+    if (asks_.empty())
+      return tl::unexpected(std::string("it sent a receipt that was not asked for"));
+    on_receipt();
+    return nullptr;
+  }
+  const bool is_last = flags == (kAsk | kLastPiece);
+  if (!is_last && flags != (kAsk | kPiece) && (flags != kAsk || !frame.empty()))
+    return tl::unexpected(std::string("it sent a piece of an unknown kind"));
+  if (partial_.size() + frame.size() > limits_.frame_bytes_max) {
+    return tl::unexpected("it sent a frame of more than the " +
+                          std::to_string(limits_.frame_bytes_max) + " bytes allowed");
+  }
+  // Receipts must not be dropped, so this check bounds their memory instead.
+  const std::size_t room = std::max(limits_.queue_bytes_max, filled_to_);
+  if (connection_.queued_bytes() > room * 2 + pace_.window_bytes_max)
+    return tl::unexpected(std::string("it asks for receipts, and does not read them"));
+  say(kReceipt);
+  received_ += frame.size();
+  received_at_ = loop_.now();
+  expected_ = waiting;
+  partial_.append(frame);
+  if (!is_last) return nullptr;
+  return std::make_shared<const std::string>(std::exchange(partial_, {}));
+}
+
+LinkView Pacer::view() const {
+  LinkView view{.is_paced = is_on_, .round_trip = round_trip_.value_or(Duration())};
+  if (!is_on_) return view;
+  const Instant now = loop_.now();
+  view.window_bytes = window_;
+  if (!frames_.empty()) view.queued_for = now - frames_.front().at;
+  view.is_sending = backlog_bytes() > pace_.window_bytes_min;
+  if (view.is_sending) view.sent_ago = now - delivered_at_;
+  view.received_bytes = received_;
+  view.expected_bytes = expected_;
+  if (expected_ > 0) view.received_ago = now - received_at_;
+  return view;
+}
+
+std::string Pacer::describe(std::string_view frame) {
+  if (!frame.starts_with(kPrefix) || frame.size() < kHeaderBytes) return "";
+  frame.remove_prefix(kPrefix.size());
+  const std::uint64_t flags = take_number(frame, 1);
+  const std::string waiting = std::to_string(take_number(frame, kWaitingBytes)) + " bytes wait";
+  if (flags == kReceipt) return "a receipt";
+  if (flags == kAsk) return "a request for a receipt; " + waiting;
+  return std::string((flags & kLastPiece) != 0 ? "the last" : "a") + " piece of a frame, " +
+         std::to_string(frame.size()) + " bytes; " + waiting;
+}
+
+}  // namespace holdfast::protocol_link

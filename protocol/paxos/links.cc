@@ -1,0 +1,85 @@
+#include "protocol/paxos/links.h"
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <vector>
+
+namespace holdfast {
+namespace {
+
+// NodeOptions::window suits round trips up to this time, and grows in proportion beyond it.
+constexpr Duration kNearRoundTrip = Duration::milliseconds(5);
+// The coordinator keeps this many of a link's windows in flight, so that the link stays busy while
+// the disks write.
+constexpr std::size_t kLinkWindows = 4;
+
+// Returns the value that a quorum reaches: the `others`-th of `values` in the order `is_better`, or
+// the last one if too few members are connected.
+template <typename T, typename Order>
+T of_quorum(std::vector<T> values, std::size_t others, Order is_better) {
+  std::ranges::sort(values, is_better);
+  return values[std::clamp<std::size_t>(others, 1, values.size()) - 1];
+}
+
+}  // namespace
+
+bool Links::any_moves() const {
+  return std::ranges::any_of(w_.members.now().members,
+                             [this](NodeId id) { return is_moving(to(id)); });
+}
+
+bool Links::all_are_paced() const {
+  bool has_paced = false;
+  for (const NodeId id : w_.members.now().members) {
+    if (id == w_.options.self) continue;
+    const LinkView link = to(id);
+    if (!link.is_paced && !link.is_down) return false;
+    has_paced = has_paced || link.is_paced;
+  }
+  return has_paced;
+}
+
+Duration Links::resend_delay() const {
+  const NodeOptions& options = w_.options;
+  if (options.resend_round_trips == 0) return options.resend_min;
+  Duration longest;
+  for (const NodeId id : w_.members.now().members)
+    longest = std::max(longest, to(id).round_trip);
+  const Duration more = longest * static_cast<std::int64_t>(options.resend_round_trips);
+  return std::min(options.resend_min + more, options.resend_max);
+}
+
+Links::Window Links::window() const {
+  const NodeOptions& options = w_.options;
+  Window window{options.window, std::numeric_limits<std::size_t>::max()};
+  if (options.window_max <= options.window) return window;
+  std::vector<Duration> trips;
+  std::vector<std::size_t> carried;
+  for (const NodeId id : w_.members.now().members) {
+    const LinkView link = to(id);
+    if (link.round_trip == Duration()) continue;
+    trips.push_back(link.round_trip);
+    carried.push_back(link.is_paced ? link.window_bytes * kLinkWindows : kWindowBytesMax);
+  }
+  if (trips.empty()) return window;
+  const std::size_t others = w_.members.quorum().size() - 1;
+  const auto trip = static_cast<std::size_t>(of_quorum(trips, others, std::less()).ns());
+  window.positions =
+      std::clamp(options.window * trip / static_cast<std::size_t>(kNearRoundTrip.ns()),
+                 options.window,
+                 options.window_max);
+  window.bytes =
+      std::clamp(of_quorum(carried, others, std::greater()), kWindowBytesMin, kWindowBytesMax);
+  return window;
+}
+
+// A coordinator may leave a whole window of positions open, and each round of fills takes several
+// round trips.  So the rounds grow with the window.
+std::size_t Links::fills() const {
+  const std::size_t positions = window().positions;
+  if (positions == w_.options.window) return w_.options.fills_in_flight;
+  return std::max(w_.options.fills_in_flight, std::min(positions, kFillsMax));
+}
+
+}  // namespace holdfast
