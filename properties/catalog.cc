@@ -13,6 +13,7 @@
 #include "properties/clients/truthful.h"
 #include "properties/liveness/available.h"
 #include "properties/liveness/bounded.h"
+#include "properties/liveness/links.h"
 #include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
 #include "properties/liveness/steady.h"
@@ -74,6 +75,8 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kBackups, make<ReportedJudge<kBackups>>},
     {&kStored, make<ReportedJudge<kStored>>},
     {&kRepaired, make<ReportedJudge<kRepaired>>},
+    {&kTraffic, make<ReportedJudge<kTraffic>>},
+    {&kTimely, make<ReportedJudge<kTimely>>},
 });
 
 }  // namespace

@@ -174,7 +174,7 @@ class Run {
 
   void run_last_commands() {
     ClusterClients* const clients = cluster_.clients();
-    if (clients == nullptr || is_cut_short()) return;
+    if (clients == nullptr || plan_.cluster.judges_links != 0 || is_cut_short()) return;
     heal(all_members() | NodeSet::of(clients->machine()));
     const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
     const auto within_limit = [&](auto done) {

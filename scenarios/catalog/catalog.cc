@@ -13,6 +13,7 @@
 #include "scenarios/catalog/disk_scenarios.h"
 #include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/elector_scenarios.h"
+#include "scenarios/catalog/link_scenarios.h"
 #include "scenarios/catalog/listener_scenarios.h"
 #include "scenarios/catalog/member_scenarios.h"
 #include "scenarios/catalog/mesos_scenarios.h"
@@ -474,7 +475,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 50> kScenarios{{
+constexpr std::array<Scenario, 52> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -499,6 +500,13 @@ constexpr std::array<Scenario, 50> kScenarios{{
      "members and listeners serve hundreds of clients under faults, while an operator changes "
      "members, addresses, limits, holds and roles",
      draw_clients},
+    {"slow_links",
+     "members with production's settings meet large entries, bursts and kills on slow or distant "
+     "links",
+     draw_slow_links},
+    {"distant_failover",
+     "the coordinator is killed five times, with production's settings and round trips of 100 ms",
+     draw_distant_failover},
     {"steady", "one coordinator appends to five replicas, without faults", draw_steady},
     {"duel", "two coordinators repeatedly depose each other", draw_duel},
     {"racing_elect", "all members run for coordinator at once", draw_racing_elect},
@@ -648,6 +656,14 @@ bool suits_every_run(std::string_view name, std::string_view value) {
 }
 
 RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
+  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "links").draw(), 50'000)) {
+    // The bounds of such a run hold only for its own settings.
+    RunPlan links = draw_slow_links(seed, profile);
+    links.scenario = "swarm";
+    RunPlan overridden = links;
+    overrides.apply(overridden);
+    if (overridden == links && overrides.suit(links)) return links;
+  }
   const std::optional<RunPlan> special = draw_with_clients_or_scripted(seed, profile);
   RunPlan plan = special && overrides.suit(*special)
                      ? *special

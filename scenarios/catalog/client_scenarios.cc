@@ -41,6 +41,9 @@ sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const Key
   if (sim::chance(key.at("lossy").draw(), 300'000)) {
     world.network.loss_ppm = world.network.duplicate_ppm = world.network.corrupt_ppm = 3000;
   }
+  if (sim::chance(key.at("bandwidth").draw(0), 500'000))
+    world.network.bandwidth_kbit =
+        sim::log_uniform(key.at("bandwidth").draw(1), 200'000, 10'000'000);
   const auto every = [&](std::string_view name, std::int64_t percent) {
     if (!sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
     return sim::log_uniform(key.at(name).draw(1), world.length / 6, world.length);
@@ -88,6 +91,11 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   clients.requests_max = number("requests_max", 16, 256);
   clients.awaiting_max = number("awaiting_max", 4, 256);
   clients.queue_bytes_max = number("queue_bytes_max", 8 << 10, 64 << 10);
+  clients.link_window_bytes = number("link_window_bytes", 256, 16 << 10);
+  if (sim::chance(key.at("adapts").draw(), 500'000)) {
+    o.window_max = o.window * 4;
+    o.resend_round_trips = 2;
+  }
   if (sim::chance(key.at("keys").draw(), 500'000))
     clients.even_key_positions = number("even_key_positions", 1, 64);
   if (sim::chance(key.at("forgets").draw(), 250'000)) {

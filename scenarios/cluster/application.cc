@@ -110,6 +110,13 @@ void Application::perform(const Operation& operation) {
     case OperationKind::kCopyAtOnce:
       spawn([this] { copy_at_once(); });
       return;
+    case OperationKind::kAppendLarge:
+      if (node_.coordinating() && get_writer())
+        append_sized(std::min(std::size_t{operation.arg} << 10, node_.options().entry_bytes_max));
+      return;
+    case OperationKind::kBurst:
+      spawn([this, count = operation.arg] { append_together(count); });
+      return;
     default:
       // All other kinds of operations are performed by clients, state machines or the operator.
       HOLDFAST_REQUIRE(operation.kind >= OperationKind::kCall, to_string(operation));
@@ -135,14 +142,15 @@ bool Application::get_writer() {
   return true;
 }
 
-// The entry has at least `length` bytes, unless that exceeds the limit on an entry's size.
+// The entry has at least `length` bytes, and is longer only within Settings::entry_bytes_max.
 Payload Application::make_entry(std::uint64_t op, std::uint64_t draw, std::size_t length) const {
   auto bytes = std::make_shared<std::string>("op" + std::to_string(op) + " ");
   while (bytes->size() < length) {
     const std::uint64_t word = mix(draw, bytes->size());
     bytes->append(reinterpret_cast<const char*>(&word), sizeof(word));
   }
-  if (bytes->size() > settings_.entry_bytes_max) bytes->resize(settings_.entry_bytes_max);
+  if (const std::size_t most = std::max(length, settings_.entry_bytes_max); bytes->size() > most)
+    bytes->resize(most);
   return bytes;
 }
 
@@ -154,7 +162,8 @@ WriteResult Application::append_one() {
 }
 
 void Application::append_sized(std::size_t bytes) {
-  HOLDFAST_REQUIRE(bytes <= settings_.entry_bytes_max, bytes);
+  HOLDFAST_REQUIRE(bytes <= std::max(settings_.entry_bytes_max, node_.options().entry_bytes_max),
+                   bytes);
   spawn([this, bytes] {
     const std::uint64_t op = notebook_.ids().next();
     std::string entry = *make_entry(op, op, bytes);
@@ -209,6 +218,26 @@ void Application::append_burst(std::uint32_t count) {
   if (!get_writer()) return;
   for (std::uint32_t i = 0; i < count; ++i) {
     spawn([this] { append_one(); });
+  }
+}
+
+void Application::append_together(std::uint32_t count) {
+  if (!get_writer()) return;
+  std::vector<KeyedEntry> entries;
+  for (std::uint32_t i = 0; i < count; ++i) {
+    const std::uint64_t op = notebook_.ids().next();
+    const IdempotencyKey key{.client = node_.options().self.value, .sequence = op};
+    const Payload bytes = make_entry(op, op, 0);
+    ports_.tracer.record(EventKind::kAppendCalled,
+                         {op, Value::append(bytes, key).digest(), key.client, key.sequence});
+    entries.push_back({bytes, key});
+  }
+  const std::vector<WriteResult> results = writer_.append_many({}, entries);
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    if (results[i].ok()) notebook_.acknowledged(results[i].position);
+    ports_.tracer.record(
+        EventKind::kAppendReturned,
+        {entries[i].key.sequence, word(results[i].outcome), results[i].position.value});
   }
 }
 

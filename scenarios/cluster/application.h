@@ -128,6 +128,7 @@ class Application {
   bool elect();
   bool get_writer();
   void append_burst(std::uint32_t count);
+  void append_together(std::uint32_t count);
   WriteResult append_one();
   WriteResult append_entry(std::uint64_t op, Payload bytes);
   WriteResult append_keyed(std::uint64_t op, IdempotencyKey key, Payload bytes);

@@ -19,6 +19,8 @@ protocol_client::ClientOptions ClientCalls::options_for(NodeId first, bool forwa
                                          .connect_deadline = bound / 20,
                                          .silence = bound / 8,
                                          .pause = bound / 60};
+  if (host_.options.clients.is_production != 0)
+    options = {.cluster = member.cluster, .log = member.log};
   options.forward = forward;
   for (int i = 0; i < host_.machines; ++i) {
     const NodeId id = sim::node_at((sim::index_of(first) + i) % host_.machines);
@@ -45,7 +47,7 @@ std::optional<protocol_client::Failed> ClientCalls::ask_once(NodeId at,
 Notebook::Attempt ClientCalls::new_entry(std::optional<std::size_t> bytes) {
   const std::uint64_t number = host_.notebook.ids().next();
   std::string entry = "entry " + std::to_string(number);
-  const std::size_t length = bytes ? *bytes : host_.options.entry_bytes_max >> below(8);
+  const std::size_t length = bytes ? *bytes : host_.options.drawn_bytes_max() >> below(8);
   entry.resize(std::max(entry.size(), length), '.');
   return {.key = {.client = host_.self.value, .sequence = number},
           .bytes = std::make_shared<const std::string>(std::move(entry))};

@@ -48,6 +48,7 @@ ClientPool::ClientPool(const Ports& ports, StackPool& stacks, ClientCalls::Host 
       rpc_(calls_),
       operator_(calls_, rpc_, [this] { return is_closed_; }),
       last_commands_(calls_, rpc_, operator_) {
+  streams_.tune(host_.tuning);
   if (!host_.has_service) scheduler_.use_small_stacks();
 }
 
@@ -121,6 +122,10 @@ void ClientPool::perform(const Operation& operation) {
       SimClient reader = calls_.connect(node, Certificate::kReader, forwards());
       append_without_role(reader);
     });
+  if (kind == K::kCallLarge) {
+    const std::size_t bytes = std::min(std::size_t{arg} << 10, options_.entry_bytes_max);
+    spawn(1, [=, this] { append(node, calls_.new_entry(bytes), forwards()); });
+  }
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
   if (kind == K::kCallTruncate) spawn(1, [=, this] { truncate(node, arg); });
@@ -195,17 +200,17 @@ void ClientPool::probe() {
   // This client appends in a loop to test availability.  It either always or never asks members to
   // forward its appends to the coordinator, so that one path cannot hide that the other is blocked.
   const bool forward = forwards();
+  const Duration pause = std::min(options_.clients.bound / kConnectParts, Duration::seconds(2));
   while (!is_closed_) {
     const NodeId first = calls_.any_machine();
     const bool acknowledged = append(first, calls_.new_entry(), forward);
     std::vector<ClientResult<protocol_client::MemberStatus>> all;
     for_each_node(calls_.host().listed(), [&](NodeId id) {
       SimClient client = calls_.connect(id, Certificate::kWriter);
-      all.push_back(
-          protocol_client::status_with_retries(client, id, options_.clients.bound / kConnectParts));
+      all.push_back(protocol_client::status_with_retries(client, id, pause));
     });
     host_.probed(acknowledged, protocol_client::health_of(all).appends_work());
-    scheduler_.sleep_for(options_.clients.bound / kConnectParts);
+    scheduler_.sleep_for(pause);
   }
 }
 

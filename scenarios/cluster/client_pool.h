@@ -38,6 +38,7 @@ class ClientPool final : public Process {
     std::function<Duration()> reachable_for;
     // If true, there is no probe, and clients may run users' code.
     bool has_service = false;
+    sim::Streams::Tuning tuning = {};
   };
 
   // The references must outlive the pool.

@@ -258,7 +258,8 @@ class Cluster::Member final : public Process {
     // runs.
     const std::size_t callers =
         own + application_.running() + (server_ ? cluster_.options_.clients.requests_max : 0);
-    const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight +
+    const std::size_t fills = std::min(options.window_max, Links::kFillsMax);
+    const std::size_t each = 1 + options.fetches_in_flight + options.fills_in_flight + fills +
                              (options.catch_up_bytes == 0 ? 0 : CopyWindow::kRequestsMax);
     const std::size_t fibers = node_.scheduler().fibers();
     HOLDFAST_CHECK(fibers <= options.reads_in_flight_max + callers * each, fibers, id_);
@@ -295,7 +296,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
       watcher_(watcher),
       state_machines_(visitors.guests),
       rollout_(visitors.rollout),
-      application_settings_{.entry_bytes_max = std::max<std::size_t>(options.entry_bytes_max, 24),
+      application_settings_{.entry_bytes_max = std::max<std::size_t>(options.drawn_bytes_max(), 24),
                             .patience = options.election_deadline,
                             .careless = options.careless_clients != 0,
                             .gives_times = visitors.rollout != nullptr,
@@ -371,6 +372,7 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
   if (options_.store == StoreKind::kMemory) {
     return std::make_shared<storage::MemoryStore>(machine(id).image);
   }
+  if (options_.clients.is_production != 0) return storage::make_durable_store(files, kDirectory);
   return storage::make_durable_store(
       files,
       kDirectory,
@@ -542,7 +544,7 @@ void Cluster::schedule(std::span<const Operation> operations) {
 // If the members hold elections by themselves, a client's write goes to the member that the
 // client's own member believes to be the coordinator.
 NodeId Cluster::redirect(const Operation& operation) {
-  if (operation.kind == OperationKind::kChange) {
+  if (operation.kind == OperationKind::kChange || operation.kind >= OperationKind::kAppendLarge) {
     const auto coordinators = with_role(sim::Role::kCoordinator);
     return coordinators.empty() ? operation.node : coordinators.front();
   }
@@ -559,6 +561,7 @@ NodeId Cluster::redirect(const Operation& operation) {
 void Cluster::perform(const Operation& operation) {
   if (state_machines_ != nullptr) return state_machines_->perform(operation);
   if (changes_release(operation)) return install(operation);
+  if (LinkWatch* const watch = link_watch()) watch->on_operation(operation);
   if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
   if (operation.kind == OperationKind::kRescue) return judge_rescue(operation);
   const NodeId id = redirect(operation);
@@ -658,6 +661,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
     watcher_->on_event(event);
   }
   if (state_machines_ != nullptr) state_machines_->on_event(event);
+  if (LinkWatch* const watch = link_watch()) watch->on_event(event);
   if (!beyond_promise_.empty()) return;
   const properties::Event judged{.seq = event.sequence,
                                  .time_ns = event.at.ns(),
@@ -707,6 +711,7 @@ void Cluster::note_disk_faults(NodeId id) {
 
 void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
+  if (LinkWatch* const watch = link_watch()) watch->on_point(id, point);
   if (point == Point::kWitnessMissing) on_witness_missing(id);
   // The member is about to delete its truncated records, so its stored log is checked now.
   if (point == Point::kTombstoneStored) audit(id);

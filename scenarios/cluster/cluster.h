@@ -184,6 +184,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   void note_status(NodeId id, std::uint64_t status);
   std::vector<NodeId> ids_of(sim::NodeSet set) const;
 
+  LinkWatch* link_watch() { return clients_ ? clients_->link_watch() : nullptr; }
+
   Machine& machine(NodeId id) { return machines_[sim::index_of(id)]; }
 
   const ClusterOptions options_;

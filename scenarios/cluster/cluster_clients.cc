@@ -105,6 +105,8 @@ ClusterClients::ClusterClients(Host host)
                          .age_limit = host_.options.election_timeout * 5 +
                                       feed_hold(host_.options) * (host_.options.newcomers + 1)});
   }
+  if (host_.options.judges_links != 0)
+    link_watch_.emplace(LinkWatch::Host{world_, host_.options, judge_set_, host_.node});
   if (judge_set_.times() != nullptr) judge_set_.times()->watch();
   if (host_.restored != nullptr && judge_set_.settings() != nullptr) {
     MemberList list{.retention = promised_retention(host_.restored->range)};
@@ -128,10 +130,12 @@ ClusterClients::ClusterClients(Host host)
 
 void ClusterClients::on_life(const sim::LifeNote& note) {
   if (conditions_) conditions_->disturb(note.at);
+  if (link_watch_) link_watch_->on_life(note);
 }
 
 void ClusterClients::on_fault(const sim::FaultNote& note) {
   if (conditions_) conditions_->on_fault(note);
+  if (link_watch_) link_watch_->on_fault(note);
 }
 
 void ClusterClients::on_heal(sim::NodeSet healed) const {
@@ -201,6 +205,11 @@ void ClusterClients::restart_all() {
 
 bool ClusterClients::faults_have_ended() const {
   return world_.now() >= Instant() + world_.options().length;
+}
+
+sim::Streams::Tuning ClusterClients::tuning() const {
+  if (host_.options.clients.is_production == 0) return {};
+  return sim::Streams::tuned_to(world_.options().network);
 }
 
 std::uint64_t ClusterClients::wall_ms(NodeId id) const {
@@ -309,7 +318,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
               [this] {
                 return conditions_ ? conditions_->reachable_for(world_.now()) : Duration();
               },
-          .has_service = host_.has_service});
+          .has_service = host_.has_service,
+          .tuning = tuning()});
   client_pool_ = client_pool.get();
   if (faults_have_ended()) client_pool->close();
   return client_pool;
@@ -345,6 +355,11 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
   std::vector<NodeId> later_members;
   for_each_node(host_.membership.lists_in_use().front().members - host_.membership.founders(),
                 [&](NodeId member) { later_members.push_back(member); });
+  std::function<void(const Frame&)> delivered;
+  if (link_watch_) {
+    ports.tell_sent(std::bind_front(&LinkWatch::on_sent, &*link_watch_, id));
+    delivered = std::bind_front(&LinkWatch::on_delivered, &*link_watch_, id);
+  }
   return std::make_unique<SimServer>(
       ports,
       node,
@@ -358,7 +373,9 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
                       .wall_ms = [this, id] { return wall_ms(id); },
-                      .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node))});
+                      .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node)),
+                      .tuning = tuning(),
+                      .delivered = std::move(delivered)});
 }
 
 SimServer::Host::Answered ClusterClients::observe(const Node& node,

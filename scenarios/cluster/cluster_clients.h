@@ -17,6 +17,7 @@
 #include "protocol/fiber/stack_pool.h"
 #include "protocol/node.h"
 
+#include "sim/network/streams.h"
 #include "sim/world.h"
 
 #include "properties/judge_set.h"
@@ -25,6 +26,7 @@
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
 #include "scenarios/cluster/fault_history.h"
+#include "scenarios/cluster/link_watch.h"
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
@@ -91,6 +93,9 @@ class ClusterClients {
 
   const AddressBook& addresses() const { return addresses_; }
 
+  // Null unless the setting judge.links is on.
+  LinkWatch* link_watch() { return link_watch_ ? &*link_watch_ : nullptr; }
+
   // Starts the calls and commands that must succeed once all machines are healed (last_commands.h),
   // and passes their result to `done`.  Requires: the clients' machine is up and not paused.
   void run_last_commands(std::function<void(LastFailure)> done);
@@ -109,6 +114,7 @@ class ClusterClients {
 
  private:
   bool faults_have_ended() const;
+  sim::Streams::Tuning tuning() const;
   std::uint64_t wall_ms(NodeId id) const;
   bool may_lack_right_clocks(const Node& coordinator) const;
   void check_links(const Node& node);
@@ -146,6 +152,7 @@ class ClusterClients {
   // Decides when the cluster must be available.  Present only in runs whose faults stay within what
   // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;
+  std::optional<LinkWatch> link_watch_;
 };
 
 }  // namespace holdfast::scenarios

@@ -75,6 +75,20 @@ void SimServerPorts::send(NodeId to, Frame frame) {
   if (mesh_ != nullptr) mesh_->send(to, std::move(frame));
 }
 
+void SimServerPorts::send_labelled(NodeId to, Frame frame, FrameLabel label) {
+  if (mesh_ == nullptr) return;
+  if (sent_ && !mesh_->view_of(to).is_down) sent_(to, frame, label);
+  mesh_->send_labelled(to, std::move(frame), label);
+}
+
+LinkView SimServerPorts::view_of(NodeId member) {
+  return mesh_ == nullptr ? LinkView() : mesh_->view_of(member);
+}
+
+LinkView SimServerPorts::line_view(ConnectionId connection) {
+  return mesh_ == nullptr ? LinkView() : mesh_->lines().line_view(connection);
+}
+
 void SimServerPorts::call(ConnectionId connection, const std::string& address) {
   if (mesh_ != nullptr) mesh_->lines().call(connection, address);
 }
@@ -122,7 +136,7 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
       loopback_(*this, ports.loop(), kLoopback, host_.life),
       mesh_({.loop = ports.loop(), .random = ports.random(), .journal = *this, .dial = dial()},
             network_options(),
-            {.deliver = [this](const Frame& frame) { node_.on_frame(frame); },
+            {.deliver = std::bind_front(&SimServer::deliver, this),
              .disconnected = [this](NodeId member) { node_.on_disconnect(member); },
              .lines = {.deliver = std::bind_front(&SimServer::on_line, this),
                        .ended = std::bind_front(&Node::on_line_end, &node_)}}),
@@ -138,6 +152,7 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
                           connection_options_,
                           std::bind_front(&protocol_service::Server::handle, &server_)),
       rpc_(ports.loop(), std::bind_front(&protocol_service::Server::handle, &server_)) {
+  streams_.tune(host_.tuning);
   rpc_.share(client_connections_.page_budget());
   ports_.send_by(&mesh_);
   ports_.tell_learned([this] { server_.on_learned(); });
@@ -175,6 +190,8 @@ protocol_link::NetworkOptions SimServer::network_options() const {
   for (protocol_link::MemberAddress& member : options.members)
     member.address = host_.addresses.member_address(member.id);
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
+  options.pace.window_bytes_min = static_cast<std::size_t>(settings_.link_window_bytes);
+  if (settings_.is_production != 0) return options;
   options.reconnect_min = settings_.bound / 600;
   options.reconnect_max = settings_.bound / 15;
   options.call_deadline = options.hello_deadline = settings_.bound / kDiskSilenceParts;
@@ -213,6 +230,13 @@ protocol_service::Server::Host SimServer::server_host() {
 }
 
 protocol_service::Server::Settings SimServer::server_settings() const {
+  if (settings_.is_production != 0) {
+    return {.limits = {.founders = founders_of(node_.options(), host_.addresses)},
+            .roles = host_.roles,
+            .has_tls = true,
+            .hello = connection_options_.hello,
+            .connection_limits = connection_options_.limits};
+  }
   return {.limits = {.requests_max = static_cast<std::size_t>(settings_.requests_max),
                      .answers = {.page_bytes = 4 << 10, .page_positions = 64},
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
@@ -232,7 +256,7 @@ protocol_service::Server::Settings SimServer::server_settings() const {
 
 protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
   const NodeOptions& node = node_.options();
-  return {
+  protocol_service::ClientConnectionsOptions options{
       .hello = {.party = protocol_link::Party::kClient,
                 .version_max = protocol_link::kClientVersion,
                 .cluster = node.cluster,
@@ -245,6 +269,10 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
       .requests_max = kRequestsEach,
       .read_memory_bytes = read_memory_bytes_of(settings_)};
+  if (settings_.is_production == 0) return options;
+  protocol_service::ClientConnectionsOptions production{.hello = options.hello};
+  production.limits.frame_bytes_max = options.limits.frame_bytes_max;
+  return production;
 }
 
 void SimServer::start() {
@@ -279,6 +307,11 @@ Network& SimServer::network_of_copy() {
 void SimServer::switch_copy_off() {
   if (mesh_of_copy_) mesh_of_copy_->end();
   end_step();
+}
+
+void SimServer::deliver(const Frame& frame) {
+  if (host_.delivered) host_.delivered(frame);
+  node_.on_frame(frame);
 }
 
 void SimServer::on_line(ConnectionId line, const Frame& frame) {
@@ -357,9 +390,10 @@ std::string SimServer::excess() const {
   }
   // A send queue may exceed its limit by one frame of any size, so the check adds room for the
   // largest frame: an answer with fetched entries, or a whole window of writes.
-  const std::size_t queue_max = mesh_.options().limits.queue_bytes_max +
-                                std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
-                                node.window * (node.entry_bytes_max + kEntryOverheadBytes);
+  const std::size_t queue_max =
+      mesh_.options().limits.queue_bytes_max +
+      std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
+      std::max(node.window, node.window_max) * (node.entry_bytes_max + kEntryOverheadBytes);
   for (const auto& [member, link] : mesh_.links()) {
     if (link.queued_bytes > queue_max) {
       return over(link.queued_bytes, queue_max, "bytes wait for a member");

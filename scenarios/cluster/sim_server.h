@@ -57,6 +57,11 @@ class SimServerPorts final : private Network,
   // Sets a function that is called each time the node learns the chosen value of a log position.
   void tell_learned(std::function<void()> learned) { learned_ = std::move(learned); }
 
+  // Sets a function that sees each frame that the node gives to an established link.
+  using Sent = std::function<void(NodeId to, const Frame&, FrameLabel)>;
+
+  void tell_sent(Sent sent) { sent_ = std::move(sent); }
+
   // From now on the node's frames are sent through `mesh`.  While that is null, they are
   // dropped.
   void send_by(protocol_link::Mesh* mesh) { mesh_ = mesh; }
@@ -68,6 +73,9 @@ class SimServerPorts final : private Network,
 
  private:
   void send(NodeId to, Frame frame) override;
+  void send_labelled(NodeId to, Frame frame, FrameLabel label) override;
+  LinkView view_of(NodeId member) override;
+  LinkView line_view(ConnectionId connection) override;
   void call(ConnectionId connection, const std::string& address) override;
   void send(ConnectionId connection, Frame frame) override;
   void hang_up(ConnectionId connection) override;
@@ -87,6 +95,7 @@ class SimServerPorts final : private Network,
   // The submission times of the unfinished commits, oldest first.
   std::deque<Instant> commits_;
   std::function<void()> learned_;
+  Sent sent_;
   bool hides_id_ = false;
 };
 
@@ -112,6 +121,9 @@ class SimServer final : private protocol_link::Journal,
     // with the response.
     using Answered = std::function<void(const protocol_client::Response&)>;
     std::function<Answered(const protocol_client::Request&)> asked;
+    sim::Streams::Tuning tuning = {};
+    // If set, this function sees each frame that the node gets from another member.
+    std::function<void(const Frame&)> delivered = {};
   };
 
   // The references must outlive the server.  The server's destructor ends the node's fibers.
@@ -179,6 +191,7 @@ class SimServer final : private protocol_link::Journal,
   // The world has no link from a machine to itself, so this function delivers such frames.
   void send(NodeId to, Frame frame) override;
   protocol_link::Dial dial();
+  void deliver(const Frame& frame);
   void on_line(ConnectionId line, const Frame& frame);
   void accept(protocol_link::ConnectionPtr connection);
   protocol_link::NetworkOptions network_options() const;

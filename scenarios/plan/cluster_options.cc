@@ -180,6 +180,14 @@ void visit_options(Options& o, Visit&& visit) {
   visit(count("judge.conflicts", 0, 1, "1: different learned values must be noticed"),
         o.judges_conflicts);
   visit_clients(o.clients, visit);
+  visit(count("links.production", 0, 1, "1: servers and clients have production's timeouts"),
+        o.clients.is_production);
+  visit(count("links.window_bytes", 64, 1 << 20, "smallest window of a link between members"),
+        o.clients.link_window_bytes);
+  visit(count("clients.entry_bytes", 0, 64 << 20, "largest ordinary append; 0: the log's limit"),
+        o.usual_entry_bytes);
+  visit(count("judge.links", 0, 1, "1: check the bytes and times of appends and failovers"),
+        o.judges_links);
 }
 
 std::vector<std::int64_t> values_of(const ClusterOptions& options) {

@@ -62,6 +62,12 @@ struct ClientSettings {
   std::int64_t spool_memory_bytes = 0;
   std::int64_t sessions = 0;
   std::int64_t backlog_max = 0;
+
+  // If 1, stores, links, servers and clients have the limits and timeouts of production, and not
+  // those that follow from the fields above.
+  std::int64_t is_production = 0;
+  // Pace::window_bytes_min (protocol/link/pacer.h).  A low value splits even small frames.
+  std::int64_t link_window_bytes = 16 << 10;
 };
 
 // The options that all members share, with defaults for simulation, and the other settings of the
@@ -131,6 +137,18 @@ struct ClusterOptions : NodeOptions {
   std::int64_t judges_conflicts = 0;
 
   ClientSettings clients;
+
+  // If not 0, ordinary appends have at most this size, however high `entry_bytes_max` is.
+  std::int64_t usual_entry_bytes = 0;
+
+  // If 1, the judges `traffic` and `timely` apply (cluster/link_watch.h), and the operator's last
+  // commands are left out.  Only runs with clients use this setting.
+  std::int64_t judges_links = 0;
+
+  // Returns the size up to which ordinary appends are drawn.
+  std::size_t drawn_bytes_max() const {
+    return usual_entry_bytes == 0 ? entry_bytes_max : static_cast<std::size_t>(usual_entry_bytes);
+  }
 
   // Compares all settings.
   bool operator==(const ClusterOptions& other) const;

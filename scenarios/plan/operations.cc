@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 53> kKindNames{{
+constexpr std::array<KindName, 56> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -72,6 +72,9 @@ constexpr std::array<KindName, 53> kKindNames{{
     {OperationKind::kShowRetention, "show_retention"},
     {OperationKind::kRenumber, "renumber"},
     {OperationKind::kBadRequest, "bad_request"},
+    {OperationKind::kCallLarge, "call_large"},
+    {OperationKind::kAppendLarge, "append_large"},
+    {OperationKind::kBurst, "burst"},
 }};
 
 std::string_view name_of(OperationKind kind) {

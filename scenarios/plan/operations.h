@@ -104,11 +104,16 @@ enum class OperationKind : std::uint8_t {
   kShowRetention = 51,  // The operator asks `node` first for the limits and holds.
   kRenumber = 52,       // The operator moves `node` (`arg` 2: all) after a loss of address.
   kBadRequest = 53,     // A client sends `node` a request that must be refused; `arg` picks it.
+  kCallLarge = 54,      // A client appends one entry of `arg` KiB.
+
+  // These two need no clients.  The coordinator's application performs them.
+  kAppendLarge = 55,  // Appends one entry of `arg` KiB.
+  kBurst = 56,        // Appends `arg` entries of a few bytes in one call.
 };
 
 // True for the kinds that a run with clients performs on the clients' machine or on a server.
 constexpr bool is_for_clients(OperationKind kind) {
-  return kind >= OperationKind::kCall &&
+  return kind >= OperationKind::kCall && kind < OperationKind::kAppendLarge &&
          (kind < OperationKind::kAppendKeyless || kind > OperationKind::kRescue);
 }
 

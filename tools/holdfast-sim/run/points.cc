@@ -75,6 +75,8 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"backups", "reader storage"},
     {"stored", "storage learner"},
     {"repaired", "storage"},
+    {"traffic", "coordinator catch-up fill"},
+    {"timely", "elector coordinator fill"},
 };
 
 // Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt

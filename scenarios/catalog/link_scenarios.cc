@@ -1,0 +1,210 @@
+#include "scenarios/catalog/link_scenarios.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "sim/network/streams.h"
+#include "sim/plan/keyed_random.h"
+
+#include "scenarios/catalog/durations.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+// The members have elected a coordinator by this time.
+constexpr Duration kElectedBy = ms(8000);
+constexpr std::int64_t kSlowestKbit = 1000;
+constexpr std::int64_t kFastestKbit = 10'000'000;
+
+// Builds the plan of one run.  `at_` is the time by which all that was added so far has ended.
+class LinkPlan {
+ public:
+  LinkPlan(std::string_view name, std::uint64_t seed, sim::Profile profile)
+      : key_(sim::KeyedRandom(seed).at("links")) {
+    plan_.scenario = std::string(name);
+    plan_.world.seed = seed;
+    plan_.world.profile = profile;
+    plan_.world.nodes = 4;
+    plan_.world.broken_disks_max = 3;
+    ClusterOptions& cluster = plan_.cluster;
+    static_cast<NodeOptions&>(cluster) =
+        NodeOptions::Setting::defaults(NodeOptions::Setting::Place::kConfiguration).as_deployed();
+    cluster.elections = Elections::kByElector;
+    cluster.comparisons = Comparisons::kOn;
+    cluster.first_format = has("format", 70) ? kFormat3 : kFormat2;
+    cluster.store = has("store", 50) ? StoreKind::kMemory : StoreKind::kLevelDb;
+    cluster.usual_entry_bytes = 64;
+    cluster.judges_links = 1;
+    cluster.elections_max = 1;
+    cluster.clients = {.on = 1, .requests_max = 8192, .queue_bytes_max = 64 << 20};
+    cluster.clients.is_production = 1;
+  }
+
+  bool has(std::string_view name, std::int64_t percent) const {
+    return sim::chance(key_.at(name).draw(), percent * 10'000);
+  }
+
+  template <typename T>
+  T draw(std::string_view name, T from, T to) const {
+    return sim::log_uniform(key_.at(name).draw(1), from, to);
+  }
+
+  void set_links(std::int64_t kbit, Duration round_trip) {
+    sim::NetworkOptions& network = plan_.world.network;
+    network.bandwidth_kbit = kbit;
+    network.delay_base = round_trip / 2;
+    network.delay_spread = round_trip / 100;
+    network.in_order = 1;
+    network.queue_frames = 1'000'000;
+    // The queue holds the windows of a few connections, so that it drops nothing.
+    network.queue_bytes =
+        8 * static_cast<std::int64_t>(sim::Streams::tuned_to(network).window_bytes);
+  }
+
+  void add_kills(std::int64_t count) {
+    plan_.cluster.steady_load = ms(50);
+    for (std::int64_t i = 0; i < count; ++i) {
+      const auto within = sim::uniform(key_.at("kill").draw(static_cast<std::uint64_t>(i)), 0, 200);
+      kill(at_ + ms(within));
+      at_ = at_ + ms(7000) + trip() * 20;
+    }
+  }
+
+  // Adds more small entries at once than the largest window holds.
+  void add_burst() {
+    add(at_, OperationKind::kBurst, 8192);
+    if (has("stall", 30)) {
+      stall_disks(at_, trip() * 4 + ms(500));
+    } else if (has("kill", 50)) {
+      kill(at_ + trip() * draw<std::int64_t>("kill_after", 2, 7));
+    }
+    at_ = at_ + ms(8000) + trip() * 80;
+  }
+
+  void add_transfers() {
+    if (has("listener", 35)) {
+      plan_.cluster.newcomers = 1;
+      ++plan_.world.nodes;
+    }
+    if (has("one_slow", 25)) plan_.world.network.bandwidth_node = draw<std::int64_t>("slow", 1, 3);
+    if (has("larger", 15)) plan_.cluster.entry_bytes_max = 4 << 20;
+    if (has("sudden", 25)) {
+      // The link's window has grown on an unlimited link when the limit begins.
+      add(at_, OperationKind::kAppendLarge, largest_kib());
+      at_ = at_ + ms(2000) + trip() * 20;
+      plan_.world.network.bandwidth_from = at_;
+    }
+    has("kill", 25) ? add_open_entry() : add_large_entries();
+    if (has("wipe", 35)) add_wipe();
+  }
+
+  RunPlan finish() {
+    plan_.world.quorum = plan_.world.nodes / 2 + 1;
+    plan_.world.length = at_;
+    // The judges `available` and `truthful` know nothing of bandwidth, so `timely` sets the bounds.
+    plan_.cluster.clients.bound = at_ * 3;
+    std::ranges::stable_sort(plan_.faults, {}, &sim::Fault::at);
+    std::ranges::stable_sort(plan_.operations, {}, &Operation::at);
+    return plan_;
+  }
+
+ private:
+  Duration trip() const { return sim::round_trip_of(plan_.world.network); }
+
+  Duration time_for(std::uint32_t kib) const {
+    return sim::time_to_carry(plan_.world.network, std::uint64_t{kib} << 10);
+  }
+
+  std::uint32_t largest_kib() const {
+    return static_cast<std::uint32_t>(plan_.cluster.entry_bytes_max >> 10);
+  }
+
+  void add(Duration at, OperationKind kind, std::uint32_t arg) {
+    plan_.operations.push_back({.at = at, .node = NodeId{1}, .kind = kind, .arg = arg});
+    if (kind == OperationKind::kAppendLarge || kind == OperationKind::kCallLarge) kib_ += arg;
+  }
+
+  void kill(Duration at) {
+    ++plan_.cluster.elections_max;
+    plan_.faults.push_back({.kind = sim::FaultKind::kRestart,
+                            .at = at,
+                            .duration = ms(3000) + trip() * 10,
+                            .target = sim::Role::kCoordinator});
+  }
+
+  void stall_disks(Duration at, Duration time) {
+    for (const std::uint8_t id : {1, 2, 3}) {
+      plan_.faults.push_back(
+          {.kind = sim::FaultKind::kDiskStall, .at = at, .duration = time, .target = NodeId{id}});
+    }
+  }
+
+  // Adds up to four entries at once.  The first has the largest size, or nearly that.
+  void add_large_entries() {
+    const std::uint32_t before = kib_;
+    const std::int64_t count = largest_kib() > 1024 ? 1 : draw<std::int64_t>("count", 1, 4);
+    for (std::int64_t i = 0; i < count; ++i) {
+      const sim::KeyedRandom one = key_.at("entry").at(static_cast<std::uint64_t>(i));
+      const std::int64_t less =
+          sim::chance(one.draw(0), 500'000) ? 0 : sim::below(one.draw(1), 500);
+      add(at_, OperationKind::kAppendLarge, largest_kib() - static_cast<std::uint32_t>(less));
+    }
+    at_ = at_ + time_for(kib_ - before) * 5 + ms(3000) + trip() * 25;
+  }
+
+  // The coordinator is killed when a large entry has arrived at the others, but no disk has written
+  // it.  So the next election must decide that entry.
+  void add_open_entry() {
+    const Duration arrival = time_for(largest_kib()) * 5 / 4 + trip() * 12 + ms(200);
+    add(at_, OperationKind::kAppendLarge, largest_kib());
+    stall_disks(at_ + ms(1), arrival);
+    kill(at_ + arrival);
+    at_ = at_ + arrival + time_for(largest_kib()) * 6 + ms(8000) + trip() * 50;
+  }
+
+  void add_wipe() {
+    ++plan_.cluster.elections_max;
+    const auto member = static_cast<unsigned>(sim::below(key_.at("wiped").draw(), 3));
+    plan_.faults.push_back({.kind = sim::FaultKind::kWipe,
+                            .at = at_,
+                            .duration = ms(500),
+                            .target = sim::node_at(member)});
+    at_ = at_ + time_for(kib_) * 3 + ms(8000) + trip() * 40;
+  }
+
+  const sim::KeyedRandom key_;
+  RunPlan plan_;
+  Duration at_ = kElectedBy;
+  // The size of all large entries so far.
+  std::uint32_t kib_ = 0;
+};
+
+}  // namespace
+
+RunPlan draw_slow_links(std::uint64_t seed, sim::Profile profile) {
+  LinkPlan plan("slow_links", seed, profile);
+  const Duration distant = plan.draw("trip", ms(30), ms(300));
+  const Duration any = plan.has("near", 40) ? plan.draw("trip", ms(1) / 10, ms(30)) : distant;
+  if (plan.has("transfers", 55)) {
+    const std::int64_t most = plan.has("slowest", 60) ? 4 * kSlowestKbit : kFastestKbit;
+    plan.set_links(plan.draw("kbit", kSlowestKbit, most), any);
+    plan.add_transfers();
+  } else if (plan.has("burst", 35)) {
+    plan.set_links(plan.draw("kbit", 100 * kSlowestKbit, kFastestKbit), distant);
+    plan.add_burst();
+  } else {
+    plan.set_links(plan.draw("kbit", kSlowestKbit, kFastestKbit), any);
+    plan.add_kills(3);
+  }
+  return plan.finish();
+}
+
+RunPlan draw_distant_failover(std::uint64_t seed, sim::Profile profile) {
+  LinkPlan plan("distant_failover", seed, profile);
+  plan.set_links(1000 * kSlowestKbit, ms(100));
+  plan.add_kills(5);
+  return plan.finish();
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,271 @@
+#include "scenarios/cluster/link_watch.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "protocol/env/hash.h"
+
+#include "sim/network/streams.h"
+
+#include "properties/liveness/links.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr Duration kLookInterval = Duration::milliseconds(50);
+// Members that start find each other and elect within this time and kAppendTrips round trips.
+constexpr Duration kStartTime = Duration::seconds(5);
+// An append may need connections, a redirect and the growth of the windows.
+constexpr std::int64_t kAppendTrips = 22;
+constexpr Duration kAppendTime = Duration::seconds(1);
+// An entry crosses up to this many links in turn: from a client, to the coordinator, to a member,
+// and to a reader.
+constexpr std::int64_t kHops = 4;
+// After a fault an entry in flight may cross a link this many more times: in a repeat, a promise, a
+// write, a notice that it is chosen, and a fetch.
+constexpr std::uint64_t kCopiesAfterFault = 5;
+// A failover takes half a round trip to notice, and one each for the canvass, the promise, the
+// fetch, the two phases of a fill, and the last phase.  One more is for a tie.
+constexpr std::int64_t kFailoverHalfTrips = 15;
+constexpr Duration kFailoverTime = Duration::milliseconds(200);
+// A full window of open positions takes several rounds of fills.
+constexpr std::int64_t kFullWindowTrips = 40;
+// These are the bytes of a small append with its replies, and those of an idle second.
+constexpr std::uint64_t kCallBytes = 1 << 10;
+constexpr std::uint64_t kIdleBytes = 8 << 10;
+// The size on the wire of each entry of a burst.
+constexpr std::uint64_t kBurstEntryBytes = 32;
+
+std::string text_of(Duration time) {
+  return std::to_string(time.ns() / 1'000'000) + " ms";
+}
+
+}  // namespace
+
+LinkWatch::LinkWatch(Host host)
+    : host_(std::move(host)),
+      network_(host_.world.options().network),
+      trip_(sim::round_trip_of(network_)),
+      disturbed_until_(Instant() + kStartTime) {
+  host_.world.at(Instant() + kLookInterval, [this] { look(); });
+}
+
+bool LinkWatch::is_over() const {
+  return has_objected_ || now() >= Instant() + host_.world.options().length;
+}
+
+Duration LinkWatch::time_for(std::uint64_t bytes) const {
+  return sim::time_to_carry(network_, bytes);
+}
+
+void LinkWatch::object(const properties::PropertyInfo& property,
+                       NodeId id,
+                       std::string text,
+                       properties::CheckSite where) {
+  if (is_over()) return;
+  has_objected_ = true;
+  host_.judges.object(property, id, std::move(text), where);
+}
+
+void LinkWatch::on_operation(const Operation& operation) {
+  const std::uint64_t arg = operation.arg;
+  if (operation.kind == OperationKind::kBurst) add_load(arg * kBurstEntryBytes);
+  if (operation.kind == OperationKind::kAppendLarge || operation.kind == OperationKind::kCallLarge)
+    add_load(arg << 10);
+}
+
+void LinkWatch::add_load(std::uint64_t bytes) {
+  load_ += bytes;
+  recent_load_ += bytes;
+  busy_until_ = std::max(busy_until_, now()) + time_for(bytes) * kHops;
+  if (now() < disturbed_until_) excused_bytes_ += bytes * kCopiesAfterFault;
+}
+
+// Allows for a fault that holds appends up for `time`, and for the entries that it has hit.
+void LinkWatch::disturb(Duration time) {
+  excused_bytes_ += recent_load_ * kCopiesAfterFault;
+  disturbed_until_ = std::max(disturbed_until_, now() + time) +
+                     time_for(recent_load_ * kCopiesAfterFault) +
+                     (recent_load_ == 0 ? Duration() : trip_ * kFullWindowTrips);
+}
+
+void LinkWatch::on_event(const sim::TraceEvent& event) {
+  if (event.kind == EventKind::kAppendCalled) {
+    ++calls_;
+    open_calls_[*event.words.begin()] = {event.node, event.at};
+  } else if (event.kind == EventKind::kAppendReturned) {
+    open_calls_.erase(*event.words.begin());
+  } else if (event.kind == EventKind::kCanvassing && failover_) {
+    canvasses_[event.node] = event.at;
+  } else if (event.kind == EventKind::kCanvassed) {
+    check_canvass(event.node);
+  } else if (event.kind == EventKind::kElectionLost && network_.bandwidth_node == 0 &&
+             static_cast<Failure>(event.words.begin()[1]) == Failure::kDeadline) {
+    // Without a slower member, no candidate lacks chosen entries.
+    object(properties::kTimely, event.node, "an election is given up although its links work");
+  } else if (event.kind == EventKind::kElected) {
+    check_failover();
+    failover_.reset();
+    coordinator_ = event.node;
+  }
+}
+
+void LinkWatch::on_point(NodeId id, Point point) {
+  // A connection that ends only when the lost coordinator is back does not count.
+  if (failover_ && point == Point::kDisconnected && now() - failover_->since <= trip_)
+    failover_->noticed = failover_->noticed | sim::NodeSet::of(id);
+}
+
+void LinkWatch::on_life(const sim::LifeNote& note) {
+  heartbeats_.clear();
+  if (note.moment == sim::LifeMoment::kWiped) ++wipes_[note.node];
+  if (note.moment != sim::LifeMoment::kKilled && note.moment != sim::LifeMoment::kPowerLost) return;
+  std::erase_if(open_calls_, [&](const auto& call) { return call.second.at == note.node; });
+  const bool was_coordinator = coordinator_ == note.node;
+  // A client may wait for the silence of the lost machine before it asks another.
+  disturb(kStartTime + trip_ * kAppendTrips);
+  if (!was_coordinator) return;
+  coordinator_.reset();
+  const Duration more = time_for(recent_load_ * kCopiesAfterFault) + trip_ * kFullWindowTrips;
+  failover_ = {.since = now(), .more = recent_load_ == 0 ? Duration() : more + kAppendTime};
+}
+
+void LinkWatch::on_fault(const sim::FaultNote& note) {
+  if (note.fault.kind == sim::FaultKind::kDiskStall && note.moment == sim::FaultMoment::kBegan)
+    disturb(note.fault.duration);
+}
+
+void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label) {
+  static const std::uint8_t kHeartbeat = label_of(Heartbeat{}).kind;
+  static const std::uint8_t kPromise = label_of(PromiseRequest{}).kind;
+  static const std::uint8_t kWrite = label_of(WriteRequest{}).kind;
+  if (label.kind == kHeartbeat) heartbeats_.try_emplace({to, hash_bytes(*frame)}, now());
+  if (label.kind == kPromise) {
+    const auto [sent, is_first] = requests_.try_emplace({to, hash_bytes(*frame)}, now());
+    const Duration after = now() - std::exchange(sent->second, now());
+    if (!is_first && after < network_.delay_base * 2) {
+      object(properties::kTraffic,
+             from,
+             "a request is repeated after " + text_of(after) + ", before a reply can arrive");
+    }
+  }
+  if (label.kind != kWrite || coordinator_ != from) return;
+  Writes& writes = writes_[to];
+  if (writes.at != now()) writes = {.at = now()};
+  writes.bytes += frame->size();
+  constexpr std::size_t kFewFrames = 16;
+  if (++writes.frames > kFewFrames + writes.bytes / (4 << 10)) {
+    object(properties::kTraffic,
+           from,
+           std::to_string(writes.bytes) + " bytes of writes are sent at once in " +
+               std::to_string(writes.frames) + " frames, and not as runs");
+  }
+}
+
+// An urgent frame may wait for a link's window and for the queue of another connection.
+Duration LinkWatch::urgent_time() const {
+  return trip_ * 4 + Duration::milliseconds(300) + time_for(sim::Streams::kQueuedBytes * 2);
+}
+
+// A link that has just become slow still has the window of its fast time, so it is left out.
+void LinkWatch::on_delivered(NodeId to, const Frame& frame) {
+  if (frame->size() > 1 << 10 || network_.bandwidth_from != Duration()) return;
+  const auto sent = heartbeats_.extract({to, hash_bytes(*frame)});
+  if (sent.empty()) return;
+  const Duration allowed = urgent_time();
+  if (const Duration taken = now() - sent.mapped(); taken > allowed) {
+    object(properties::kTimely,
+           to,
+           "a heartbeat has taken " + text_of(taken) + "; the link explains " + text_of(allowed));
+  }
+}
+
+void LinkWatch::look() {
+  if (is_over()) return;
+  check_appends();
+  check_failover();
+  for_each_node(sim::NodeSet::first(members_in(host_.world.options(), host_.options)),
+                [&](NodeId id) {
+                  check_bytes(id);
+                  check_window(id);
+                });
+  if (now() > std::max(busy_until_, disturbed_until_) + trip_ * kAppendTrips + kAppendTime)
+    recent_load_ = 0;
+  host_.world.at(now() + kLookInterval, [this] { look(); });
+}
+
+void LinkWatch::check_appends() {
+  if (open_calls_.empty()) return;
+  const Call& oldest = open_calls_.begin()->second;
+  const Instant due = std::max({oldest.since, busy_until_, disturbed_until_}) +
+                      trip_ * kAppendTrips + kAppendTime + time_for(sim::Streams::kQueuedBytes);
+  if (now() <= due) return;
+  object(properties::kTimely,
+         oldest.at,
+         "an append has no result after " + text_of(now() - oldest.since) +
+             ", although the links have had time for all entries");
+}
+
+// A survivor that misses the end of its connection waits for the election timeout, and for a pause
+// of up to the same length.
+void LinkWatch::check_failover() {
+  if (!failover_) return;
+  const ClusterOptions& options = host_.options;
+  const Duration unnoticed = (options.election_timeout + options.heartbeat_interval) * 2;
+  const Duration allowed = kFailoverTime + trip_ * kFailoverHalfTrips / 2 + failover_->more +
+                           time_for(4 << 10) +
+                           (failover_->noticed.size() == 2 ? Duration() : unnoticed);
+  if (now() - failover_->since <= allowed) return;
+  object(properties::kTimely,
+         NodeId{},
+         "no coordinator is elected " + text_of(now() - failover_->since) +
+             " after a kill; round trips of " + text_of(trip_) + " explain " + text_of(allowed));
+}
+
+// The other survivor answers at once, and a canvass must not wait for the lost coordinator.
+void LinkWatch::check_canvass(NodeId id) {
+  const auto began = canvasses_.extract(id);
+  if (began.empty()) return;
+  const Duration allowed = recent_load_ == 0 ? trip_ + kFailoverTime : urgent_time() * 2;
+  if (const Duration taken = now() - began.mapped(); taken > allowed) {
+    object(properties::kTimely,
+           id,
+           "a canvass has taken " + text_of(taken) + "; the link explains " + text_of(allowed));
+  }
+}
+
+// A machine needs each entry once, and once more for each disk that it loses.
+void LinkWatch::check_bytes(NodeId id) {
+  std::uint64_t received = 0;
+  for_each_node(sim::NodeSet::first(members_in(host_.world.options(), host_.options)),
+                [&](NodeId from) { received += host_.world.bytes_sent(from, id); });
+  const std::uint64_t needed = load_ * (1 + wipes_[id]);
+  // The handshakes and questions of a start count as kStartTime of idle traffic.
+  const auto seconds = static_cast<std::uint64_t>((now() + kStartTime).ns() / 1'000'000'000);
+  if (received <= needed * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
+    return;
+  object(properties::kTraffic,
+         id,
+         "the other machines have sent this one " + std::to_string(received) + " bytes for " +
+             std::to_string(needed) + " bytes of entries");
+}
+
+// The coordinator may have four windows of a link in flight, and each holds what the link carries
+// in two round trips or a little more.  The factor is doubled for the errors of measurement.
+void LinkWatch::check_window(NodeId id) {
+  const Node* const node = host_.node(id);
+  if (node == nullptr || network_.bandwidth_from != Duration() || network_.bandwidth_node != 0)
+    return;
+  const std::size_t fixed = Links::kWindowBytesMin + host_.options.entry_bytes_max;
+  if (node->window_bytes() <= fixed) return;
+  const Duration time = time_for(node->window_bytes() - fixed);
+  if (time <= (trip_ * 2 + Duration::milliseconds(300)) * 8) return;
+  object(properties::kTraffic,
+         id,
+         "the coordinator has " + std::to_string(node->window_bytes()) +
+             " bytes in flight, which the link carries in " +
+             text_of(time_for(node->window_bytes())));
+}
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,117 @@
+#pragma once
+
+// Measures bytes and times for the judges `traffic` and `timely` (properties/liveness/links.h).
+// The bounds follow from the world's bandwidth and delays, never from what members have measured.
+// They hold for three members whose only faults are kills, lost disks and stalled disks.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <tuple>
+
+#include "protocol/node.h"
+
+#include "sim/world.h"
+
+#include "properties/judge_set.h"
+#include "scenarios/plan/cluster_options.h"
+#include "scenarios/plan/operations.h"
+
+namespace holdfast::scenarios {
+
+class LinkWatch {
+ public:
+  // The references must outlive this object.
+  struct Host {
+    sim::World& world;
+    const ClusterOptions& options;
+    properties::JudgeSet& judges;
+    // Returns the node of a member or listener, or null while that machine is down.
+    std::function<const Node*(NodeId)> node;
+  };
+
+  // Watches until the faults of the run end.
+  explicit LinkWatch(Host host);
+
+  LinkWatch(const LinkWatch&) = delete;
+  LinkWatch& operator=(const LinkWatch&) = delete;
+
+  void on_operation(const Operation& operation);
+  void on_event(const sim::TraceEvent& event);
+  void on_point(NodeId id, Point point);
+  void on_life(const sim::LifeNote& note);
+  void on_fault(const sim::FaultNote& note);
+
+  // Call when a node gives a frame to an established link, and when a node gets a frame.
+  void on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label);
+  void on_delivered(NodeId to, const Frame& frame);
+
+ private:
+  struct Call {
+    NodeId at;
+    Instant since;
+  };
+
+  // A failover that has begun with a kill of the coordinator.
+  struct Failover {
+    Instant since;
+    // The time for the entries that were in flight.
+    Duration more;
+    // The survivors that have noticed the end of their connection.
+    sim::NodeSet noticed = {};
+  };
+
+  // The frames with writes that a coordinator has sent to one member at one moment.
+  struct Writes {
+    Instant at;
+    std::size_t frames = 0;
+    std::size_t bytes = 0;
+  };
+
+  Instant now() const { return host_.world.now(); }
+
+  bool is_over() const;
+  Duration time_for(std::uint64_t bytes) const;
+  void add_load(std::uint64_t bytes);
+  void disturb(Duration time);
+  void look();
+  void check_appends();
+  void check_failover();
+  void check_canvass(NodeId id);
+  Duration urgent_time() const;
+  void check_bytes(NodeId id);
+  void check_window(NodeId id);
+  void object(const properties::PropertyInfo& property,
+              NodeId id,
+              std::string text,
+              properties::CheckSite where = properties::CheckSite::current());
+
+  const Host host_;
+  const sim::NetworkOptions& network_;
+  // The longest round trip of an empty link.
+  const Duration trip_;
+  bool has_objected_ = false;
+
+  // The bytes of all entries, and of those since the links were last idle.
+  std::uint64_t load_ = 0;
+  std::uint64_t recent_load_ = 0;
+  // The further bytes that faults explain at each machine, and the disks that each has lost.
+  std::uint64_t excused_bytes_ = 0;
+  std::map<NodeId, std::uint64_t> wipes_;
+  std::uint64_t calls_ = 0;
+  // The links have carried all entries by this time, and the cluster has got over its last fault.
+  Instant busy_until_;
+  Instant disturbed_until_;
+  std::map<std::uint64_t, Call> open_calls_;
+  std::optional<NodeId> coordinator_;
+  std::optional<Failover> failover_;
+  // When each member's canvass began, during a failover.
+  std::map<NodeId, Instant> canvasses_;
+  // When each heartbeat on its way, and each request for a promise, was sent: by receiver and hash.
+  std::map<std::pair<NodeId, std::uint64_t>, Instant> heartbeats_;
+  std::map<std::pair<NodeId, std::uint64_t>, Instant> requests_;
+  std::map<NodeId, Writes> writes_;
+};
+
+}  // namespace holdfast::scenarios
