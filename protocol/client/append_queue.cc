@@ -57,16 +57,27 @@ bool AppendQueue::has_more() const {
   return next_to_send_ <= last_id_ && has_room && !awaits_status_;
 }
 
-std::string AppendQueue::ask_status(Instant now) {
-  awaits_status_ = true;
-  if (!silent_since_) silent_since_ = now;
-  return encode(Request{.id = kStatusId, .body = StatusRequest{}}, version_);
+bool AppendQueue::should_ask_first() const {
+  return !route_.forwards() && std::ranges::any_of(pending_, [this](const auto& pending) {
+    return is_worth_asking_first(pending.second.entry->size(), *frame_bytes_max_);
+  });
 }
 
-// A refused status request needs no handling: the member will refuse the appends too, and refused()
-// handles that.
+std::string AppendQueue::ask_status(Instant now) {
+  awaits_status_ = true;
+  has_asked_first_ = should_ask_first();
+  if (!silent_since_) silent_since_ = now;
+  return encode(Request{.id = kStatusId, .body = StatusRequest{has_asked_first_}}, version_);
+}
+
+// A member that refuses the status request would refuse the appends too.  Small appends are sent
+// nevertheless, and refused() handles their errors.
 void AppendQueue::take_status(const Response& response, Instant now) {
   awaits_status_ = false;
+  const auto* const failed = std::get_if<Failed>(&response.body);
+  if (has_asked_first_ && failed != nullptr && failed->kind != ErrorKind::kOverloaded &&
+      is_temporary_error(failed->kind))
+    return disconnect(*failed, now);
   const auto* const status = std::get_if<MemberStatus>(&response.body);
   chosen_.note(status == nullptr ? std::nullopt : status->learned, now);
 }
@@ -174,6 +185,10 @@ void AppendQueue::on_frame(std::string_view frame, Instant now) {
                          return entry.second.sent;
                        });
   silent_since_ = is_owed ? std::optional(now) : std::nullopt;
+}
+
+void AppendQueue::on_heard(Instant at) {
+  if (silent_since_) silent_since_ = std::max(*silent_since_, at);
 }
 
 void AppendQueue::take(const Response& response, Instant now) {

@@ -72,6 +72,9 @@ class AppendQueue {
 
   void on_frame(std::string_view frame, Instant now);
 
+  // Reports Channel::heard_at(), so that a member is not abandoned while bytes move.
+  void on_heard(Instant at);
+
   // Fails the appends whose deadline has passed.
   void expire(Instant now);
 
@@ -106,6 +109,7 @@ class AppendQueue {
   };
 
   bool has_more() const;
+  bool should_ask_first() const;
   std::optional<Position> after_of(const Pending& pending) const;
   decltype(Request::body) pack(std::map<std::uint64_t, Pending>::iterator first);
   std::string ask_status(Instant now);
@@ -123,6 +127,8 @@ class AppendQueue {
   ChosenPosition chosen_;
   // True while appends wait for the status that renews `chosen_`.
   bool awaits_status_ = false;
+  // True if that request has StatusRequest::before_write.
+  bool has_asked_first_ = false;
   Duration patience_;
   Random& random_;
   // The number of failed connections since the last successful append.

@@ -98,7 +98,8 @@ class BackupCall {
     if (!control_.begin(range)) return BackupEnd::kStopped;
     for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
       if (may_pin_) pin_.advance(*next);
-      const auto page = client_.read(at, {.from = next, .to = range.end}, control_.timeout);
+      const auto page = client_.read_while_moving(
+          at, {.from = next, .to = range.end}, control_.timeout, control_.page_time_max);
       if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
       if (!page) return tl::unexpected(page.error());
       if (page->next)

@@ -39,6 +39,8 @@ struct BackupControl {
   std::function<bool(const Entries&)> add;
   // The member or listener that is read.  If it is unset, a voting member is chosen.
   std::optional<Address> at{};
+  // A page that keeps arriving may take this long, even if `timeout` is shorter.
+  Duration page_time_max{};
 };
 
 enum class BackupEnd : std::uint8_t {

@@ -1,6 +1,7 @@
 #include "protocol/client/cluster_client.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "protocol/env/check.h"
@@ -41,6 +42,14 @@ bool is_turned_away(const ClientResult<Response>& response) {
   const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
   return failed != nullptr && is_temporary_error(failed->kind) &&
          failed->kind != ErrorKind::kOverloaded;
+}
+
+std::size_t bytes_of(const AppendRequest& request) {
+  return request.entry->size();
+}
+
+std::size_t bytes_of(const SubmitRequest& request) {
+  return request.command->size();
 }
 
 }  // namespace
@@ -91,7 +100,7 @@ ClientResult<Answered> ClusterClient::query(std::string question,
                                             Consistency consistency) {
   Request request{.body = QueryRequest{std::move(question), consistency}};
   const Instant deadline = dialer_->now() + patience;
-  QueryCall query(*dialer_, deadline);
+  QueryCall query(*dialer_, deadline, options().silence);
   const auto attempt = [&](const WriteCall& call) -> ClientResult<Response> {
     const Address at = route_.target().address;
     const Instant start_by = dialer_->now() + call.patience(dialer_->now());
@@ -124,13 +133,16 @@ template <typename Answer, typename Body>
 ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   const bool is_keyed = body.key != IdempotencyKey{};
   const bool is_repeat = body.after.has_value();
+  const std::size_t bytes = bytes_of(body);
   Request request{.body = std::move(body)};
   std::optional<Position>& after = std::get<Body>(request.body).after;
-  const auto attempt = [&](const WriteCall& call) {
+  const auto attempt = [&](const WriteCall& call) -> ClientResult<Response> {
+    if (auto refusal = refusal_of_large(bytes, call.patience(dialer_->now())))
+      return tl::unexpected(std::move(*refusal));
     const Duration left = call.patience(dialer_->now());
     const bool is_first = is_keyed && !is_repeat && !call.may_have_written();
-    return is_first ? first_attempt(request, after, left)
-                    : ask(route_.target().address, request, left);
+    return is_first ? first_attempt(request, after, call)
+                    : ask(route_.target().address, request, left, {}, call.extension());
   };
   auto written = retry<Answer>({route_, request, dialer_->now() + patience}, attempt);
   if (written) chosen_.note(written->position, dialer_->now());
@@ -144,14 +156,35 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   return written;
 }
 
+// Returns the error that a large write would get from a target that does not coordinate, so that
+// the entry does not cross the network in vain.  A target that has just taken a write is not asked.
+std::optional<Failed> ClusterClient::refusal_of_large(std::size_t entry_bytes, Duration patience) {
+  if (route_.forwards() || chosen_.is_recent(options(), dialer_->now()) ||
+      !is_worth_asking_first(entry_bytes, std::numeric_limits<std::size_t>::max()))
+    return std::nullopt;
+  const Address at = route_.target().address;
+  const Instant deadline = dialer_->now() + patience;
+  const auto open = channel(at, deadline);
+  if (!open) return open.error();
+  if (!is_worth_asking_first(entry_bytes, (*open)->frame_bytes_max())) return std::nullopt;
+  auto known = answer_of<MemberStatus>(
+      ask(at, {.body = StatusRequest{.before_write = true}}, deadline - dialer_->now()));
+  if (known) {
+    chosen_.note(known->learned, dialer_->now());
+    return std::nullopt;
+  }
+  if (known.error().kind == ErrorKind::kBroken) known.error().kind = ErrorKind::kUnreachable;
+  return known.error();
+}
+
 // Sends a write for the first time, and sets `after` to a recently chosen position, above which the
 // coordinator looks for duplicates of it.  A retry must keep `after`, because a higher one could
 // hide an earlier attempt that is in the log.
 ClientResult<Response> ClusterClient::first_attempt(const Request& request,
                                                     std::optional<Position>& after,
-                                                    Duration patience) {
+                                                    const WriteCall& call) {
   const Address at = route_.target().address;
-  const Instant deadline = dialer_->now() + patience;
+  const Instant deadline = dialer_->now() + call.patience(dialer_->now());
   after.reset();
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
@@ -165,7 +198,7 @@ ClientResult<Response> ClusterClient::first_attempt(const Request& request,
   }
   while (dialer_->now() < deadline) {
     after = chosen_.get();
-    auto response = ask(at, request, deadline - dialer_->now());
+    auto response = ask(at, request, deadline - dialer_->now(), {}, call.extension());
     const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
     if (failed == nullptr || !failed->is_too_old || !failed->position) return response;
     chosen_.note(failed->position, dialer_->now());
@@ -356,17 +389,25 @@ ClientResult<ListOfMembers> ClusterClient::members(NodeId member, Duration patie
 ClientResult<Entries> ClusterClient::read(const Address& at,
                                           const ReadRequest& range,
                                           Duration patience) {
+  return read_while_moving(at, range, patience, patience);
+}
+
+ClientResult<Entries> ClusterClient::read_while_moving(const Address& at,
+                                                       const ReadRequest& range,
+                                                       Duration patience,
+                                                       Duration time_max) {
   const Instant deadline = dialer_->now() + patience;
+  const WaitExtension extension{patience, dialer_->now() + time_max};
   if (auto ahead = std::exchange(ahead_, std::nullopt);
       ahead && ahead->at == at && ahead->range == range) {
-    auto response = receive_response(*ahead->channel, ahead->id, deadline);
+    auto response = receive_response(*ahead->channel, ahead->id, deadline, extension);
     if (response) channels_[at.text()] = std::move(ahead->channel);
     // `response` answers a read that read_ahead() sent earlier.  If that connection has failed
     // since and time is left, the read is sent again below.
     if (response || dialer_->now() >= deadline) return answer_of<Entries>(std::move(response));
     patience = deadline - dialer_->now();
   }
-  return answer_of<Entries>(ask(at, {.body = range}, patience));
+  return answer_of<Entries>(ask(at, {.body = range}, patience, {}, extension));
 }
 
 void ClusterClient::read_ahead(const Address& at, const ReadRequest& range, Duration patience) {
@@ -402,7 +443,8 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
   using Kind = Followed::Kind;
   const Duration silence = options().silence;
   const ReadRequest awaiting{.from = from, .to = std::nullopt, .await = from};
-  auto page = answer_of<Entries>(ask(at, {.body = awaiting}, patience, silence));
+  auto page = answer_of<Entries>(
+      ask(at, {.body = awaiting}, patience, silence, {silence, Instant::never()}));
   if (!page && page.error().kind == ErrorKind::kNotCaughtUp)
     return Followed{.kind = Kind::kNothingYet, .next = from};
   // The status is needed here, because a response to a read tells neither where the log begins, nor
@@ -413,7 +455,7 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
     if (from < member->begin)
       return Followed{.kind = Kind::kTruncated, .next = from, .begin = member->begin};
     const Position learned = std::max(from, member->learned.value_or(from));
-    page = read(at, {.from = from, .to = learned}, silence);
+    page = read_while_moving(at, {.from = from, .to = learned}, silence);
     if (page && !page->next) page->next = learned.next();
     // If the log was truncated between the status request and the read, this call pauses and
     // returns no entries.  The caller's next call then reports the log's new first position.
@@ -498,13 +540,14 @@ ClientResult<Branch> ClusterClient::reset_upstreams(const Address& at,
 ClientResult<Response> ClusterClient::ask(const Address& at,
                                           Request request,
                                           Duration patience,
-                                          Duration grace) {
+                                          Duration grace,
+                                          const WaitExtension& extension) {
   const Instant deadline = dialer_->now() + patience + grace;
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
   request.forward = request.forward || route_.forwards();
-  auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline);
+  auto response = exchange(**open, std::move(request), dialer_->now() + grace, deadline, extension);
   if (!response && response.error().kind == ErrorKind::kBroken) channels_.erase(at.text());
   // If the machine has redirected the client, and the member has a second address in the client's
   // configuration, the connection is dropped, because it may lead to that outdated address.

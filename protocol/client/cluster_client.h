@@ -105,7 +105,8 @@ class ClusterClient {
 
   // Returns the next entries starting at `from`, as soon as the member has any.  The member waits
   // at most `patience` for new entries, and the client waits an additional ClientOptions::silence
-  // (options.h) for each reply.  After an error, continue at the same position with any member.
+  // (options.h) for each reply, or longer while the reply is arriving.  After an error, continue at
+  // the same position with any member.
   // A member that is out of touch with the coordinator fails with kNotReady instead of waiting.
   // The call pauses before it returns an error or kTruncated, so a loop around it does not spin.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
@@ -116,6 +117,14 @@ class ClusterClient {
   ClientResult<MemberStatus> status(const Address& at, Duration patience);
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
+
+  // Like read(), but `patience` starts again whenever a part of the page arrives.  The call takes
+  // at most `time_max`, or `patience` if that is longer.
+  static constexpr Duration kWhileMoving = Duration::seconds(86'400);
+  ClientResult<Entries> read_while_moving(const Address& at,
+                                          const ReadRequest& range,
+                                          Duration patience,
+                                          Duration time_max = kWhileMoving);
 
   // Asks for a page without waiting for it, so that the machine reads it while the caller works on
   // the page before.  The next read() returns it, if that has the same address and range.
@@ -203,7 +212,8 @@ class ClusterClient {
   // `after` is the field of `request`.
   ClientResult<Response> first_attempt(const Request& request,
                                        std::optional<Position>& after,
-                                       Duration patience);
+                                       const WriteCall& call);
+  std::optional<Failed> refusal_of_large(std::size_t entry_bytes, Duration patience);
   ClientResult<Channel*> channel(const Address& at, Instant deadline);
   // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
@@ -212,7 +222,8 @@ class ClusterClient {
   ClientResult<Response> ask(const Address& at,
                              Request request,
                              Duration patience,
-                             Duration grace = {});
+                             Duration grace = {},
+                             const WaitExtension& extension = {});
   ClientResult<Followed> read_on(const Address& at, Position from, Duration patience);
   const Address& address_of(NodeId member) const;
   void adopt(const ListOfMembers& list);

@@ -8,11 +8,24 @@
 namespace holdfast::protocol_client {
 namespace {
 
+constexpr std::size_t kLargeEntryBytes = 64 << 10;
+
 Failed failed(ErrorKind kind, std::string text) {
   return {.kind = kind, .text = std::move(text)};
 }
 
 }  // namespace
+
+Channel::Error Channel::receive_extended(Frame& frame,
+                                         Instant deadline,
+                                         const WaitExtension& extension) {
+  while (true) {
+    Error wrong = receive_frame(frame, deadline);
+    const Instant later = extension.end(deadline, heard_at());
+    if (wrong.empty() || later == deadline) return wrong;
+    deadline = later;
+  }
+}
 
 Hello hello_of(const ClientOptions& options, NodeId receiver) {
   return {.party = Party::kClient,
@@ -22,14 +35,22 @@ Hello hello_of(const ClientOptions& options, NodeId receiver) {
           .receiver = receiver};
 }
 
-ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline) {
+ClientResult<Response> exchange(Channel& channel,
+                                Request request,
+                                Instant now,
+                                Instant deadline,
+                                const WaitExtension& extension) {
   const std::uint64_t id = request.id;
-  return send_request(channel, std::move(request), now, deadline).and_then([&] {
-    return receive_response(channel, id, deadline);
+  return send_request(channel, std::move(request), now, deadline, extension).and_then([&] {
+    return receive_response(channel, id, deadline, extension);
   });
 }
 
-ClientResult<void> send_request(Channel& channel, Request request, Instant now, Instant deadline) {
+ClientResult<void> send_request(Channel& channel,
+                                Request request,
+                                Instant now,
+                                Instant deadline,
+                                const WaitExtension& extension) {
   if (auto refusal = too_new_for(channel.version(), request)) return tl::unexpected(*refusal);
   request.patience =
       std::clamp(deadline - now, Duration::milliseconds(1), Duration::seconds(86'400));
@@ -40,15 +61,18 @@ ClientResult<void> send_request(Channel& channel, Request request, Instant now, 
                                      " bytes; the member accepts at most " +
                                      std::to_string(channel.frame_bytes_max())));
   }
-  if (const auto wrong = channel.send_frame(bytes, deadline); !wrong.empty()) {
+  if (const auto wrong = channel.send_extended(bytes, deadline, extension); !wrong.empty()) {
     return tl::unexpected(failed(ErrorKind::kBroken, wrong));
   }
   return {};
 }
 
-ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Instant deadline) {
+ClientResult<Response> receive_response(Channel& channel,
+                                        std::uint64_t id,
+                                        Instant deadline,
+                                        const WaitExtension& extension) {
   Frame frame;
-  if (const auto wrong = channel.receive_frame(frame, deadline); !wrong.empty()) {
+  if (const auto wrong = channel.receive_extended(frame, deadline, extension); !wrong.empty()) {
     return tl::unexpected(failed(ErrorKind::kBroken, wrong));
   }
   auto response = decode_response(*frame);
@@ -58,6 +82,10 @@ ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Inst
     return tl::unexpected(failed(ErrorKind::kBroken, "reply with an unknown request id"));
   }
   return std::move(*response);
+}
+
+bool is_worth_asking_first(std::size_t entry_bytes, std::size_t frame_bytes_max) {
+  return entry_bytes >= kLargeEntryBytes && entry_bytes + kClientOverheadBytes <= frame_bytes_max;
 }
 
 }  // namespace holdfast::protocol_client

@@ -3,6 +3,7 @@
 // The interfaces through which a client reaches the network, the clock and randomness.  Their calls
 // block the calling thread in production, and the calling fiber in the simulator.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -17,6 +18,17 @@
 #include "protocol/link/hello.h"
 
 namespace holdfast::protocol_client {
+
+// Lets a wait outlast its deadline while bytes arrive.  The default extends nothing.
+struct WaitExtension {
+  // The wait lasts until this long after the last bytes, but not beyond `latest`.
+  Duration silence{};
+  Instant latest{};
+
+  Instant end(Instant deadline, Instant heard_at) const {
+    return std::max(deadline, std::min(heard_at + silence, latest));
+  }
+};
 
 // A connection to a machine's client port on which the handshake has succeeded.
 class Channel {
@@ -34,7 +46,18 @@ class Channel {
   virtual bool is_readable() const = 0;
 
   virtual Error send_frame(std::string_view body, Instant deadline) const = 0;
+  // Passes over kProgressFrame (codec.h).  After a timeout, another call goes on with the frame.
   virtual Error receive_frame(Frame& frame, Instant deadline) = 0;
+
+  // Returns the time at which bytes were last read, including kProgressFrame and parts of frames.
+  virtual Instant heard_at() const { return {}; }
+
+  // Like send_frame().  A channel on which sending blocks reads meanwhile, and extends the wait.
+  virtual Error send_extended(std::string_view body, Instant deadline, const WaitExtension&) {
+    return send_frame(body, deadline);
+  }
+
+  Error receive_extended(Frame& frame, Instant deadline, const WaitExtension& extension);
 };
 
 class Dialer {
@@ -64,10 +87,25 @@ Hello hello_of(const ClientOptions& options, NodeId receiver);
 // error kTooLarge means that the request exceeds the member's frame limit and was not sent.  The
 // error kBroken means that the request may have been carried out, and that the channel can no
 // longer be used.
-ClientResult<Response> exchange(Channel& channel, Request request, Instant now, Instant deadline);
+ClientResult<Response> exchange(Channel& channel,
+                                Request request,
+                                Instant now,
+                                Instant deadline,
+                                const WaitExtension& extension = {});
 
 // The two halves of exchange().
-ClientResult<void> send_request(Channel& channel, Request request, Instant now, Instant deadline);
-ClientResult<Response> receive_response(Channel& channel, std::uint64_t id, Instant deadline);
+ClientResult<void> send_request(Channel& channel,
+                                Request request,
+                                Instant now,
+                                Instant deadline,
+                                const WaitExtension& extension = {});
+ClientResult<Response> receive_response(Channel& channel,
+                                        std::uint64_t id,
+                                        Instant deadline,
+                                        const WaitExtension& extension = {});
+
+// Returns true if an entry of this size is worth a round trip to learn whether the machine would
+// redirect it (StatusRequest::before_write).  An entry that the machine is sure to refuse is not.
+bool is_worth_asking_first(std::size_t entry_bytes, std::size_t frame_bytes_max);
 
 }  // namespace holdfast::protocol_client

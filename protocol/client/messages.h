@@ -146,7 +146,11 @@ struct TruncateRequest {
   Position to;
 };
 
-struct StatusRequest {};
+struct StatusRequest {
+  // If true, a machine that does not coordinate answers with the error that a write would get.
+  // Before version 6 the field is not sent.
+  bool before_write = false;
+};
 
 // Makes the member learn every entry that was acknowledged to any client before this request.
 struct CatchupRequest {};
@@ -295,6 +299,9 @@ struct Request {
   // The name of the client that made the request; unset for a member.  The first member fills it in
   // from `peer`, and sends it along when it forwards the request.
   std::optional<std::string> client{};
+  // True if `patience` starts again whenever the coordinator reports progress of a forwarded write.
+  // It is not sent; the receiving member fills it in.
+  bool waits_while_moving = false;
 };
 
 // Returns the number of entries that `request` appends.
@@ -403,6 +410,17 @@ struct ServiceStatus {
   bool operator==(const ServiceStatus&) const = default;
 };
 
+// A member's connection to another member.
+struct LinkStatus {
+  NodeId to;
+  Duration round_trip{};
+  // The bytes of entries whose arrival is not confirmed yet, and the age of the oldest.
+  std::uint64_t backlog_bytes = 0;
+  Duration backlog_age{};
+
+  bool operator==(const LinkStatus&) const = default;
+};
+
 struct MemberStatus {
   NodeId member;
   Status status = Status::kEmpty;
@@ -451,6 +469,8 @@ struct MemberStatus {
   std::optional<ServiceStatus> service{};
   // Tells the machine's log from others with the same cluster id.
   Founding founding{};
+  // The established connections to other members.  Releases up to 0.3.0 report none.
+  std::vector<LinkStatus> links{};
 
   bool operator==(const MemberStatus&) const = default;
 };

@@ -36,8 +36,9 @@ struct ClientOptions {
   Duration connect_deadline = Duration::seconds(1);
 
   // How long to wait for the reply to an append with an idempotency key before sending the append
-  // to the next member, in case the host has failed or the process is stopped.  An append without a
-  // key is never sent twice; it waits until the deadline of its call.
+  // to the next member, in case the host has failed or the process is stopped.  The time starts
+  // again whenever the member reports that bytes move, which it does four times a second.  An
+  // append without a key is never sent twice; it waits until the deadline of its call.
   Duration silence = Duration::seconds(3);
 
   // The pause before the next attempt after a member has refused a request with a temporary error.

@@ -164,6 +164,18 @@ std::optional<std::size_t> entry_limit_of(ClusterClient& client,
   return (*channel)->frame_bytes_max() - kClientOverheadBytes;
 }
 
+// Returns true if a link of the coordinator has a backlog, and has carried entries between its two
+// statuses.
+bool has_moving_backlog(const MemberStatus& before, const MemberStatus& after) {
+  return std::ranges::any_of(after.links, [&](const LinkStatus& link) {
+    const auto earlier = std::ranges::find(before.links, link.to, &LinkStatus::to);
+    if (link.backlog_bytes == 0 || earlier == before.links.end()) return false;
+    // A backlog that has shrunk, but is young, may have been dropped with its connection.
+    return after.learned > before.learned ||
+           (link.backlog_bytes < earlier->backlog_bytes && link.backlog_age > kStuckTime / 2);
+  });
+}
+
 // Asks the coordinator for the retention settings.  The request also reveals whether this client
 // lacks an access role, and whether writes are stuck, because the coordinator answers only when its
 // writes in flight are chosen.
@@ -177,7 +189,16 @@ void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Durat
     return;
   }
   if (is_late()) {
+    const MemberStatus before = *row.status;
     ask_again(client, row, patience);
+    if (coordinates(row) && has_moving_backlog(before, *row.status)) {
+      if (found.health_summary.level != HealthSummary::Level::kWell) return;
+      found.health_summary = {
+          HealthSummary::Level::kAtRisk,
+          "Writes are slow: entries wait for the links between the members.",
+          "Wait for the backlog. If it lasts, write less, or get faster links."};
+      return;
+    }
     if (coordinates(row)) row.trouble = CoordinatorTrouble::kStuck;
   } else if (report.error().text.find(kClientsUnknownText) != std::string::npos) {
     row.trouble = CoordinatorTrouble::kCannotTellClients;

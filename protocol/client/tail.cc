@@ -43,9 +43,12 @@ ClientResult<Address> TailSource::check(const Address& at) {
 }
 
 ClientResult<Entries> TailSource::read(Position from) {
+  has_moved_ = false;
   const auto at = choose();
   if (!at) return tl::unexpected(at.error());
-  auto page = client_.read(*at, {.from = from, .to = {}}, timeout_);
+  const Instant asked = client_.dialer().now();
+  auto page = client_.read_while_moving(*at, {.from = from, .to = {}}, timeout_, page_time_max_);
+  has_moved_ = client_.dialer().now() > asked + timeout_ * 3 / 2;
   if (page || page.error().kind == ErrorKind::kTruncated) return page;
   // kPastEnd means that the machine has not learned `from` yet, so the page is empty.  kNotReady
   // means that the machine is too stale for readers, so the reader chooses a machine again.

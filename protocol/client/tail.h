@@ -14,11 +14,15 @@ namespace holdfast::protocol_client {
 class TailSource {
  public:
   // `client` must outlive this object.  With `fixed`, only that machine is used.  `timeout` applies
-  // to each request.
-  TailSource(ClusterClient& client, std::optional<Address> fixed, Duration timeout)
+  // to each request.  A page that keeps arriving may take up to `page_time_max`.
+  TailSource(ClusterClient& client,
+             std::optional<Address> fixed,
+             Duration timeout,
+             Duration page_time_max = ClusterClient::kWhileMoving)
       : client_(client),
         fixed_(std::move(fixed)),
-        timeout_(timeout) {}
+        timeout_(timeout),
+        page_time_max_(page_time_max) {}
 
   // Returns the machine to read from.  Call it before each request, because it leaves a machine
   // that is out of touch, and keeps the client's list of members up to date.
@@ -26,6 +30,9 @@ class TailSource {
 
   // Returns the entries from `from` on that the machine has now, which may be none.
   ClientResult<Entries> read(Position from);
+
+  // Returns true if the last read() was given far more than the timeout, because its bytes moved.
+  bool has_moved() const { return has_moved_; }
 
   // Call after a request to the chosen machine has failed.
   void leave() { at_.reset(); }
@@ -42,6 +49,8 @@ class TailSource {
   ClusterClient& client_;
   const std::optional<Address> fixed_;
   Duration timeout_;
+  const Duration page_time_max_;
+  bool has_moved_ = false;
   std::optional<Address> at_;
   Instant check_at_;
   std::string warning_;

@@ -15,12 +15,15 @@ namespace {
 constexpr int kEndedConnectionsMax = 2;
 
 // Waits for the response to either of two requests.
-ClientResult<Response> receive_either(Channel& channel, std::uint64_t first_id, Instant until) {
+ClientResult<Response> receive_either(Channel& channel,
+                                      std::uint64_t first_id,
+                                      Instant until,
+                                      const WaitExtension& extension) {
   const auto broken = [](std::string why) {
     return tl::unexpected(Failed{.kind = ErrorKind::kBroken, .text = std::move(why)});
   };
   Frame frame;
-  if (auto wrong = channel.receive_frame(frame, until); !wrong.empty())
+  if (auto wrong = channel.receive_extended(frame, until, extension); !wrong.empty())
     return broken(std::move(wrong));
   auto response = decode_response(*frame);
   if (!response) return broken(response.error());
@@ -94,15 +97,16 @@ ClientResult<Response> QueryCall::attempt(Channel& channel, Request request, Ins
   const Instant sent = dialer_.now();
   const Instant halfway = sent + (start_by - sent) / 2;
   may_keep_channel_ = false;
-  if (auto done = send_request(channel, std::move(request), sent, start_by); !done)
+  if (auto done = send_request(channel, std::move(request), sent, start_by, extension_); !done)
     return tl::unexpected(std::move(done.error()));
   auto response = receive_response(channel, id, halfway);
   may_keep_channel_ = response.has_value();
   if (!response && dialer_.now() >= halfway) {
     // The status request uses the same connection, because a load balancer may send a new
     // connection to another machine.
-    response = send_request(channel, {.id = id + 1, .body = StatusRequest{}}, halfway, start_by)
-                   .and_then([&] { return receive_either(channel, id, start_by); });
+    response = send_request(
+                   channel, {.id = id + 1, .body = StatusRequest{}}, halfway, start_by, extension_)
+                   .and_then([&] { return receive_either(channel, id, start_by, extension_); });
   }
   if (response && response->id != id) {
     response = receive_response(channel, id, deadline_);

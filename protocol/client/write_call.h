@@ -24,6 +24,9 @@ class WriteCall {
   // Route::target() (route.h).
   Duration patience(Instant now) const;
 
+  // An attempt goes on after that timeout while its bytes move, until the deadline of the call.
+  WaitExtension extension() const { return {route_.options().silence, deadline_}; }
+
   // Reports a failed attempt.  Returns the time of the next attempt, or the call's final error.
   ClientResult<Instant> on_failure(Failed failed, Instant now, Random& random);
 
@@ -51,7 +54,10 @@ class WriteCall {
 class QueryCall {
  public:
   // `dialer` must outlive this object.  `deadline` is that of the whole call.
-  QueryCall(Dialer& dialer, Instant deadline) : dialer_(dialer), deadline_(deadline) {}
+  QueryCall(Dialer& dialer, Instant deadline, Duration silence)
+      : dialer_(dialer),
+        deadline_(deadline),
+        extension_{silence, deadline} {}
 
   // The machine begins the query by `start_by`, or refuses it.  After half of that time it also
   // gets a status request, whose id is the next after that of `request`.  If it answers that, the
@@ -64,6 +70,7 @@ class QueryCall {
  private:
   Dialer& dialer_;
   const Instant deadline_;
+  const WaitExtension extension_;
   int ended_connections_ = 0;
   bool may_keep_channel_ = false;
 };

@@ -5,7 +5,6 @@
 // simulator.
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -38,6 +37,8 @@ class Connection {
     std::function<void(const Frame&)> frame;
     // Called once, as the last callback.  `why` describes how the connection ended, for a log line.
     std::function<void(const std::string& why)> closed;
+    // Called when bytes have arrived that do not complete their frame.  May be left empty.
+    std::function<void()> partial = {};
   };
 
   virtual ~Connection() = default;
@@ -52,17 +53,6 @@ class Connection {
 
   // Returns the memory used by the frames in the send queue.
   virtual std::size_t queued_bytes() const = 0;
-
-  // Counts the bytes that the other machine has acknowledged, and those that have arrived from it,
-  // including parts of frames.  Only changes of these numbers have a meaning.
-  struct Moved {
-    std::uint64_t sent = 0;
-    std::uint64_t received = 0;
-
-    bool operator==(const Moved&) const = default;
-  };
-
-  virtual Moved moved_bytes() const { return {}; }
 
   // Sets the limits that apply to future frames.
   virtual void set_limits(const Limits& limits) = 0;

@@ -38,7 +38,7 @@ inline constexpr std::uint16_t kPacedVersion = 5;
 // on, all other features that are newer than release 0.1.0 are supported, such as membership
 // changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
 // such as a machine's age in its status.  From kLinksVersion on, a member's status includes its
-// links to the other members.
+// links to the other members, and a member reports the progress of slow requests.
 inline constexpr std::uint16_t kClientVersion = 6;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;

@@ -32,7 +32,11 @@ void ClientConnection::call(const std::string& address) {
              connection_->send(std::make_shared<const std::string>(encode(context_.hello)));
            },
        .frame = [this](const Frame& frame) { on_frame(frame); },
-       .closed = [this](const std::string& why) { end(why); }});
+       .closed = [this](const std::string& why) { end(why); },
+       .partial =
+           [this] {
+             if (is_up()) return std::function(events_.moved)();
+           }});
 }
 
 ClientConnection::~ClientConnection() {
@@ -56,6 +60,7 @@ tl::expected<bool, Failed> ClientConnection::send(const Request& request) {
 // Each callback is copied before it is called, because it may destroy this object.
 void ClientConnection::on_frame(const Frame& frame) {
   if (is_up()) {
+    if (*frame == kProgressFrame) return std::function(events_.moved)();
     auto response = decode_response(*frame);
     if (!response) return end(response.error());
     return std::function(events_.answered)(std::move(*response));

@@ -45,6 +45,8 @@ class ClientConnection {
     std::function<void(Response)> answered;
     // The connection has ended.  No callback follows this one.
     std::function<void(const std::string& why)> ended;
+    // The other member has reported progress, or a part of a response has arrived.
+    std::function<void()> moved = [] {};
   };
 
   // Starts to connect to `member`.  `context.loop` must outlive the connection.

@@ -21,6 +21,10 @@ constexpr std::size_t kMemberConnectionsMax = 16;
 // continue.
 constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
+// A connection gets at most about one kProgressFrame in this time.
+constexpr Duration kProgressInterval = Duration::milliseconds(250);
+constexpr std::size_t kShortQueueBytes = 1 << 10;
+
 Frame frame_of(std::string bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
@@ -52,7 +56,8 @@ class ClientConnections::Caller {
     deadline_.set(port_.loop_.now() + port_.options_.hello_deadline);
     connection_->start({.connected = nullptr,
                         .frame = [this](const Frame& frame) { on_frame(frame); },
-                        .closed = [this](const std::string& why) { gone(why); }});
+                        .closed = [this](const std::string& why) { gone(why); },
+                        .partial = [this] { on_partial(); }});
   }
 
   std::uint64_t number() const { return number_; }
@@ -93,6 +98,17 @@ class ClientConnections::Caller {
 
   void wrote() { has_written_ = true; }
 
+  bool knows_progress() const { return version_ >= kLinksVersion; }
+
+  bool wants_progress() const { return knows_progress() && has_written_ && waiting_ > 0; }
+
+  // The report is left out behind a long queue, whose arrival shows the same to the client.
+  void report_progress() {
+    next_report_ = port_.loop_.now() + kProgressInterval;
+    if (connection_->queued_bytes() < kShortQueueBytes)
+      connection_->send(frame_of(std::string(kProgressFrame)));
+  }
+
   // Returns true if the client is polling for new entries: `request` repeats its last read, which
   // returned none.  The result is true at most once per kPollRefusalInterval.
   bool polls(const Request& request) {
@@ -109,6 +125,10 @@ class ClientConnections::Caller {
   }
 
  private:
+  void on_partial() {
+    if (knows_progress() && port_.loop_.now() >= next_report_) report_progress();
+  }
+
   void on_frame(const Frame& frame) {
     if (!awaits_hello_) return port_.take(*this, frame);
     const auto hello = decode_hello(*frame);
@@ -153,6 +173,7 @@ class ClientConnections::Caller {
   std::optional<Position> read_from_;
   bool got_nothing_ = false;
   Instant next_poll_;
+  Instant next_report_;
   std::uint16_t version_ = kWireVersionMin;
   std::size_t waiting_ = 0;
   Timer deadline_;
@@ -168,7 +189,8 @@ ClientConnections::ClientConnections(Loop& loop,
       refusals_(loop, journal, "clients"),
       page_budget_(std::make_shared<PageBudget>(loop, options_.read_memory_bytes)),
       lingering_connections_(options_.pending_max),
-      owner_(std::make_shared<Owner>(Owner{this})) {}
+      owner_(std::make_shared<Owner>(Owner{this})),
+      progress_due_(loop, [this] { report_progress(); }) {}
 
 ClientConnections::~ClientConnections() {
   close();
@@ -180,6 +202,7 @@ void ClientConnections::wind_down() {
 
 void ClientConnections::close() {
   owner_->port = nullptr;
+  progress_due_.cancel();
   callers_.clear();
   pending_.clear();
   readers_.clear();
@@ -243,9 +266,21 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
   }
   request->peer = caller.peer();
   request->polls = caller.polls(*request);
+  request->waits_while_moving = caller.knows_progress();
   caller.asked();
+  if (caller.wants_progress() && !progress_due_.is_set())
+    progress_due_.set(loop_.now() + kProgressInterval);
   const Instant deadline = loop_.now() + (request->patience - request->patience / kTimeoutParts);
   start(caller.number(), std::move(*request), deadline);
+}
+
+void ClientConnections::report_progress() {
+  const bool are_moving = options_.are_entries_moving();
+  for (const auto& [number, caller] : callers_) {
+    if (!caller->wants_progress()) continue;
+    if (are_moving) caller->report_progress();
+    if (!progress_due_.is_set()) progress_due_.set(loop_.now() + kProgressInterval);
+  }
 }
 
 void ClientConnections::start(std::uint64_t number, Request request, Instant deadline) {

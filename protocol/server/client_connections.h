@@ -40,6 +40,9 @@ struct ClientConnectionsOptions {
   std::size_t requests_max = 256;
   // The size of the budget for pages that wait to be sent.
   std::size_t read_memory_bytes = PageBudget::kBytesDefault;
+  // Returns true while entries move from this member to others.  Writers that wait for a response
+  // then get kProgressFrame (protocol/client/codec.h).
+  std::function<bool()> are_entries_moving = [] { return false; };
 };
 
 class ClientConnections {
@@ -95,6 +98,7 @@ class ClientConnections {
   void start(std::uint64_t number, Request request, Instant deadline);
   void deliver(std::uint64_t number, const Response& response, PageBudget::Charge charge = {});
   void deliver_page(std::uint64_t number, const Request& request, Instant deadline, Entries page);
+  void report_progress();
   void make_room_for_pending();
   // Decides whether the connection with this number is accepted, given its hello.  If the result is
   // kWelcome, the connection is established.
@@ -116,6 +120,7 @@ class ClientConnections {
   std::size_t waiting_ = 0;
   bool winding_down_ = false;
   std::shared_ptr<Owner> owner_;
+  Timer progress_due_;
 };
 
 }  // namespace holdfast::protocol_service

@@ -1,6 +1,7 @@
 #include "protocol/server/forwarder.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "protocol/env/check.h"
 
 #include "protocol/client/append_many.h"
+#include "protocol/client/dialer.h"
 #include "protocol/client/request_traits.h"
 
 namespace holdfast::protocol_service {
@@ -23,6 +25,17 @@ constexpr int kCallingTimeouts = 3;
 // The coordinator gets this many election timeouts to hand over.  After that, this member runs an
 // election without its help.
 constexpr int kHandOverTimeouts = 2;
+
+// The request that checks a listener's guess can use the id 0, because writes are numbered from 1.
+constexpr std::uint64_t kGuessId = 0;
+
+bool has_large_entry(const Request& request) {
+  const auto* const append = std::get_if<AppendRequest>(&request.body);
+  const auto* const submit = std::get_if<SubmitRequest>(&request.body);
+  if (append == nullptr && submit == nullptr) return false;
+  return is_worth_asking_first((append != nullptr ? append->entry : submit->command)->size(),
+                               std::numeric_limits<std::size_t>::max());
+}
 
 bool is_write(const Request& request) {
   return traits_of(request).forwarding == RequestTraits::Forwarding::kToCoordinator;
@@ -177,6 +190,23 @@ void Forwarder::expire() {
   }
 }
 
+// The timeouts of the sent writes start again, because their clients get the report too, and would
+// send their entries a second time after an unknown outcome.
+void Forwarder::on_moved() {
+  const Instant now = context_.loop.now();
+  moved_at_ = heard_at_ = silent_since_ = now;
+  for (auto& [number, write] : writes_) {
+    const Duration patience = write.request.patience;
+    if (write.is_sent && write.request.waits_while_moving)
+      write.deadline = now + (patience - patience / kTimeoutParts);
+  }
+}
+
+bool Forwarder::are_writes_moving() const {
+  return connection_ != nullptr && unanswered_ > 0 && moved_at_ &&
+         context_.loop.now() < *moved_at_ + node_.options().election_timeout;
+}
+
 void Forwarder::advance() {
   if (writes_.empty()) return;
   const NodeOptions& options = node_.options();
@@ -206,7 +236,7 @@ void Forwarder::advance() {
   for (auto at = writes_.lower_bound(next_); at != writes_.end() && !is_refused_;
        at = writes_.lower_bound(next_)) {
     const std::uint64_t number = at->first;
-    if (!send(number, at->second)) return;
+    if (!may_send(at->second) || !send(number, at->second)) return;
     next_ = number + 1;
   }
 }
@@ -260,6 +290,8 @@ bool Forwarder::is_reached() {
     if (!calling_since_ || now > called_at_ + context_.call_deadline + patience)
       calling_since_ = now;
     called_at_ = now;
+    moved_at_.reset();
+    guess_state_ = Guess::kUnchecked;
     connection_ = std::make_unique<ClientConnection>(
         context_,
         target_,
@@ -273,9 +305,11 @@ bool Forwarder::is_reached() {
                                        responses_due_ -= std::min<std::size_t>(responses_due_, 1);
                                        silent_since_ = context_.loop.now();
                                        const std::uint64_t number = response.id;
+                                       if (number == kGuessId) return on_guess_answered(response);
                                        on_answer(number, std::move(response));
                                      },
-                                 .ended = [this](const std::string& why) { disconnect(why); }});
+                                 .ended = [this](const std::string& why) { disconnect(why); },
+                                 .moved = [this] { on_moved(); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
   const Failed refusal = not_coordinator(
@@ -285,6 +319,30 @@ bool Forwarder::is_reached() {
   while (!writes_.empty())
     finish(writes_.begin()->first, refusal);
   return false;
+}
+
+// A listener checks its guess before it sends a large entry, which another member than the
+// coordinator would refuse only after the whole entry has arrived.
+bool Forwarder::may_send(const Write& write) {
+  if (!listens() || guess_state_ == Guess::kConfirmed || !has_large_entry(write.request))
+    return true;
+  const Request question{.id = kGuessId,
+                         .patience = node_.options().election_timeout,
+                         .body = StatusRequest{.before_write = true}};
+  if (guess_state_ == Guess::kUnchecked && connection_->send(question).value_or(false)) {
+    guess_state_ = Guess::kAsked;
+    if (responses_due_++ == 0) silent_since_ = context_.loop.now();
+  }
+  return false;
+}
+
+void Forwarder::on_guess_answered(const Response& response) {
+  heard_at_ = context_.loop.now();
+  const auto* const failed = std::get_if<Failed>(&response.body);
+  const bool is_wrong = failed != nullptr && is_worth_another_try(failed->kind, false);
+  guess_state_ = is_wrong ? Guess::kUnchecked : Guess::kConfirmed;
+  if (is_wrong) return guess_again(failed->coordinator);
+  advance();
 }
 
 // Returns false if the connection's send queue is full.

@@ -61,6 +61,9 @@ class Forwarder {
   // The number of writes that were sent to other members so far.
   std::uint64_t forwarded() const { return forwarded_; }
 
+  // True if forwarded writes wait for a coordinator that has reported progress lately.
+  bool are_writes_moving() const;
+
  private:
   struct Write {
     Request request;
@@ -87,9 +90,12 @@ class Forwarder {
   void check();
   void schedule_check(Instant then);
   void expire();
+  void on_moved();
   void advance();
   void resend_refused();
   bool is_reached();
+  bool may_send(const Write& write);
+  void on_guess_answered(const Response& response);
   bool send(std::uint64_t number, Write& write);
   void split(std::uint64_t number);
   void on_answer(std::uint64_t number, Response response);
@@ -122,15 +128,20 @@ class Forwarder {
   NodeId target_;
   // On a listener, the member that is presumed to be the coordinator.
   NodeId guess_;
+  // Whether the present connection was asked if it leads to the coordinator, and has not denied it.
+  enum class Guess : std::uint8_t { kUnchecked, kAsked, kConfirmed };
+  Guess guess_state_ = Guess::kUnchecked;
   std::unique_ptr<ClientConnection> connection_;
-  // The time at which the target's present silence began.  It is reset by each response, and by
-  // sending a write while no other write is unanswered.
+  // The time at which the target's present silence began.  It is reset by each response or report
+  // of progress, and by sending a write while no other write is unanswered.
   Instant heard_at_;
   // Like `heard_at_`, except that a write counts as unanswered until the target responds, even if
   // the write has already timed out in this forwarder.  `responses_due_` is the number of such
   // unanswered writes on the connection.
   Instant silent_since_;
   std::size_t responses_due_ = 0;
+  // When the target last reported progress on the present connection.
+  std::optional<Instant> moved_at_;
   // For the present series of failed attempts to connect: when the first and the last attempt
   // began, and the last error.
   std::optional<Instant> calling_since_;

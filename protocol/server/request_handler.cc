@@ -577,7 +577,9 @@ RequestHandler::Answer RequestHandler::answer(const CatchupRequest&, Instant dea
   return CaughtUp{*upto};
 }
 
-RequestHandler::Answer RequestHandler::answer(const StatusRequest&, Instant) {
+RequestHandler::Answer RequestHandler::answer(const StatusRequest& request, Instant deadline) {
+  if (auto failed = request.before_write ? leadership_.lead(deadline) : std::nullopt)
+    return std::move(*failed);
   return status();
 }
 

@@ -1,5 +1,6 @@
 #include "protocol/server/server.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -7,6 +8,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/client/request_traits.h"
+#include "protocol/server/follow_members.h"
 #include "protocol/service/replicator.h"
 
 namespace holdfast::protocol_service {
@@ -36,7 +38,7 @@ Server::Server(Node& node, Host host, Settings settings)
             {.commit_waits = [this] { return commit_waits(); },
              .silence_limit = settings.disk_silence,
              .checked = [this] { on_disk_checked(); }}),
-      dispatcher_(node, host_.loop, host_.machine, with_disk(settings.limits)),
+      dispatcher_(node, host_.loop, host_.machine, completed(settings.limits)),
       context_{
           .loop = host_.loop,
           .dial = host_.dial,
@@ -71,8 +73,14 @@ Server::Server(Node& node, Host host, Settings settings)
                  .wind_down = host_.wind_down,
                  .waiting = host_.requests_waiting}) {}
 
-Dispatcher::Limits Server::with_disk(Dispatcher::Limits limits) const {
+Dispatcher::Limits Server::completed(Dispatcher::Limits limits) const {
   limits.disk = &disk_;
+  limits.describe = [this, describe = std::move(limits.describe)](MemberStatus& status) {
+    for (const auto& [to, link] : links_to_members(node_, host_.mesh()))
+      if (link.up)
+        status.links.push_back({to, link.round_trip, link.backlog_bytes, link.backlog_age});
+    if (describe) describe(status);
+  };
   return limits;
 }
 
@@ -124,6 +132,16 @@ void Server::update_fitness() {
                         (service_ != nullptr && service_->is_unfit()) ||
                         (host_.certificates_are_ending && host_.certificates_are_ending());
   if (std::exchange(is_unfit_, is_unfit) != is_unfit) host_.set_unfit(is_unfit);
+}
+
+bool Server::are_entries_moving() const {
+  if (!node_.is_ready()) return false;
+  if (forwarder_.are_writes_moving()) return true;
+  const auto is_moving = [this](NodeId member) {
+    const LinkView link = host_.mesh().view_of(member);
+    return link.is_sending && link.sent_ago < node_.options().election_timeout;
+  };
+  return node_.coordinating() && std::ranges::any_of(node_.members().now().members, is_moving);
 }
 
 bool Server::is_ready() const {

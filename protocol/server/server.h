@@ -69,7 +69,7 @@ class Server {
   };
 
   struct Settings {
-    // The limits on requests.  The server sets `disk` itself.
+    // The limits on requests.  The server sets `disk` itself, and adds the links to each status.
     Dispatcher::Limits limits = {};
     // What each client may do.  Without roles, every client may do everything.
     std::optional<Roles> roles = {};
@@ -128,6 +128,9 @@ class Server {
   // True if the member can serve clients.  This is what the HTTP health check /readyz reports.
   bool is_ready() const;
 
+  // True while the entries of writes in progress move to the coordinator, or from it to the others.
+  bool are_entries_moving() const;
+
   // Starts an orderly shutdown (shutdown.h).  Call it at most once, outside a step of the node.
   void begin_shutdown() { shutdown_.begin(); }
 
@@ -154,7 +157,7 @@ class Server {
   std::optional<std::uint64_t> free_bytes() const;
   Duration commit_waits() const;
   void on_disk_checked();
-  Dispatcher::Limits with_disk(Dispatcher::Limits limits) const;
+  Dispatcher::Limits completed(Dispatcher::Limits limits) const;
 
   Node& node_;
   const Host host_;

@@ -279,11 +279,15 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
   // returns.
   const WaitingCall waiting(waiting_since_, applied_);
   const std::optional<Position> copy = late_copy_of(command);
+  const Instant began = host_.scheduler().now();
   Submitted submitted{copy ? WriteResult{Outcome::kOk, Failure::kNone, *copy}
                            : writer.append_timed(time, encode_service_record(command))};
   if (!submitted.written.ok()) return submitted;
   const Position position = submitted.written.position;
-  if (!await_applied(position, deadline)) {
+  // On a slow link the append may have used up the time.  The service then still gets an eighth of
+  // that time, so that the client need not send the command again.
+  const Instant now = host_.scheduler().now();
+  if (!await_applied(position, std::max(deadline, now + (now - began) / 8))) {
     // A command that is not applied in time is remembered, so that a retry waits for the same
     // entry.  The exception is an invalid `after` (the client's position that must lie below the
     // entry): a retry may correct that, and then needs an entry of its own.

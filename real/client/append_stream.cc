@@ -111,6 +111,7 @@ void AppendStream::transfer() {
     queue_.on_frame(*frame, monotonic_now());
     if (!queue_.is_connected()) return follow_queue();
   }
+  queue_.on_heard(socket_->heard_at());
   if (out_sent_ == out_.size()) {
     out_.clear();
     out_sent_ = 0;

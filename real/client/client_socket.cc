@@ -14,6 +14,8 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/codec.h"
+
 #include "real/wire/monotonic.h"
 #include "real/wire/name_lookup.h"
 #include "real/wire/system_text.h"
@@ -206,14 +208,32 @@ ClientSocket::Error ClientSocket::send_frame(std::string_view body, Instant dead
   return send(std::string(header.data(), header.size()).append(body), deadline);
 }
 
+ClientSocket::Error ClientSocket::send_extended(std::string_view body,
+                                                Instant deadline,
+                                                const WaitExtension& extension) {
+  const auto header = frame_header(body.size());
+  const std::string bytes = std::string(header.data(), header.size()).append(body);
+  for (std::string_view left = bytes;;) {
+    if (auto wrong = send_some(left); !wrong.empty() || left.empty()) return wrong;
+    const short events = early_ ? POLLOUT : POLLOUT | POLLIN;
+    if (auto late = await(events, extension.end(deadline, heard_at_)); !late.empty()) return late;
+    Frame frame;
+    if (auto wrong = receive_some(frame); !wrong.empty()) return wrong;
+    early_ = std::move(frame);
+    if (monotonic_now() >= extension.end(deadline, heard_at_)) return kLate;
+  }
+}
+
 ClientSocket::Error ClientSocket::receive_some(Frame& frame) {
   while (true) {
-    frame = decoder_.next(arrived_);
+    frame = early_ ? std::exchange(early_, nullptr) : decoder_.next(arrived_);
+    if (frame && *frame == kProgressFrame) continue;
     if (frame) return "";
     if (decoder_.refused()) return "the reply is not a holdfast frame";
     if (std::exchange(drained_, false)) return "";
     const std::ptrdiff_t got = read_bytes();
     if (got > 0) {
+      heard_at_ = monotonic_now();
       arrived_ = std::string_view(buffer_.data(), static_cast<std::size_t>(got));
       drained_ =
           secured_ ? ::SSL_has_pending(secured_.get()) == 0 : arrived_.size() < buffer_.size();

@@ -55,6 +55,12 @@ class ClientSocket final : public Channel {
   Error send_frame(std::string_view body, Instant deadline) const override;
   Error receive_frame(Frame& frame, Instant deadline) override;
 
+  Error send_extended(std::string_view body,
+                      Instant deadline,
+                      const WaitExtension& extension) override;
+
+  Instant heard_at() const override { return heard_at_; }
+
   bool is_readable() const override;
 
   // Sends as many bytes as possible without blocking, and removes them from the front of `bytes`.
@@ -93,6 +99,9 @@ class ClientSocket final : public Channel {
   FrameDecoder decoder_{kHelloBytesMax};
   std::array<char, 64 << 10> buffer_{};
   std::string_view arrived_;
+  Instant heard_at_;
+  // A frame that has arrived during send_extended().
+  Frame early_;
   // True if the last read emptied the socket's buffer.  This saves a system call that would only
   // return EAGAIN.
   bool drained_ = false;

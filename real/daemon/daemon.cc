@@ -275,6 +275,7 @@ class Daemon final : public MemberPorts {
     options.connections_max = connection_limits.clients;
     options.strangers_max = connection_limits.strangers;
     options.read_memory_bytes = config_.read_memory_bytes.value_or(options.read_memory_bytes);
+    options.are_entries_moving = [this] { return server_.are_entries_moving(); };
     options.tls = member_.security().clients;
     return options;
   }

@@ -249,20 +249,28 @@ void add_process(prometheus::Registry& scrape, const prometheus::Labels& labels)
 void add_links(prometheus::Registry& scrape,
                const prometheus::Labels& labels,
                const std::map<NodeId, LinkState>& links) {
-  auto& up = prometheus::BuildGauge()
-                 .Name("holdfast_link_up")
-                 .Help("1 while this member is connected to the member in the label")
-                 .Labels(labels)
-                 .Register(scrape);
-  auto& queued = prometheus::BuildGauge()
-                     .Name("holdfast_link_queued_bytes")
-                     .Help("Bytes in memory that wait to be sent to the member in the label")
-                     .Labels(labels)
-                     .Register(scrape);
+  const auto gauges = [&](const char* name, const char* help) -> auto& {
+    return prometheus::BuildGauge().Name(name).Help(help).Labels(labels).Register(scrape);
+  };
+  auto& up =
+      gauges("holdfast_link_up", "1 while this member is connected to the member in the label");
+  auto& queued = gauges("holdfast_link_queued_bytes",
+                        "Bytes in memory that wait to be sent to the member in the label");
+  auto& round_trip = gauges("holdfast_link_round_trip_seconds",
+                            "Measured round trip to the member in the label; 0: not connected");
+  auto& backlog =
+      gauges("holdfast_link_backlog_bytes",
+             "Bytes of entries whose arrival the member in the label has not confirmed");
+  auto& age =
+      gauges("holdfast_link_backlog_age_seconds",
+             "Age of the oldest entry whose arrival the member in the label has not confirmed");
   for (const auto& [member, link] : links) {
     const prometheus::Labels to{{"to", std::to_string(int{member.value})}};
     up.Add(to).Set(link.up ? 1 : 0);
     queued.Add(to).Set(static_cast<double>(link.queued_bytes));
+    round_trip.Add(to).Set(static_cast<double>(link.round_trip.ns()) / 1e9);
+    backlog.Add(to).Set(static_cast<double>(link.backlog_bytes));
+    age.Add(to).Set(static_cast<double>(link.backlog_age.ns()) / 1e9);
   }
 }
 

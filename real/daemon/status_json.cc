@@ -22,6 +22,17 @@ ordered_json disk_json(const std::optional<DiskStatus>& disk) {
           {"silent_ms", disk->silent.ns() / 1'000'000}};
 }
 
+ordered_json links_json(const std::vector<LinkStatus>& links) {
+  ordered_json out = ordered_json::array();
+  for (const LinkStatus& link : links) {
+    out.push_back({{"to", link.to.value},
+                   {"round_trip_us", link.round_trip.ns() / 1000},
+                   {"backlog_bytes", link.backlog_bytes},
+                   {"backlog_age_ms", link.backlog_age.ns() / 1'000'000}});
+  }
+  return out;
+}
+
 }  // namespace
 
 ordered_json status_json(const MemberStatus& status) {
@@ -34,6 +45,7 @@ ordered_json status_json(const MemberStatus& status) {
       {"coordinator", number_or_null(status.coordinator)},
       {"incarnation", status.incarnation.value},
       {"connected", status.connected},
+      {"links", links_json(status.links)},
       {"uptime_ms", status.uptime.ns() / 1'000'000},
       {"waits_for", status.waits_for},
       {"refuses_appends", status.refuses_appends},

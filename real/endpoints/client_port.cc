@@ -13,7 +13,8 @@ ClientPort::ClientPort(EventLoop& loop, Journal& journal, ClientPortOptions opti
                          .pending_max = options.strangers_max,
                          .connections_max = options.connections_max,
                          .requests_max = options.requests_max,
-                         .read_memory_bytes = options.read_memory_bytes},
+                         .read_memory_bytes = options.read_memory_bytes,
+                         .are_entries_moving = options.are_entries_moving},
                         std::move(handle)),
       event_loop_(loop),
       socket_options_(std::move(options)) {}

@@ -26,6 +26,7 @@ struct ClientPortOptions {
   std::size_t connections_max = ClientConnectionsOptions().connections_max;
   std::size_t requests_max = ClientConnectionsOptions().requests_max;
   std::size_t read_memory_bytes = ClientConnectionsOptions().read_memory_bytes;
+  std::function<bool()> are_entries_moving = ClientConnectionsOptions().are_entries_moving;
 };
 
 class ClientPort : public ClientConnections {

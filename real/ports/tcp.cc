@@ -341,9 +341,12 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
                     " bytes, more than the " + std::to_string(limits_.frame_bytes_max) +
                     " allowed");
       }
-      if (!frame) return read();
       // A handler may close the connection, so this copy keeps the handler alive until it returns.
       const std::shared_ptr<Events> events = events_;
+      if (!frame) {
+        if (events->partial && decoder_.has_part()) events->partial();
+        return read();
+      }
       if (events->frame) events->frame(frame);
     }
     if (finishing_) return read();

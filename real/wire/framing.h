@@ -33,6 +33,9 @@ class FrameDecoder {
   // Returns null if more bytes are needed, or if refused() is true.
   Frame next(std::string_view& bytes);
 
+  // Returns true if a frame has begun to arrive, and is not complete.
+  bool has_part() const { return header_bytes_ > 0; }
+
   // Returns true once a frame has exceeded the size limit.  The rest of the stream cannot be
   // decoded then.
   bool refused() const { return refused_; }

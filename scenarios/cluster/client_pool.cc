@@ -26,6 +26,11 @@ using protocol_client::ErrorKind;
 constexpr std::int64_t kSilenceParts = 8;
 constexpr std::int64_t kPollParts = 12;
 constexpr std::int64_t kConnectParts = 20;
+// With the settings of production, readers have the pause and the timeout of `holdfast tail`, or
+// wait at their machine for kFollowTime.
+constexpr Duration kTailPause = Duration::milliseconds(200);
+constexpr Duration kTailTimeout = Duration::seconds(5);
+constexpr Duration kFollowTime = Duration::seconds(1);
 // One writer in this many asks the members to forward its appends.
 constexpr std::uint64_t kForwardingParts = 3;
 // After one append in this many, a client without the permission to append tries to append too.
@@ -124,7 +129,10 @@ void ClientPool::perform(const Operation& operation) {
     });
   if (kind == K::kCallLarge) {
     const std::size_t bytes = std::min(std::size_t{arg} << 10, options_.entry_bytes_max);
-    spawn(1, [=, this] { append(node, calls_.new_entry(bytes), forwards()); });
+    spawn(1, [=, this] {
+      if (calls_.below(3) == 0) return stream(node, 1, bytes);
+      append(node, calls_.new_entry(bytes), forwards());
+    });
   }
   if (kind == K::kCallAgain) spawn(1, [=, this] { append_again(node, arg); });
   if (kind == K::kStream) spawn(1, [=, this] { stream(node, arg); });
@@ -225,7 +233,7 @@ void ClientPool::append_again(NodeId first, std::uint32_t count) {
 
 // Sends `count` appends as one stream, and reconnects until each has a result.  It uses the same
 // AppendQueue as the production client, real::AppendStream.
-void ClientPool::stream(NodeId first, std::uint32_t count) {
+void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::size_t> bytes) {
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
   protocol_client::AppendQueue queue(options, calls_.timeout(), ports_.random);
@@ -233,7 +241,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
   std::map<IdempotencyKey, int> times_sent;
   std::map<IdempotencyKey, Position> sent_once;
   for (std::uint32_t i = 0; i < count; ++i) {
-    const ClientCalls::Append append = calls_.called(calls_.new_entry());
+    const ClientCalls::Append append = calls_.called(calls_.new_entry(bytes));
     const auto done = [&, append](const auto& result) {
       calls_.returned(append, result);
       if (result && times_sent[append.key] == 1) sent_once[append.key] = *result;
@@ -262,6 +270,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count) {
       maybe(channel->send_frame(*frame, Instant::never()).empty());
     }
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {
+      queue.on_heard(channel->heard_at());
       queue.abandon_if_unresponsive(loop_.now());
     } else if (Frame frame; channel->receive_frame(frame, loop_.now()).empty()) {
       queue.on_frame(*frame, loop_.now());
@@ -293,12 +302,13 @@ void ClientPool::retain(std::uint32_t keep) {
 void ClientPool::tail(std::optional<NodeId> at) {
   const std::uint64_t number = readers_++;
   const Duration bound = options_.clients.bound;
-  const Duration pause = bound / kPollParts;
+  const bool is_production = options_.clients.is_production != 0;
+  const Duration pause = is_production ? kTailPause : bound / kPollParts;
   SimClient client = calls_.connect(NodeId{1}, Certificate::kReader);
   protocol_client::TailSource source(
       client,
       at ? std::optional(machine_.addresses.client_address(*at)) : std::nullopt,
-      calls_.timeout());
+      is_production ? kTailTimeout : calls_.timeout());
   std::optional<Position> from;
   Instant served_at = loop_.now();
   while (!is_closed_ && number >= readers_gone_) {
@@ -327,7 +337,9 @@ void ClientPool::follow(SimClient& client,
                         std::optional<Position>& from) {
   const auto where = source.choose();
   if (!where) return;
-  const auto followed = client.follow(*where, *from, options_.clients.bound / kPollParts * 2);
+  const Duration patience =
+      options_.clients.is_production != 0 ? kFollowTime : options_.clients.bound / kPollParts * 2;
+  const auto followed = client.follow(*where, *from, patience);
   if (!followed) {
     source.leave();
   } else if (followed->kind == protocol_client::Followed::Kind::kTruncated) {

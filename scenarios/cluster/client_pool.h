@@ -79,7 +79,7 @@ class ClientPool final : public Process {
   void append_without_role(SimClient& client);
   void append_until_revoked(NodeId first);
   void append_again(NodeId first, std::uint32_t count);
-  void stream(NodeId first, std::uint32_t count);
+  void stream(NodeId first, std::uint32_t count, std::optional<std::size_t> bytes = std::nullopt);
   void truncate(NodeId first, std::uint32_t keep);
   void retain(std::uint32_t keep);
   void tail(std::optional<NodeId> at);

@@ -71,6 +71,10 @@ bool survives_encoding(protocol_client::Response response) {
     round(status->age.value());
     if (status->scrub_age) round(*status->scrub_age);
     round(status->disk.value().silent);
+    for (protocol_client::LinkStatus& link : status->links) {
+      link.round_trip = Duration::microseconds(link.round_trip.ns() / 1000);
+      round(link.backlog_age);
+    }
   }
   const auto survives = [&]<typename Body>(const Body& body) {
     // Pages of entries have no operator==, and other judges check them.

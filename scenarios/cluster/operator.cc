@@ -245,10 +245,12 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
   std::optional<protocol_link::Address> source;
   if (calls_.below(3) == 0)
     source = calls_.machine().addresses.client_address(calls_.any_machine());
+  // With the settings of production, the command has its default of --deadline.
+  const bool is_production = calls_.host().options.clients.is_production != 0;
   const auto take = [&](ClusterClient& client, std::uint64_t op) -> ClientResult<void> {
     const auto end = take_backup(
         client,
-        {.timeout = calls_.timeout(),
+        {.timeout = is_production ? Duration::seconds(10) : calls_.timeout(),
          .can_begin_again = !stall,
          .catch_up = [&](const auto& at) { return client.catchup(at, calls_.timeout()); },
          .lacks_retention = [](const auto&) {},
@@ -263,7 +265,8 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
                std::ranges::copy(page.entries, std::back_inserter(backup.entries));
                return true;
              },
-         .at = source});
+         .at = source,
+         .page_time_max = is_production ? ClusterClient::kWhileMoving : Duration()});
     if (!end) return tl::unexpected(end.error());
     if (*end == BackupEnd::kEmpty && acknowledged != Position{})
       calls_.object(properties::kBackups, "a backup finds the log empty, but it has entries");

@@ -268,9 +268,11 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .pending_max = kPendingMax,
       .connections_max = static_cast<std::size_t>(settings_.connections_max),
       .requests_max = kRequestsEach,
-      .read_memory_bytes = read_memory_bytes_of(settings_)};
+      .read_memory_bytes = read_memory_bytes_of(settings_),
+      .are_entries_moving = [this] { return server_.are_entries_moving(); }};
   if (settings_.is_production == 0) return options;
-  protocol_service::ClientConnectionsOptions production{.hello = options.hello};
+  protocol_service::ClientConnectionsOptions production{
+      .hello = options.hello, .are_entries_moving = options.are_entries_moving};
   production.limits.frame_bytes_max = options.limits.frame_bytes_max;
   return production;
 }

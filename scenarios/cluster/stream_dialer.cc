@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/client/codec.h"
+
 namespace holdfast::scenarios {
 namespace {
 
@@ -19,20 +21,24 @@ StreamChannel::StreamChannel(ClientMachine& machine,
                              const protocol_link::Address& to,
                              Certificate certificate)
     : readable_(machine.scheduler),
-      connection_(machine.streams.dial(machine_at(to),
-                                       kLimits,
-                                       {.connected = nullptr,
-                                        .frame =
-                                            [this](const Frame& frame) {
-                                              frames_.push_back(frame);
-                                              readable_.notify_all();
-                                            },
-                                        .closed =
-                                            [this](const std::string& why) {
-                                              ended_ = why;
-                                              readable_.notify_all();
-                                            }},
-                                       stream_port_of(to, certificate))) {}
+      connection_(machine.streams.dial(
+          machine_at(to),
+          kLimits,
+          {.connected = nullptr,
+           .frame =
+               [this, &machine](const Frame& frame) {
+                 heard_at_ = machine.scheduler.now();
+                 if (*frame == protocol_client::kProgressFrame) return;
+                 frames_.push_back(frame);
+                 readable_.notify_all();
+               },
+           .closed =
+               [this](const std::string& why) {
+                 ended_ = why;
+                 readable_.notify_all();
+               },
+           .partial = [this, &machine] { heard_at_ = machine.scheduler.now(); }},
+          stream_port_of(to, certificate))) {}
 
 protocol_client::ClientResult<void> StreamChannel::greet(const protocol_link::Hello& hello,
                                                          Instant deadline) {

@@ -50,6 +50,8 @@ class StreamChannel final : public protocol_client::Channel {
   Error send_frame(std::string_view body, Instant deadline) const override;
   Error receive_frame(Frame& frame, Instant deadline) override;
 
+  Instant heard_at() const override { return heard_at_; }
+
   // Blocks the calling fiber until is_readable() holds.  Returns false if `deadline` passes first.
   bool await_readable(Instant deadline);
 
@@ -57,6 +59,7 @@ class StreamChannel final : public protocol_client::Channel {
 
  private:
   Event readable_;
+  Instant heard_at_;
   std::deque<Frame> frames_;
   // The reason why the connection ended; empty while it is open.
   std::string ended_;

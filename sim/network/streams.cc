@@ -73,8 +73,6 @@ class Streams::End final : public protocol_link::Connection,
 
   std::size_t queued_bytes() const override { return queued_; }
 
-  Moved moved_bytes() const override { return moved_; }
-
   void set_limits(const Limits& limits) override { limits_ = limits; }
 
   void pause_reading() override { reads_ = false; }
@@ -135,8 +133,8 @@ class Streams::End final : public protocol_link::Connection,
         head.number < handed_over_ + tuning().window) {
       const Frame frame = std::make_shared<const std::string>(payload);
       in_[head.number] = {head.kind, frame, *frame};
-      for (; in_.contains(received_); ++received_)
-        moved_.received += in_[received_].bytes.size();
+      while (in_.contains(received_))
+        ++received_;
     }
     say(SegmentKind::kAck, received_);
     hand_over();
@@ -199,7 +197,6 @@ class Streams::End final : public protocol_link::Connection,
       const std::size_t bytes = out_.front().bytes.size();
       out_.pop_front();
       queued_ -= bytes;
-      moved_.sent += bytes;
       if (sent_ == 0) continue;
       --sent_;
       sent_bytes_ -= bytes;
@@ -219,7 +216,10 @@ class Streams::End final : public protocol_link::Connection,
       Frame frame = segment.frame;
       if (segment.kind == SegmentKind::kPart || !partial_.empty()) {
         partial_.append(segment.bytes);
-        if (segment.kind == SegmentKind::kPart) continue;
+        if (segment.kind == SegmentKind::kPart) {
+          if (events_.partial) events_.partial();
+          continue;
+        }
         frame = std::make_shared<const std::string>(std::exchange(partial_, {}));
       }
       if (frame->size() <= limits_.frame_bytes_max) {
@@ -274,7 +274,6 @@ class Streams::End final : public protocol_link::Connection,
   std::map<std::uint32_t, Segment> in_;
   // The segments of the next frame that the reader has taken.
   std::string partial_;
-  Moved moved_;
   std::uint32_t received_ = 0;
   std::uint32_t handed_over_ = 0;
   Instant heard_;

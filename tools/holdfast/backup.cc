@@ -202,7 +202,7 @@ class BackupOutput {
   std::optional<ProgressLine> line_;
 };
 
-int back_up(const BackupArguments& arguments) {
+int back_up(const BackupArguments& arguments, const CLI::App& command) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   if (arguments.to_pipe() && ::isatty(STDOUT_FILENO) == 1)
@@ -226,7 +226,8 @@ int back_up(const BackupArguments& arguments) {
                                           .lacks_retention = warn_of_retention,
                                           .begin = std::bind_front(&BackupOutput::begin, &output),
                                           .add = std::bind_front(&BackupOutput::add, &output),
-                                          .at = source}));
+                                          .at = source,
+                                          .page_time_max = page_time_max(command, *call)}));
 }
 
 // Returns a callback that shows the progress of reading a backup, until the callback is destroyed.
@@ -421,7 +422,7 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command->footer(kBackupFooter);
-  command->callback([=] { done(back_up(*backup)); });
+  command->callback([=] { done(back_up(*backup, *command)); });
 
   const auto checked = std::make_shared<CheckArguments>();
   command = app.add_subcommand("check-backup", "Verify a backup, and print what it holds");

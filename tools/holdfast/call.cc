@@ -127,6 +127,10 @@ std::optional<Call> prepare(const CommonArguments& common) {
   return Call{std::move(*config), std::move(*client), *patience};
 }
 
+Duration page_time_max(const CLI::App& command, const Call& call) {
+  return command.count("--deadline") != 0 ? call.patience : real::Client::kWhileMoving;
+}
+
 void learn_members(Call& call) {
   real::Client client(call.client);
   if (client.members(call.patience)) call.client = client.options();

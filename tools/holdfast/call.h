@@ -48,6 +48,10 @@ bool is_confirmed(const std::string& consequence);
 std::optional<Duration> patience_or_complain(const CommonArguments& common);
 std::optional<Call> prepare(const CommonArguments& common);
 
+// Returns how long a page may take while its bytes keep arriving.  Only a --deadline that the user
+// has given to `command` limits that.
+Duration page_time_max(const CLI::App& command, const Call& call);
+
 // Asks the cluster for its current members.  If a member answers, the members that it lists replace
 // the members from the configuration file in `call.client`.
 void learn_members(Call& call);

@@ -26,12 +26,14 @@ std::uint64_t part_positions_after(const real::Entries& page) {
 
 }  // namespace
 
-PageReader::PageReader(real::Client& client, real::Address at, Range range, Duration timeout)
+PageReader::PageReader(
+    real::Client& client, real::Address at, Range range, Duration timeout, Duration page_time_max)
     : first_(client),
       second_(client.options()),
       at_(std::move(at)),
       to_(range.to),
       timeout_(timeout),
+      page_time_max_(page_time_max),
       splits_(range.to && range.learned && *range.to <= *range.learned) {}
 
 PageReader::Part PageReader::ask(real::Client& client, const real::ReadRequest& range) {
@@ -64,8 +66,8 @@ real::ClientResult<real::Entries> PageReader::next() {
   HOLDFAST_REQUIRE(!asked_.empty());
   const auto [client, range] = asked_.front();
   asked_.pop_front();
-  const Instant deadline = real::monotonic_now() + timeout_;
-  auto page = client->read(at_, range, timeout_);
+  const Instant deadline = real::monotonic_now() + page_time_max_;
+  auto page = client->read_while_moving(at_, range, timeout_, page_time_max_);
   if (page) {
     parts_max_ = 2;
     if (!page->next && range.to < to_) page->next = range.to->next();
@@ -76,7 +78,8 @@ real::ClientResult<real::Entries> PageReader::next() {
   // The machine may have no place for another reader, so the first connection goes on alone.
   splits_ = false;
   asked_.clear();
-  return first_.read(at_, {.from = range.from, .to = to_}, deadline - now);
+  return first_.read_while_moving(
+      at_, {.from = range.from, .to = to_}, std::min(timeout_, deadline - now), deadline - now);
 }
 
 }  // namespace holdfast::tools

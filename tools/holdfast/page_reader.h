@@ -22,8 +22,13 @@ class PageReader {
     std::optional<Position> learned;
   };
 
-  // `client` must outlive this object.  `timeout` applies to each page.
-  PageReader(real::Client& client, real::Address at, Range range, Duration timeout);
+  // `client` must outlive this object.  `timeout` applies to each page, which may take up to
+  // `page_time_max` while it keeps arriving.
+  PageReader(real::Client& client,
+             real::Address at,
+             Range range,
+             Duration timeout,
+             Duration page_time_max);
 
   // Asks for the entries after `page`, which is the first page or the last result of next().
   // Returns false if the range has no more positions.
@@ -45,6 +50,7 @@ class PageReader {
   const real::Address at_;
   const std::optional<Position> to_;
   const Duration timeout_;
+  const Duration page_time_max_;
   bool splits_;
   // This is 1 until the second connection has answered, because the machine may refuse it.
   std::size_t parts_max_ = 1;

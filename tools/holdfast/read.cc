@@ -191,6 +191,7 @@ struct PagedRead {
   // This is the end of the log when the read began.  It is unset with --local, and the read then
   // does not protect its unread entries from truncation.
   std::optional<Position> end;
+  Duration page_time_max;
 
   int run(const real::ReadRequest& range) {
     Client of_pin(client.options());
@@ -220,7 +221,11 @@ struct PagedRead {
     }
     // The read stops at a fixed position.  Otherwise a reader slower than the writers would never
     // finish, and its unread entries would hold back automatic truncation forever.
-    PageReader reader(client, at, {.to = range.to ? range.to : end, .learned = end}, call.patience);
+    PageReader reader(client,
+                      at,
+                      {.to = range.to ? range.to : end, .learned = end},
+                      call.patience,
+                      page_time_max);
     while (page) {
       const bool has_more = reader.ask_after(*page);
       for (const real::ReadEntry& entry : page->entries)
@@ -239,7 +244,7 @@ struct PagedRead {
       if (range.to && *range.to < *found) return real::Entries{};
       range.from = *found;
     }
-    return client.read(at, range, call.patience);
+    return client.read_while_moving(at, range, call.patience, page_time_max);
   }
 };
 
@@ -269,7 +274,7 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     end = *upto;
   }
   const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
-  return PagedRead{client, *at, *call, printer, end}.run(range);
+  return PagedRead{client, *at, *call, printer, end, page_time_max(command, *call)}.run(range);
 }
 
 // --- tail
@@ -297,7 +302,10 @@ class Tail {
         timeout_max_(options_.at ? call.patience : call.patience / 2),
         timeout_(std::min(kTailTimeout, timeout_max_)),
         client_(call.client),
-        source_(client_, options_.at, timeout_),
+        source_(client_,
+                options_.at,
+                timeout_,
+                options_.has_deadline ? call.patience : Client::kWhileMoving),
         printer_(printer) {}
 
   // Without `from` and `since_ms`, printing begins after the last acknowledged entry.
@@ -322,7 +330,7 @@ class Tail {
         // truncation.
         if (const auto first = find_first()) from = *first;
       } else {
-        if (awaits_quorum_ && !options_.has_deadline) answered = now;
+        if ((awaits_quorum_ || source_.has_moved()) && !options_.has_deadline) answered = now;
         if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
           return complain(worked.error());
         if (awaits_quorum_ || real::is_other_cluster(worked.error()) ||

@@ -176,6 +176,40 @@ std::string tables_of(const Survey& found) {
   return fits ? wide : lines_of(state) + '\n' + lines_of(setup);
 }
 
+// Returns a table with a row for each pair of connected members, or "" if no member reports a link.
+// A row has the longer round trip and the larger backlog of the two directions.
+std::string links_of(const Survey& found) {
+  struct Pair {
+    Duration round_trip;
+    real::LinkStatus fuller;
+  };
+
+  std::map<std::pair<NodeId, NodeId>, Pair> pairs;
+  for (const Row& row : found.rows) {
+    if (!row.status) continue;
+    for (const real::LinkStatus& link : row.status->links) {
+      Pair& pair = pairs[std::minmax(row.member.id, link.to)];
+      pair.round_trip = std::max(pair.round_trip, link.round_trip);
+      if (link.backlog_bytes > pair.fuller.backlog_bytes) pair.fuller = link;
+    }
+  }
+  Table table{
+      {.cells = {"link"}}, {.cells = {"round trip"}, .is_number = true}, {.cells = {"backlog"}}};
+  const auto ms = [](Duration time) { return static_cast<double>(time.ns()) / 1e6; };
+  for (const auto& [ids, pair] : pairs) {
+    const real::LinkStatus& link = pair.fuller;
+    table[0].cells.push_back(fmt::format("between {} and {}", ids.first.value, ids.second.value));
+    table[1].cells.push_back(fmt::format("{:.1f} ms", ms(pair.round_trip)));
+    table[2].cells.push_back(link.backlog_bytes == 0
+                                 ? "-"
+                                 : fmt::format("{} to {}, for {:.1f} s",
+                                               real::size_text(link.backlog_bytes),
+                                               link.to.value,
+                                               ms(link.backlog_age) / 1000));
+  }
+  return pairs.empty() ? "" : '\n' + lines_of(table);
+}
+
 std::string summary_of(const Survey& found, const std::string& cluster) {
   std::string text;
   if (found.begin < found.next) {
@@ -210,7 +244,7 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
   for (const Row& row : found.rows)
     notes += notes_of(row, seen);
   notes += summary_of(found, cluster);
-  return text + '\n' + tables_of(found) + (notes.empty() ? "" : "\n") + notes;
+  return text + '\n' + tables_of(found) + links_of(found) + (notes.empty() ? "" : "\n") + notes;
 }
 
 }  // namespace

@@ -44,8 +44,9 @@ void print(const TruncateRequest& in, client::Request& out) {
   out.mutable_truncate()->set_to(in.to.value);
 }
 
-void print(const StatusRequest&, client::Request& out) {
-  out.mutable_status();
+void print(const StatusRequest& in, client::Request& out) {
+  client::StatusRequest& status = *out.mutable_status();
+  if (in.before_write) status.set_before_write(true);
 }
 
 void print(const CatchupRequest&, client::Request& out) {
@@ -207,7 +208,7 @@ bool parse(const client::HandOverRequest& in, Request& out) {
 }
 
 bool parse(const client::StatusRequest& in, Request& out) {
-  out.body = StatusRequest{};
+  out.body = StatusRequest{in.before_write()};
   return whole(in);
 }
 
@@ -310,6 +311,14 @@ void print_as_run(const Entries& in, client::Entries& out) {
   if (in.next) out.set_next(in.next->value);
 }
 
+void print(const LinkStatus& in, client::LinkStatus& out) {
+  out.set_to(in.to.value);
+  out.set_round_trip_us(static_cast<std::uint64_t>(in.round_trip.ns() / 1000));
+  if (in.backlog_bytes != 0) out.set_backlog_bytes(in.backlog_bytes);
+  if (in.backlog_age != Duration())
+    out.set_backlog_age_ms(static_cast<std::uint64_t>(in.backlog_age.ns() / 1'000'000));
+}
+
 void print(const MemberStatus& in, client::Response& out) {
   client::MemberStatus& status = *out.mutable_status();
   status.set_member(in.member.value);
@@ -336,6 +345,8 @@ void print(const MemberStatus& in, client::Response& out) {
   if (!in.founding.empty()) status.set_founding(in.founding.bytes());
   for (const NodeId id : in.unheard)
     status.add_unheard(id.value);
+  for (const LinkStatus& link : in.links)
+    print(link, *status.add_links());
   if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
@@ -537,6 +548,18 @@ bool parse(const client::DiskStatus& in, MemberStatus& out) {
   return true;
 }
 
+bool parse(const client::LinkStatus& in, MemberStatus& out) {
+  if (!whole(in) || !is_member(in.to()) || in.round_trip_us() >= kMillisecondsMax ||
+      in.backlog_age_ms() >= kMillisecondsMax || out.links.size() == kMembersMax) {
+    return false;
+  }
+  out.links.push_back({NodeId{static_cast<std::uint8_t>(in.to())},
+                       Duration::microseconds(static_cast<std::int64_t>(in.round_trip_us())),
+                       in.backlog_bytes(),
+                       Duration::milliseconds(static_cast<std::int64_t>(in.backlog_age_ms()))});
+  return true;
+}
+
 bool parse(const client::MemberStatus& in, Response& out) {
   // The member's id is checked only against the upper limit, because a machine that has never voted
   // may report 0 for "no id".
@@ -577,6 +600,8 @@ bool parse(const client::MemberStatus& in, Response& out) {
   status.founding = *founding;
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
+  for (const client::LinkStatus& link : in.links())
+    if (!parse(link, status)) return false;
   if (in.has_disk() && !parse(in.disk(), status)) return false;
   if (in.has_service() && !parse_service(in.service(), status)) return false;
   out.body = std::move(status);
@@ -684,6 +709,7 @@ std::string encode(const Request& request, std::uint16_t version) {
   if (request.client && version >= kAgesVersion) message.set_client(*request.client);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
   if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
+  if (version < kLinksVersion && message.has_status()) message.mutable_status()->Clear();
   return frame_of(message);
 }
 
@@ -701,6 +727,7 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
+  if (version < kLinksVersion && message.has_status()) message.mutable_status()->clear_links();
   if (version < kAgesVersion) leave_out_version_5(message);
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);

@@ -109,6 +109,26 @@ TEST_F(AppendQueueTest, EachCommandHasItsOwnRequestAndAnswer) {
   EXPECT_TRUE(results[1].error().is_too_old);
 }
 
+TEST_F(AppendQueueTest, SilenceCountsFromTheLastBytesOfTheMember) {
+  connect(7);
+  queue_.on_heard(Instant() + Duration::seconds(2));
+  queue_.abandon_if_unresponsive(Instant() + Duration::seconds(4));
+  EXPECT_TRUE(queue_.is_connected());
+  queue_.abandon_if_unresponsive(Instant() + Duration::seconds(5));
+  EXPECT_FALSE(queue_.is_connected());
+}
+
+TEST_F(AppendQueueTest, ALargeEntryIsNotSentToAMemberThatRedirects) {
+  queue_.append(std::string(100'000, 'x'), {1, 2}, [](const auto&) {}, {});
+  queue_.on_connected(1 << 20, kClientVersion);
+  const Request status = next();
+  EXPECT_TRUE(std::get<StatusRequest>(status.body).before_write);
+  answer({status.id, Failed{.kind = ErrorKind::kNotCoordinator}});
+  EXPECT_FALSE(queue_.is_connected());
+  queue_.expire(Instant() + Duration::seconds(10));
+  EXPECT_EQ(result_.value().error().kind, ErrorKind::kNotCoordinator);
+}
+
 TEST(AppendRequests, TooManyEntriesAreRefused) {
   const auto entry = std::make_shared<const std::string>();
   AppendRequest many{entry, {}, {}, {AppendRequest::kEntriesMax - 1, {entry, {}}}};

@@ -249,7 +249,7 @@ TEST(ClientCodecRefusal, Requests) {
   expect_refused(range, "at either end");
 
   client::Request later = request_head();
-  later.mutable_status()->mutable_unknown_fields()->append("\x08\x01");
+  later.mutable_status()->mutable_unknown_fields()->append("\x78\x01");
   expect_refused(later, "a field of a later release");
 }
 
@@ -333,6 +333,20 @@ RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
   bytes[at] = static_cast<char>(bytes[at] ^ flip);
   const auto response = decode_response(framed(bytes));
   RC_ASSERT(response.has_value() || !response.error().empty());
+}
+
+TEST(ClientVersions, OnlyVersionSixCarriesLinksAndBeforeWrite) {
+  const MemberStatus status{
+      .member = {1},
+      .links = {{{2}, Duration::microseconds(350)},
+                {{3}, Duration::milliseconds(80), 5000, Duration::seconds(2)}}};
+  EXPECT_EQ(std::get<MemberStatus>(read_back(Response{1, status}).body), status);
+  EXPECT_EQ(encode(Response{1, status}, kAgesVersion),
+            encode(Response{1, MemberStatus{.member = {1}}}));
+  const Request asks{.body = StatusRequest{.before_write = true}};
+  EXPECT_TRUE(std::get<StatusRequest>(read_back(asks).body).before_write);
+  EXPECT_EQ(encode(asks, kAgesVersion), encode(Request{.body = StatusRequest{}}));
+  EXPECT_FALSE(decode_response(kProgressFrame).has_value());
 }
 
 TEST(ClientVersions, OnlyVersionFiveCarriesAgesAndAfter) {

@@ -76,12 +76,14 @@ void RpcAppendStreamCall::hand_on() {
     } while (may_hand_on() && add_next());
     const Duration timeout = request.timeout == Duration() ? kTimeout : request.timeout;
     const std::size_t count = pack.request().count();
-    endpoint().ask(
-        shared_from_this(),
-        {.id = 0, .patience = std::min(timeout, kTimeoutMax), .body = std::move(pack.request())},
-        [this, first, count](const Response& response) {
-          answered(first, outcomes_of(response, count));
-        });
+    endpoint().ask(shared_from_this(),
+                   {.id = 0,
+                    .patience = std::min(timeout, kTimeoutMax),
+                    .body = std::move(pack.request()),
+                    .waits_while_moving = request.timeout == Duration()},
+                   [this, first, count](const Response& response) {
+                     answered(first, outcomes_of(response, count));
+                   });
   }
 }
 

@@ -73,7 +73,8 @@ Duration RpcCall::timeout() const {
 }
 
 void RpcCall::ask(Body body, Duration timeout, RpcEndpoint::Answered answered) {
-  Request request{.id = 0, .patience = timeout, .body = std::move(body)};
+  Request request{
+      .id = 0, .patience = timeout, .body = std::move(body), .waits_while_moving = !time_left()};
   is_writing_ = is_awaited_at_shutdown(request);
   endpoint_.ask(shared_from_this(),
                 std::move(request),

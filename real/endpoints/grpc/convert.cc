@@ -126,6 +126,13 @@ void fill(v1::StatusResponse& out, const MemberStatus& status, const Config& con
   out.set_cluster(config.cluster);
   out.set_age_ms(static_cast<std::uint64_t>(status.age.value_or(Duration()).ns() / 1'000'000));
   out.set_out_of_touch(status.out_of_touch);
+  for (const LinkStatus& link : status.links) {
+    v1::LinkStatus& added = *out.add_links();
+    added.set_to(link.to.value);
+    added.set_round_trip_us(static_cast<std::uint64_t>(link.round_trip.ns() / 1000));
+    added.set_backlog_bytes(link.backlog_bytes);
+    added.set_backlog_age_ms(static_cast<std::uint64_t>(link.backlog_age.ns() / 1'000'000));
+  }
   if (!status.service) return;
   v1::ServiceStatus& service = *out.mutable_service();
   service.set_next(status.service->next.value);

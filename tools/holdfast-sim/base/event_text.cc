@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/client/codec.h"
 #include "protocol/link/pacer.h"
 #include "protocol/log.h"
 #include "protocol/model/messages.h"
@@ -456,6 +457,7 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   auto of_listener = sim::SimNonVoterNetwork::payload_of(frame);
   if (const auto said = sim::Streams::payload_of(frame)) {
     if (said->empty()) return "upkeep of a connection";
+    if (*said == protocol_client::kProgressFrame) return "a report that a request moves";
     if (std::string paced = protocol_link::Pacer::describe(*said); !paced.empty()) return paced;
     frame = *said;
     if (codec.decode_line(frame)) of_listener = frame;
