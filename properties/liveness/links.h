@@ -11,8 +11,9 @@ inline constexpr PropertyInfo kTraffic{
     .name = "traffic",
     .failure = FailureClass::kLiveness,
     .statement =
-        "a machine receives at most 1.3 bytes for each byte of entries; no request is repeated "
-        "within a round trip; repeated writes go as runs; the window suits the bandwidth",
+        "a machine or reader receives, and a client sends, at most 1.3 bytes for each byte of "
+        "entries; no request is repeated within a round trip; repeated writes go as runs; the "
+        "window suits the bandwidth",
     .reference = "docs/internals/links.md",
 };
 
@@ -20,8 +21,8 @@ inline constexpr PropertyInfo kTimely{
     .name = "timely",
     .failure = FailureClass::kLiveness,
     .statement =
-        "an append takes the time of its bytes and a fixed number of round trips, and so does a "
-        "failover; a heartbeat does not wait behind entries",
+        "an append takes the time of its bytes and a fixed number of round trips, and so do a "
+        "read, a backup and a failover; a heartbeat does not wait behind entries",
     .reference = "docs/internals/links.md",
 };
 

@@ -95,7 +95,9 @@ class LinkPlan {
       at_ = at_ + ms(2000) + trip() * 20;
       plan_.world.network.bandwidth_from = at_;
     }
+    if (has("readers", 35)) add_readers();
     has("kill", 25) ? add_open_entry() : add_large_entries();
+    if (has("backup", 25)) add_backup();
     if (has("wipe", 35)) add_wipe();
   }
 
@@ -120,8 +122,8 @@ class LinkPlan {
     return static_cast<std::uint32_t>(plan_.cluster.entry_bytes_max >> 10);
   }
 
-  void add(Duration at, OperationKind kind, std::uint32_t arg) {
-    plan_.operations.push_back({.at = at, .node = NodeId{1}, .kind = kind, .arg = arg});
+  void add(Duration at, OperationKind kind, std::uint32_t arg, NodeId node = NodeId{1}) {
+    plan_.operations.push_back({.at = at, .node = node, .kind = kind, .arg = arg});
     if (kind == OperationKind::kAppendLarge || kind == OperationKind::kCallLarge) kib_ += arg;
   }
 
@@ -148,9 +150,27 @@ class LinkPlan {
       const sim::KeyedRandom one = key_.at("entry").at(static_cast<std::uint64_t>(i));
       const std::int64_t less =
           sim::chance(one.draw(0), 500'000) ? 0 : sim::below(one.draw(1), 500);
-      add(at_, OperationKind::kAppendLarge, largest_kib() - static_cast<std::uint32_t>(less));
+      const std::uint32_t kib = largest_kib() - static_cast<std::uint32_t>(less);
+      if (sim::chance(one.draw(2), 500'000)) {
+        const auto first = static_cast<unsigned>(sim::below(one.draw(3), plan_.world.nodes - 1));
+        add(at_, OperationKind::kCallLarge, kib, sim::node_at(first));
+      } else {
+        add(at_, OperationKind::kAppendLarge, kib);
+      }
     }
-    at_ = at_ + time_for(kib_ - before) * 5 + ms(3000) + trip() * 25;
+    at_ = at_ + time_for(kib_ - before) * (5 + readers_) + ms(3000) + trip() * 25;
+  }
+
+  // The first reader polls, and the second waits at its machine.  They start at the log's end.
+  void add_readers() {
+    readers_ = has("two_readers", 50) ? 2 : 1;
+    add(at_, OperationKind::kTail, readers_);
+    at_ = at_ + ms(2000) + trip() * 40;
+  }
+
+  void add_backup() {
+    add(at_, OperationKind::kBackup, 0);
+    at_ = at_ + time_for(kib_) * 3 / 2 + ms(3000) + trip() * 90;
   }
 
   // The coordinator is killed when a large entry has arrived at the others, but no disk has written
@@ -160,7 +180,7 @@ class LinkPlan {
     add(at_, OperationKind::kAppendLarge, largest_kib());
     stall_disks(at_ + ms(1), arrival);
     kill(at_ + arrival);
-    at_ = at_ + arrival + time_for(largest_kib()) * 6 + ms(8000) + trip() * 50;
+    at_ = at_ + arrival + time_for(largest_kib()) * (6 + readers_) + ms(8000) + trip() * 50;
   }
 
   void add_wipe() {
@@ -178,6 +198,7 @@ class LinkPlan {
   Duration at_ = kElectedBy;
   // The size of all large entries so far.
   std::uint32_t kib_ = 0;
+  std::uint32_t readers_ = 0;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "scenarios/cluster/link_watch.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "sim/network/streams.h"
 
 #include "properties/liveness/links.h"
+#include "scenarios/cluster/client_events.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -20,7 +22,7 @@ constexpr Duration kStartTime = Duration::seconds(5);
 constexpr std::int64_t kAppendTrips = 22;
 constexpr Duration kAppendTime = Duration::seconds(1);
 // An entry crosses up to this many links in turn: from a client, to the coordinator, to a member,
-// and to a reader.
+// and to a listener.
 constexpr std::int64_t kHops = 4;
 // After a fault an entry in flight may cross a link this many more times: in a repeat, a promise, a
 // write, a notice that it is chosen, and a fetch.
@@ -34,6 +36,11 @@ constexpr std::int64_t kFullWindowTrips = 40;
 // These are the bytes of a small append with its replies, and those of an idle second.
 constexpr std::uint64_t kCallBytes = 1 << 10;
 constexpr std::uint64_t kIdleBytes = 8 << 10;
+// These are the bytes that one client exchanges in a second without large entries: the prober with
+// its append and its status requests, or a reader with its polls.
+constexpr std::uint64_t kClientIdleBytes = 4 << 10;
+// A backup connects, and asks for the members, the settings and the end of the log.
+constexpr std::int64_t kBackupTrips = 60;
 // The size on the wire of each entry of a burst.
 constexpr std::uint64_t kBurstEntryBytes = 32;
 
@@ -73,12 +80,25 @@ void LinkWatch::on_operation(const Operation& operation) {
   if (operation.kind == OperationKind::kBurst) add_load(arg * kBurstEntryBytes);
   if (operation.kind == OperationKind::kAppendLarge || operation.kind == OperationKind::kCallLarge)
     add_load(arg << 10);
+  if (operation.kind == OperationKind::kCallLarge) client_load_ += arg << 10;
+  if (operation.kind == OperationKind::kTail) {
+    readers_ += arg;
+    load_before_readers_ = load_;
+  }
+  if (operation.kind == OperationKind::kBackup) {
+    ++backups_;
+    // Other clients share the link on which the backup arrives.
+    busy_until_ = std::max(busy_until_, now()) + time_for(load_ * 13 / 10);
+    backup_due_ = due_after(now()) + trip_ * kBackupTrips;
+  }
 }
 
 void LinkWatch::add_load(std::uint64_t bytes) {
   load_ += bytes;
   recent_load_ += bytes;
-  busy_until_ = std::max(busy_until_, now()) + time_for(bytes) * kHops;
+  // All readers may use the link from one machine.
+  const std::int64_t hops = kHops + static_cast<std::int64_t>(readers_);
+  busy_until_ = std::max(busy_until_, now()) + time_for(bytes) * hops;
   if (now() < disturbed_until_) excused_bytes_ += bytes * kCopiesAfterFault;
 }
 
@@ -91,11 +111,15 @@ void LinkWatch::disturb(Duration time) {
 }
 
 void LinkWatch::on_event(const sim::TraceEvent& event) {
+  if (event.node.value > members_in(host_.world.options(), host_.options)) on_client_event(event);
   if (event.kind == EventKind::kAppendCalled) {
     ++calls_;
     open_calls_[*event.words.begin()] = {event.node, event.at};
   } else if (event.kind == EventKind::kAppendReturned) {
-    open_calls_.erase(*event.words.begin());
+    const std::span words(event.words);
+    open_calls_.erase(words[0]);
+    if (readers_ > 0 && load_ > load_before_readers_ && words[1] == word(Outcome::kOk))
+      awaited_.push_back({event.at, words[2]});
   } else if (event.kind == EventKind::kCanvassing && failover_) {
     canvasses_[event.node] = event.at;
   } else if (event.kind == EventKind::kCanvassed) {
@@ -108,6 +132,17 @@ void LinkWatch::on_event(const sim::TraceEvent& event) {
     check_failover();
     failover_.reset();
     coordinator_ = event.node;
+  }
+}
+
+void LinkWatch::on_client_event(const sim::TraceEvent& event) {
+  const std::span words(event.words);
+  if (event.kind == EventKind::kReadReturned) {
+    for (std::uint64_t position = words[2]; position <= words[3]; ++position)
+      ++reads_[position];
+  } else if (event.kind == EventKind::kAnswered && std::exchange(backup_due_, std::nullopt) &&
+             words[1] != word(Outcome::kOk)) {
+    object(properties::kTimely, event.node, "a backup fails with " + std::string(event.bytes));
   }
 }
 
@@ -184,6 +219,8 @@ void LinkWatch::on_delivered(NodeId to, const Frame& frame) {
 void LinkWatch::look() {
   if (is_over()) return;
   check_appends();
+  check_readers();
+  check_client_bytes();
   check_failover();
   for_each_node(sim::NodeSet::first(members_in(host_.world.options(), host_.options)),
                 [&](NodeId id) {
@@ -195,16 +232,64 @@ void LinkWatch::look() {
   host_.world.at(now() + kLookInterval, [this] { look(); });
 }
 
+// Returns the time by which a request must have ended that was made at `since`.
+Instant LinkWatch::due_after(Instant since) const {
+  return std::max({since, busy_until_, disturbed_until_}) + trip_ * kAppendTrips + kAppendTime +
+         time_for(sim::Streams::kQueuedBytes);
+}
+
 void LinkWatch::check_appends() {
   if (open_calls_.empty()) return;
   const Call& oldest = open_calls_.begin()->second;
-  const Instant due = std::max({oldest.since, busy_until_, disturbed_until_}) +
-                      trip_ * kAppendTrips + kAppendTime + time_for(sim::Streams::kQueuedBytes);
-  if (now() <= due) return;
+  if (now() <= due_after(oldest.since)) return;
   object(properties::kTimely,
          oldest.at,
          "an append has no result after " + text_of(now() - oldest.since) +
              ", although the links have had time for all entries");
+}
+
+void LinkWatch::check_readers() {
+  if (backup_due_ && now() > *backup_due_)
+    object(properties::kTimely,
+           NodeId{},
+           "a backup is not complete, although the links have had time for it");
+  while (!awaited_.empty() && reads_[awaited_.front().position] >= readers_)
+    awaited_.pop_front();
+  if (awaited_.empty() || now() <= due_after(awaited_.front().since)) return;
+  object(properties::kTimely,
+         NodeId{},
+         "a reader lacks position " + std::to_string(awaited_.front().position) + " after " +
+             text_of(now() - awaited_.front().since) +
+             ", although the links have had time for all entries");
+}
+
+// A writer sends each of its entries once, and each reader and backup gets each entry once.
+void LinkWatch::check_client_bytes() {
+  const int machines = members_in(host_.world.options(), host_.options);
+  const NodeId clients = sim::node_at(static_cast<unsigned>(machines));
+  std::uint64_t sent = 0;
+  std::uint64_t received = 0;
+  for_each_node(sim::NodeSet::first(machines), [&](NodeId id) {
+    sent += host_.world.bytes_sent(clients, id);
+    received += host_.world.bytes_sent(id, clients);
+  });
+  const auto seconds = static_cast<std::uint64_t>(now().ns() / 1'000'000'000 + 1);
+  const std::uint64_t idle = seconds * kClientIdleBytes * (1 + readers_);
+  const std::uint64_t wanted = load_ * (readers_ + backups_);
+  // A thirtieth of the bytes in one direction covers their acknowledgements in the other.
+  if (sent > client_load_ * 13 / 10 + std::min(excused_bytes_, client_load_ * kCopiesAfterFault) +
+                 wanted / 30 + idle) {
+    object(properties::kTraffic,
+           clients,
+           "the clients have sent " + std::to_string(sent) + " bytes for " +
+               std::to_string(client_load_) + " bytes of entries");
+  }
+  if (received > wanted * 13 / 10 + excused_bytes_ * readers_ + client_load_ / 30 + idle) {
+    object(properties::kTraffic,
+           clients,
+           "the clients have received " + std::to_string(received) + " bytes for " +
+               std::to_string(wanted) + " bytes of entries");
+  }
 }
 
 // A survivor that misses the end of its connection waits for the election timeout, and for a pause

@@ -5,6 +5,7 @@
 // They hold for three members whose only faults are kills, lost disks and stalled disks.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -69,6 +70,12 @@ class LinkWatch {
     std::size_t bytes = 0;
   };
 
+  // An acknowledged position that the readers have to get.
+  struct Awaited {
+    Instant since;
+    std::uint64_t position = 0;
+  };
+
   Instant now() const { return host_.world.now(); }
 
   bool is_over() const;
@@ -76,7 +83,11 @@ class LinkWatch {
   void add_load(std::uint64_t bytes);
   void disturb(Duration time);
   void look();
+  Instant due_after(Instant since) const;
+  void on_client_event(const sim::TraceEvent& event);
   void check_appends();
+  void check_readers();
+  void check_client_bytes();
   void check_failover();
   void check_canvass(NodeId id);
   Duration urgent_time() const;
@@ -112,6 +123,17 @@ class LinkWatch {
   std::map<std::pair<NodeId, std::uint64_t>, Instant> heartbeats_;
   std::map<std::pair<NodeId, std::uint64_t>, Instant> requests_;
   std::map<NodeId, Writes> writes_;
+
+  // The bytes of the large entries that clients have appended.
+  std::uint64_t client_load_ = 0;
+  // The readers that follow the log, and `load_` at their start.
+  std::uint64_t readers_ = 0;
+  std::uint64_t load_before_readers_ = 0;
+  std::deque<Awaited> awaited_;
+  // How often clients have read each position.
+  std::map<std::uint64_t, std::uint64_t> reads_;
+  std::uint64_t backups_ = 0;
+  std::optional<Instant> backup_due_;
 };
 
 }  // namespace holdfast::scenarios
