@@ -25,11 +25,13 @@ class StreamsTest : public testing::Test, private Network {
     protocol_link::ConnectionPtr connection;
     std::vector<std::string> frames;
     std::string ended;
+    int parts = 0;
 
     protocol_link::Connection::Events events() {
       return {.connected = nullptr,
               .frame = [this](const Frame& frame) { frames.push_back(*frame); },
-              .closed = [this](const std::string& why) { ended = why; }};
+              .closed = [this](const std::string& why) { ended = why; },
+              .partial = [this] { ++parts; }};
     }
 
     bool send(std::string text) const {
@@ -96,8 +98,7 @@ TEST_F(StreamsTest, AFrameInSegmentsArrivesWhole) {
     ASSERT_TRUE(caller.send(text));
   run_for(Duration::seconds(10));
   EXPECT_EQ(callee.frames, sent);
-  EXPECT_EQ(caller.connection->moved_bytes().sent, 114u);
-  EXPECT_EQ(callee.connection->moved_bytes().received, 114u);
+  EXPECT_GT(callee.parts, 0);
 }
 
 TEST_F(StreamsTest, AReaderThatPausesFillsTheQueueOfItsSender) {

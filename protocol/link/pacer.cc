@@ -26,6 +26,8 @@ constexpr std::uint8_t kLastPiece = 8;
 constexpr std::size_t kQueueEntryBytes = 64;
 // A receipt that takes longer says more about a paused process or a clock than about the link.
 constexpr Duration kLongestSample = Duration::seconds(4);
+// The round trip between the farthest regions.
+constexpr Duration kLongestDistance = Duration::milliseconds(300);
 
 }  // namespace
 
@@ -65,6 +67,22 @@ std::size_t Pacer::queued_bytes() const {
   return connection_.queued_bytes() + (accepted_ - sent_) + queue_.size() * kQueueEntryBytes;
 }
 
+// Returns the time in which the link should carry a window.
+Duration Pacer::aim() const {
+  const Duration trip = round_trip_.value_or(Duration());
+  // A longer round trip comes from the queues of other connections, and this one must not add as
+  // much again.
+  return trip + std::max(std::min(trip, kLongestDistance), pace_.delay);
+}
+
+// The link may have become slower while its window was not used.  A whole window would then fill a
+// queue in the network, and hold up even the acknowledgements of TCP.
+void Pacer::shrink_if_unused(Instant now) {
+  for (; window_ > pace_.window_bytes_min && confirmed_at_ + aim() < now;
+       confirmed_at_ = confirmed_at_ + aim())
+    window_ = std::max(window_ / 2, pace_.window_bytes_min);
+}
+
 std::size_t Pacer::piece_bytes() const {
   return std::min(window_ / 4, pace_.piece_bytes_max);
 }
@@ -80,6 +98,7 @@ bool Pacer::send(Frame frame, bool is_urgent) {
   if (!is_first && queued + frame->size() > limits_.queue_bytes_max) return false;
   const Instant now = loop_.now();
   if (frames_.empty()) delivered_at_ = now;
+  if (queue_.empty()) shrink_if_unused(now);
   accepted_ += frame->size();
   frames_.push_back({.upto = accepted_, .at = now});
   queue_.push_back(std::move(frame));
@@ -157,13 +176,13 @@ void Pacer::on_receipt() {
 
   // The link has carried `in_flight` bytes in the time `taken`.  If it had room for more, that
   // figure is too low, so a quick receipt never shrinks the window.
-  const Duration aim = trip + std::max(trip, pace_.delay);
   const auto percent =
-      static_cast<std::uint64_t>(std::min<std::int64_t>(aim.ns() * 100 / taken.ns(), 200));
+      static_cast<std::uint64_t>(std::min<std::int64_t>(aim().ns() * 100 / taken.ns(), 200));
   const std::size_t fitting = asked.in_flight * percent / 100;
-  window_ = std::clamp(taken > aim ? fitting : std::max(window_, fitting),
+  window_ = std::clamp(taken > aim() ? fitting : std::max(window_, fitting),
                        pace_.window_bytes_min,
                        pace_.window_bytes_max);
+  if (fitting * 2 >= window_) confirmed_at_ = delivered_at_;
   pump();
 }
 

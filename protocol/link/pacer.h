@@ -83,6 +83,8 @@ class Pacer {
 
   std::uint64_t in_flight() const { return sent_ - delivered_; }
 
+  Duration aim() const;
+  void shrink_if_unused(Instant now);
   std::size_t piece_bytes() const;
   void pump();
   void send_next();
@@ -112,9 +114,11 @@ class Pacer {
   std::deque<Mark> asks_;
   // The value of queued_bytes() after send() last accepted a frame that is not urgent.
   std::size_t filled_to_ = 0;
-  // True if the other side has last been told that more bytes wait here.
+  // True if the last frame that was sent announced that more bytes wait here.
   bool has_announced_more_ = false;
   std::size_t window_;
+  // When a receipt last confirmed that the link carries at least half of the window.
+  Instant confirmed_at_;
   std::optional<Duration> round_trip_;
   // When the last receipt arrived or, if that is later, when bytes began to wait for one.
   Instant delivered_at_;

@@ -152,6 +152,17 @@ TEST(Pacer, TheWindowGrowsOnADistantLinkAndShrinksOnASlowOne) {
   EXPECT_LT(pair.sender.view().window_bytes, fast / 4);
 }
 
+TEST(Pacer, AWindowThatIsNotUsedShrinks) {
+  PacedPair pair;
+  const Frame large = frame_with(std::string(1 << 20, 'e'));
+  pair.sender.send(large, false);
+  pair.drain(Duration::milliseconds(1));
+  EXPECT_GE(pair.sender.view().window_bytes, 512u << 10);
+  pair.loop.time = pair.loop.time + Duration::seconds(1);
+  pair.sender.send(large, false);
+  EXPECT_LT(pair.out.queued_bytes(), 17u << 10);
+}
+
 TEST(Pacer, AFullQueueStillTakesUrgentFrames) {
   PacedPair pair;
   const Frame large = frame_with(std::string(1 << 20, 'e'));

@@ -96,7 +96,10 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   if (path.size() >= Listener::kDepthMax) return FeedRefusal::kTooDeep;
   if (votes() && !keeps_age()) freshness_.restart(w_.scheduler.now());
   const bool is_old = has_elector() ? is_out_of_touch() : age() > feed_hold(w_.options) * kHoldsOld;
-  if (is_old && !request.last_resort) return FeedRefusal::kOutOfDate;
+  // On a link that has just become slow, the coordinator's news arrives behind its entries.
+  const bool is_news_late =
+      freshness_.complete_at() == freshness_.heard_at() && Links(w_).any_moves();
+  if (is_old && !is_news_late && !request.last_resort) return FeedRefusal::kOutOfDate;
   if (is_known) return FeedRefusal::kNone;
   std::erase_if(places_, [&](const auto& entry) { return is_free(entry.second); });
   return places_.size() < w_.options.feeds_max ? FeedRefusal::kNone : FeedRefusal::kFull;

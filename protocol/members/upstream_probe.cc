@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "protocol/fiber/stack_note.h"
+#include "protocol/paxos/links.h"
 
 namespace holdfast {
 namespace {
@@ -35,10 +36,15 @@ void UpstreamProbe::run() {
   for (index_ = 0; index_ < depths_.size(); ++index_) {
     line_ = channel_.call(search_.addresses[index_]);
     channel_.say(line_, request_());
-    const Instant deadline = w_.scheduler.now() + search_.timeout;
+    Instant deadline = w_.scheduler.now() + search_.timeout;
     const StackNote note(w_.scheduler, "probe", [&](StateHash& hash) { hash.add(deadline); });
     const NotedWait wait(w_.scheduler, "for a better place");
-    if (!answered_.await_until(deadline, [this] { return line_ == ConnectionId{}; })) hang_up();
+    const Links links(w_);
+    while (!answered_.await_until(deadline, [this] { return line_ == ConnectionId{}; })) {
+      // The reply has entries, so it may take long on a slow link.
+      if (!links.is_receiving(links.on(line_))) hang_up();
+      deadline = w_.scheduler.now() + search_.timeout;
+    }
   }
   is_running_ = false;
   due_at_ =

@@ -119,7 +119,25 @@ void Peers::broadcast(RequestId request,
 
 void Peers::answer(const Asker& asker, Message message) {
   HOLDFAST_REQUIRE(asker.node != options_.self);
-  send(asker.node, envelope(asker.request, asker.boot, std::move(message)));
+  const FrameLabel label = label_of(message);
+  Frame frame = codec_.encode(envelope(asker.request, asker.boot, std::move(message)));
+  constexpr std::size_t kLargeBytes = 16 << 10;
+  if (frame->size() > kLargeBytes && is_queued(asker, frame->size())) return;
+  ports_.network.send_labelled(asker.node, std::move(frame), label);
+}
+
+// Returns true if a reply of this size to this request may still be on the link.  Otherwise notes
+// that such a reply is sent now.
+bool Peers::is_queued(const Asker& asker, std::size_t bytes) {
+  const LinkView link = ports_.network.view_of(asker.node);
+  const Instant now = ports_.clock.now();
+  // The link and the node read their clocks at different moments, so half the age counts as equal.
+  std::erase_if(large_replies_, [&](const auto& reply) {
+    return std::get<NodeId>(reply.first) == asker.node &&
+           (!link.is_paced || now - reply.second > link.queued_for * 2);
+  });
+  return link.is_paced &&
+         !large_replies_.try_emplace({asker.node, asker.boot, asker.request, bytes}, now).second;
 }
 
 std::optional<Envelope> Peers::accept(const Frame& frame) {

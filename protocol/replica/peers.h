@@ -10,8 +10,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 
 #include "protocol/env/process.h"
 #include "protocol/env/state_hash.h"
@@ -91,6 +93,8 @@ class Peers {
   // Like broadcast(), but gives the request back, so that its values need no copy.
   WriteRequest broadcast_write(RequestId request, WriteRequest write);
 
+  // Drops a large reply while the link still holds the same reply to an earlier copy of the
+  // request.
   void answer(const Asker& asker, Message message);
 
   // Call when the sender of `envelope` has a different version of the member list.  If the sender's
@@ -118,6 +122,7 @@ class Peers {
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
   void broadcast(const Envelope& envelope);
   void send(NodeId to, const Envelope& envelope);
+  bool is_queued(const Asker& asker, std::size_t bytes);
   void see(const Incarnations& known);
   void tell_outdated(NodeId member);
   void refuse_another_log(const Envelope& envelope);
@@ -136,6 +141,8 @@ class Peers {
   std::function<void(NodeId)> succeeded_;
   std::function<std::optional<std::uint64_t>()> count_;
   ChosenUpto chosen_;
+  // When each large reply that may still be queued was sent, by receiver, request and size.
+  std::map<std::tuple<NodeId, BootNonce, RequestId, std::size_t>, Instant> large_replies_;
 };
 
 }  // namespace holdfast

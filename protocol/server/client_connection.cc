@@ -29,6 +29,8 @@ void ClientConnection::call(const std::string& address) {
       context_.limits,
       {.connected =
            [this] {
+             // Each step has the whole time, because all together take several round trips.
+             late_.set(context_.loop.now() + context_.call_deadline);
              connection_->send(std::make_shared<const std::string>(encode(context_.hello)));
            },
        .frame = [this](const Frame& frame) { on_frame(frame); },

@@ -292,8 +292,12 @@ bool Forwarder::is_reached() {
     called_at_ = now;
     moved_at_.reset();
     guess_state_ = Guess::kUnchecked;
+    // A later call gets more time, since the link may have been too slow for the last one.
+    ClientConnection::Context context = context_;
+    context.call_deadline =
+        std::min(context_.call_deadline + (now - *calling_since_), context_.call_deadline * 2);
     connection_ = std::make_unique<ClientConnection>(
-        context_,
+        context,
         target_,
         ClientConnection::Events{.up =
                                      [this] {

@@ -70,7 +70,9 @@ TEST(Tunables, EachOptionOutOfItsRangeIsNamed) {
 
 TEST(Tunables, TheirReferenceIsATableWithTheDefaults) {
   const std::string all = tunables_text();
-  EXPECT_THAT(values_of(kRest + all), ElementsAreArray(values_of(kRest)));
+  // These two follow the links only while the file does not set them.
+  const std::string fixed = "[tunables]\nwindow = 250\nresend_min = \"100ms\"\n";
+  EXPECT_THAT(values_of(kRest + all), ElementsAreArray(values_of(kRest + fixed)));
   EXPECT_THAT(all, HasSubstr("(1 to 4096)\nwindow = 250\n"));
   EXPECT_THAT(all, HasSubstr("\nkey_positions = 65536\n"));
   EXPECT_THAT(all, HasSubstr("(at most 64MiB)\nfetch_bytes_max = \"136KiB\"\n"));
