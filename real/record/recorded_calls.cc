@@ -186,6 +186,7 @@ std::uint64_t digest_of_answer(const Response& response) {
     of_node.version.clear();
     of_node.certificate_expires.reset();
     of_node.clock_ms = 0;
+    of_node.links.clear();
     return hash_bytes(encode(Response{response.id, of_node}));
   }
   return hash_bytes(encode(response));
