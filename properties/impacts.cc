@@ -68,6 +68,8 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
      "readers still need"},
     {"stored", "a member that restarts can forget votes or entries, or serve a damaged log"},
     {"repaired", "a member with a damaged log can count as healthy until its copy is needed"},
+    {"traffic", "a slow link is filled with needless bytes, so appends wait or never end"},
+    {"timely", "appends or a failover take far longer than the links make necessary"},
 };
 
 }  // namespace

@@ -74,9 +74,9 @@ class LinkPlan {
   // Adds more small entries at once than the largest window holds.
   void add_burst() {
     add(at_, OperationKind::kBurst, 8192);
-    if (has("stall", 30)) {
+    if (has("stall", 45)) {
       stall_disks(at_, trip() * 4 + ms(500));
-    } else if (has("kill", 50)) {
+    } else if (has("kill", 70)) {
       kill(at_ + trip() * draw<std::int64_t>("kill_after", 2, 7));
     }
     at_ = at_ + ms(8000) + trip() * 80;
@@ -89,13 +89,14 @@ class LinkPlan {
     }
     if (has("one_slow", 25)) plan_.world.network.bandwidth_node = draw<std::int64_t>("slow", 1, 3);
     if (has("larger", 15)) plan_.cluster.entry_bytes_max = 4 << 20;
-    if (has("sudden", 25)) {
+    if (plan_.cluster.newcomers != 0 && has("through_listener", 60)) add_call_through_listener();
+    if (has("readers", 35)) add_readers();
+    if (has("sudden", trip() < ms(10) ? 60 : 10)) {
       // The link's window has grown on an unlimited link when the limit begins.
       add(at_, OperationKind::kAppendLarge, largest_kib());
-      at_ = at_ + ms(2000) + trip() * 20;
+      at_ = at_ + ms(10) + trip() * 25;
       plan_.world.network.bandwidth_from = at_;
     }
-    if (has("readers", 35)) add_readers();
     has("kill", 25) ? add_open_entry() : add_large_entries();
     if (has("backup", 25)) add_backup();
     if (has("wipe", 35)) add_wipe();
@@ -159,6 +160,12 @@ class LinkPlan {
       }
     }
     at_ = at_ + time_for(kib_ - before) * (5 + readers_) + ms(3000) + trip() * 25;
+  }
+
+  void add_call_through_listener() {
+    constexpr std::uint32_t kKib = 512;
+    add(at_, OperationKind::kCallLarge, kKib, NodeId{4});
+    at_ = at_ + time_for(kKib) * 5 + ms(3000) + trip() * 25;
   }
 
   // The first reader polls, and the second waits at its machine.  They start at the log's end.

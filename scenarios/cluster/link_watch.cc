@@ -43,6 +43,7 @@ constexpr std::uint64_t kClientIdleBytes = 4 << 10;
 constexpr std::int64_t kBackupTrips = 60;
 // The size on the wire of each entry of a burst.
 constexpr std::uint64_t kBurstEntryBytes = 32;
+constexpr std::size_t kLargeFrameBytes = 256 << 10;
 
 std::string text_of(Duration time) {
   return std::to_string(time.ns() / 1'000'000) + " ms";
@@ -147,6 +148,7 @@ void LinkWatch::on_client_event(const sim::TraceEvent& event) {
 }
 
 void LinkWatch::on_point(NodeId id, Point point) {
+  if (point == Point::kDisconnected) large_frames_.clear();
   // A connection that ends only when the lost coordinator is back does not count.
   if (failover_ && point == Point::kDisconnected && now() - failover_->since <= trip_)
     failover_->noticed = failover_->noticed | sim::NodeSet::of(id);
@@ -154,7 +156,9 @@ void LinkWatch::on_point(NodeId id, Point point) {
 
 void LinkWatch::on_life(const sim::LifeNote& note) {
   heartbeats_.clear();
-  if (note.moment == sim::LifeMoment::kWiped) ++wipes_[note.node];
+  large_frames_.clear();
+  if (note.moment == sim::LifeMoment::kWiped)
+    received_before_wipe_[note.node] = received_by(note.node);
   if (note.moment != sim::LifeMoment::kKilled && note.moment != sim::LifeMoment::kPowerLost) return;
   std::erase_if(open_calls_, [&](const auto& call) { return call.second.at == note.node; });
   const bool was_coordinator = coordinator_ == note.node;
@@ -167,8 +171,10 @@ void LinkWatch::on_life(const sim::LifeNote& note) {
 }
 
 void LinkWatch::on_fault(const sim::FaultNote& note) {
-  if (note.fault.kind == sim::FaultKind::kDiskStall && note.moment == sim::FaultMoment::kBegan)
-    disturb(note.fault.duration);
+  if (note.fault.kind != sim::FaultKind::kDiskStall || note.moment != sim::FaultMoment::kBegan)
+    return;
+  // Disks that stall together count as one fault.
+  if (std::exchange(stalled_at_, now()) != now()) disturb(note.fault.duration);
 }
 
 void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label) {
@@ -176,6 +182,12 @@ void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel l
   static const std::uint8_t kPromise = label_of(PromiseRequest{}).kind;
   static const std::uint8_t kWrite = label_of(WriteRequest{}).kind;
   if (label.kind == kHeartbeat) heartbeats_.try_emplace({to, hash_bytes(*frame)}, now());
+  if (frame->size() >= kLargeFrameBytes && !large_frames_.emplace(to, hash_bytes(*frame)).second) {
+    object(properties::kTraffic,
+           from,
+           "a frame of " + std::to_string(frame->size()) +
+               " bytes is sent again while its first copy is on its way");
+  }
   if (label.kind == kPromise) {
     const auto [sent, is_first] = requests_.try_emplace({to, hash_bytes(*frame)}, now());
     const Duration after = now() - std::exchange(sent->second, now());
@@ -205,6 +217,7 @@ Duration LinkWatch::urgent_time() const {
 
 // A link that has just become slow still has the window of its fast time, so it is left out.
 void LinkWatch::on_delivered(NodeId to, const Frame& frame) {
+  if (frame->size() >= kLargeFrameBytes) large_frames_.erase({to, hash_bytes(*frame)});
   if (frame->size() > 1 << 10 || network_.bandwidth_from != Duration()) return;
   const auto sent = heartbeats_.extract({to, hash_bytes(*frame)});
   if (sent.empty()) return;
@@ -320,20 +333,24 @@ void LinkWatch::check_canvass(NodeId id) {
   }
 }
 
-// A machine needs each entry once, and once more for each disk that it loses.
-void LinkWatch::check_bytes(NodeId id) {
+std::uint64_t LinkWatch::received_by(NodeId id) const {
   std::uint64_t received = 0;
   for_each_node(sim::NodeSet::first(members_in(host_.world.options(), host_.options)),
                 [&](NodeId from) { received += host_.world.bytes_sent(from, id); });
-  const std::uint64_t needed = load_ * (1 + wipes_[id]);
+  return received;
+}
+
+// Each disk of a machine needs each entry once.
+void LinkWatch::check_bytes(NodeId id) {
+  const std::uint64_t received = received_by(id) - received_before_wipe_[id];
   // The handshakes and questions of a start count as kStartTime of idle traffic.
   const auto seconds = static_cast<std::uint64_t>((now() + kStartTime).ns() / 1'000'000'000);
-  if (received <= needed * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
+  if (received <= load_ * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
     return;
   object(properties::kTraffic,
          id,
          "the other machines have sent this one " + std::to_string(received) + " bytes for " +
-             std::to_string(needed) + " bytes of entries");
+             std::to_string(load_) + " bytes of entries");
 }
 
 // The coordinator may have four windows of a link in flight, and each holds what the link carries

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 
 #include "protocol/node.h"
@@ -91,6 +92,7 @@ class LinkWatch {
   void check_failover();
   void check_canvass(NodeId id);
   Duration urgent_time() const;
+  std::uint64_t received_by(NodeId id) const;
   void check_bytes(NodeId id);
   void check_window(NodeId id);
   void object(const properties::PropertyInfo& property,
@@ -107,9 +109,10 @@ class LinkWatch {
   // The bytes of all entries, and of those since the links were last idle.
   std::uint64_t load_ = 0;
   std::uint64_t recent_load_ = 0;
-  // The further bytes that faults explain at each machine, and the disks that each has lost.
+  // The further bytes that faults explain at each machine.
   std::uint64_t excused_bytes_ = 0;
-  std::map<NodeId, std::uint64_t> wipes_;
+  // The bytes that each machine had received when it last lost its disk.
+  std::map<NodeId, std::uint64_t> received_before_wipe_;
   std::uint64_t calls_ = 0;
   // The links have carried all entries by this time, and the cluster has got over its last fault.
   Instant busy_until_;
@@ -123,6 +126,9 @@ class LinkWatch {
   std::map<std::pair<NodeId, std::uint64_t>, Instant> heartbeats_;
   std::map<std::pair<NodeId, std::uint64_t>, Instant> requests_;
   std::map<NodeId, Writes> writes_;
+  // The large frames on their way, by receiver and hash.
+  std::set<std::pair<NodeId, std::uint64_t>> large_frames_;
+  std::optional<Instant> stalled_at_;
 
   // The bytes of the large entries that clients have appended.
   std::uint64_t client_load_ = 0;

@@ -113,8 +113,10 @@ TEST(LinkScenarios, AFixedWindowIsTooSlowForABurstAtADistance) {
   RunPlan plan = draw_distant_failover(1, sim::Profile::kDefault);
   plan.faults.clear();
   plan.world.length = Duration::seconds(15);
-  plan.operations = {
-      {.at = Duration::seconds(8), .node = NodeId{1}, .kind = OperationKind::kBurst, .arg = 12'000}};
+  plan.operations = {{.at = Duration::seconds(8),
+                      .node = NodeId{1},
+                      .kind = OperationKind::kBurst,
+                      .arg = 12'000}};
   EXPECT_EQ(violations_of(run(plan, stacks)), "");
   plan.cluster.window_max = 0;
   const RunResult fixed = run(plan, stacks);
