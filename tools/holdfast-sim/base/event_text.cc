@@ -453,7 +453,7 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   const bool is_segment = sim::Streams::payload_of(frame).has_value();
   const auto unreadable = [&](const CodecError& error) {
     // A connection cuts a large frame into segments, and none of them can be decoded alone.
-    if (is_segment) return fmt::format("{} bytes on a connection", frame.size());
+    if (is_segment) return fmt::format("{} bytes: not a whole frame", frame.size());
     return fmt::format("{} bytes: {}", frame.size(), error.text);
   };
   if (const auto message = decode_service_message(frame)) return service_text(*message);
