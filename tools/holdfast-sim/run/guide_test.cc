@@ -21,7 +21,11 @@ using testing::Not;
 TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
   // Each of these coverage points is the only one in its source file, so the check below that a
   // point has neighbours skips them.
-  const Targets alone{Point::kFeedRefused, Point::kListenerFed, Point::kFetchCut, Point::kScrubbed};
+  const Targets alone{Point::kWriteResent,
+                      Point::kFeedRefused,
+                      Point::kListenerFed,
+                      Point::kFetchCut,
+                      Point::kScrubbed};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);
     EXPECT_EQ(find_target(points()[i].name), Targets{point});
