@@ -31,9 +31,11 @@ NodeId proposer_of(Ballot ballot) {
 // so there are none while nothing is appended.
 class Pace {
  public:
-  // Returns the pause after a round, if there is one.
+  // Returns the pause after a round, if there is one.  A catch-up has to outrun the appends only if
+  // the replica `misses_new` ones as well.  Otherwise it has a fixed end.
   std::optional<Duration> pause(Instant now,
                                 Position chosen,
+                                bool misses_new,
                                 const NodeOptions& options,
                                 const CopyWindow& window) {
     const std::optional<Position> before = std::exchange(chosen_, chosen);
@@ -41,8 +43,8 @@ class Pace {
     has_paused_ = false;
     if (now >= busy_until_) return std::nullopt;
     if (!window.is_on()) return options.fetch_pause;
-    const Duration time =
-        window.pause(chosen.value - std::min(before.value_or(chosen), chosen).value);
+    const Position missed_from = misses_new ? std::min(before.value_or(chosen), chosen) : chosen;
+    const Duration time = window.pause(chosen.value - missed_from.value);
     has_paused_ = time > Duration();
     return time;
   }
@@ -155,8 +157,11 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       if (!w_.replica.make_room(deadline)) return false;
       const bool is_long = to.value - gaps.front().first.value > Pace::kLongPositions ||
                            answer_bytes_ >= Pace::kLongBytes;
+      // A recovery ends at a fixed position, and a voter normally gets the new entries as writes.
+      const bool misses_new = image.metadata().status == Status::kVoting && image.voting_end() < to;
       const auto pause =
-          is_long ? pace.pause(w_.scheduler.now(), w_.peers.chosen().upto, w_.options, window_)
+          is_long ? pace.pause(
+                        w_.scheduler.now(), w_.peers.chosen().upto, misses_new, w_.options, window_)
                   : w_.options.fetch_pause;
       if (!pause) continue;
       const NotedWait wait(w_.scheduler, "to ask on");
