@@ -29,6 +29,10 @@ constexpr int kHandOverTimeouts = 2;
 // The request that checks a listener's guess can use the id 0, because writes are numbered from 1.
 constexpr std::uint64_t kGuessId = 0;
 
+Instant deadline_of(const Request& request, Instant now) {
+  return now + (request.patience - request.patience / kTimeoutParts);
+}
+
 bool has_large_entry(const Request& request) {
   const auto* const append = std::get_if<AppendRequest>(&request.body);
   const auto* const submit = std::get_if<SubmitRequest>(&request.body);
@@ -151,8 +155,7 @@ void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
                   Failed{.kind = ErrorKind::kOverloaded,
                          .text = "too many requests in progress on this member; retry"}});
   }
-  const Instant deadline =
-      context_.loop.now() + (request.patience - request.patience / kTimeoutParts);
+  const Instant deadline = deadline_of(request, context_.loop.now());
   request.forward = false;
   const std::uint64_t number = last_ + 1;
   last_ += std::max<std::size_t>(appends_in(request), 1);
@@ -196,9 +199,8 @@ void Forwarder::on_moved() {
   const Instant now = context_.loop.now();
   moved_at_ = heard_at_ = silent_since_ = now;
   for (auto& [number, write] : writes_) {
-    const Duration patience = write.request.patience;
     if (write.is_sent && write.request.waits_while_moving)
-      write.deadline = now + (patience - patience / kTimeoutParts);
+      write.deadline = deadline_of(write.request, now);
   }
 }
 
@@ -346,6 +348,11 @@ void Forwarder::on_guess_answered(const Response& response) {
   const bool is_wrong = failed != nullptr && is_worth_another_try(failed->kind, false);
   guess_state_ = is_wrong ? Guess::kUnchecked : Guess::kConfirmed;
   if (is_wrong) return guess_again(failed->coordinator);
+  // On a distant link, the search for the coordinator has taken most of the time of the writes.
+  // They would expire as soon as they are sent, and their clients would send the entries again.
+  moved_at_ = heard_at_;
+  for (auto& [number, write] : writes_)
+    if (write.request.waits_while_moving) write.deadline = deadline_of(write.request, heard_at_);
   advance();
 }
 
