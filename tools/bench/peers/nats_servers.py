@@ -6,6 +6,7 @@ import pathlib
 import re
 import socket
 import subprocess
+import time
 import uuid
 
 from harness import Failed, Json, run
@@ -96,12 +97,19 @@ class NatsServers(Processes):
 
         It is the cheapest kind: it pushes, takes no acknowledgements, and keeps its place in the
         memory of one server.  It starts when the subject has a subscriber."""
-        subject = uuid.uuid4().hex[:8]
-        config = {"deliver_subject": subject, "deliver_policy": "by_start_sequence",
-                  "opt_start_seq": first, "ack_policy": "none", "flow_control": True,
-                  "idle_heartbeat": 60 * SECOND_NS, "num_replicas": 1, "mem_storage": True}
-        info = self.api("CONSUMER.CREATE", {"stream_name": STREAM, "config": config})
-        return self.port_of_leader(info), subject
+        for _ in range(INFO_ATTEMPTS):
+            subject = uuid.uuid4().hex[:8]
+            config = {"deliver_subject": subject, "deliver_policy": "by_start_sequence",
+                      "opt_start_seq": first, "ack_policy": "none", "flow_control": True,
+                      "idle_heartbeat": 60 * SECOND_NS, "num_replicas": 1, "mem_storage": True}
+            try:
+                info = self.api("CONSUMER.CREATE", {"stream_name": STREAM, "config": config})
+                return self.port_of_leader(info), subject
+            except (Failed, TimeoutError) as error:
+                # After a pause, the servers first elect the leader that creates consumers.
+                problem = error
+                time.sleep(1)
+        raise Failed(f"NATS created no consumer in {INFO_ATTEMPTS} attempts: {problem}")
 
     def traced_syncs(self) -> int | None:
         """The syncs of all servers during single appends; None if strace may not attach."""
