@@ -4,7 +4,9 @@
 
 namespace holdfast::storage {
 
-LearnedState::LearnedState(StoreSummary summary) : state_(std::move(summary)) {
+LearnedState::LearnedState(std::size_t key_positions, StoreSummary summary)
+    : state_(std::move(summary)),
+      keys_(key_positions) {
   keys_.restore(std::exchange(state_.keys, {}), state_.keys_from);
 }
 

@@ -9,8 +9,8 @@ namespace holdfast::storage {
 
 class LearnedState {
  public:
-  LearnedState() = default;
-  explicit LearnedState(StoreSummary summary);
+  // Keeps the keys of at least the last `key_positions` positions.
+  explicit LearnedState(std::size_t key_positions, StoreSummary summary = {});
 
   // Records may come in any order, and more than once.  Requires: action.learned.
   void add(const Action& action);
@@ -25,7 +25,7 @@ class LearnedState {
 
   // Without the keys.
   StoreSummary state_;
-  KeyTable keys_{Restored::kKeyPositionsMax};
+  KeyTable keys_;
 };
 
 }  // namespace holdfast::storage

@@ -143,7 +143,7 @@ RecordCursor LevelDbStore::cursor() {
 
 StoreResult<Restored> LevelDbStore::scan() {
   const ScrubPlace verified{.verified_ms = wall_ms()};
-  auto scanned = scan_from_summary(cursor(), path_);
+  auto scanned = scan_from_summary(cursor(), path_, options_.key_positions);
   if (!scanned) return tl::unexpected(scanned.error());
   if (options_.verifies_at_start && !std::exchange(scanned->has_read_all, true)) {
     const auto same = scan_all(cursor()).and_then(

@@ -49,6 +49,9 @@ struct LevelDbOptions {
   // Called with true before a scrub or a check reads, and with false afterwards, on the same
   // thread.  In between, reads should come from the device and not from a cache.  May be empty.
   std::function<void(bool)> bypass_cache{};
+  // A start finds the keys of at least this many positions at the end of the log.  Requires: it is
+  // not below the NodeOptions::key_positions of any member that uses the directory.
+  std::size_t key_positions = Restored::kKeyPositionsMax;
 };
 
 // Stores the records of one replica in a LevelDB directory, in the format of the replicated log of

@@ -47,7 +47,7 @@ StoreResult<Restored> MemoryStore::open() {
         StoreError{StoreError::Kind::kLocked, "memory: another store has the image open"});
   }
   image_.open_ = opened_ = true;
-  Restorer restorer;
+  Restorer restorer(key_positions_);
   for (const auto& [position, action] : image_.records_)
     restorer.add(action);
   return restorer.take(image_.metadata_.value_or(Metadata{}));

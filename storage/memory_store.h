@@ -52,8 +52,10 @@ class MemoryImage {
 
 class MemoryStore : public ReplicaStore {
  public:
-  // `image` must outlive the store.
-  explicit MemoryStore(MemoryImage& image) : image_(image) {}
+  // `image` must outlive the store.  See LevelDbOptions for `key_positions`.
+  explicit MemoryStore(MemoryImage& image, std::size_t key_positions = Restored::kKeyPositionsMax)
+      : image_(image),
+        key_positions_(key_positions) {}
 
   ~MemoryStore() override;
 
@@ -64,6 +66,7 @@ class MemoryStore : public ReplicaStore {
 
  private:
   MemoryImage& image_;
+  const std::size_t key_positions_;
   bool opened_ = false;
 };
 

@@ -27,9 +27,9 @@ void check_invariants(const Restored& restored) {
 
 }  // namespace
 
-Restorer::Restorer(StoreSummary summary) : learned_below_(summary.learned_below) {
-  learned_ = LearnedState(std::move(summary));
-}
+Restorer::Restorer(std::size_t key_positions, StoreSummary summary)
+    : learned_below_(summary.learned_below),
+      learned_(key_positions, std::move(summary)) {}
 
 void Restorer::add(const StoredRecord& record) {
   if (const auto* const metadata = std::get_if<Metadata>(&record.other)) metadata_ = *metadata;

@@ -20,9 +20,11 @@ namespace holdfast::storage {
 // be learned, that is, known to be chosen (learned_mark.h).
 class Restorer {
  public:
-  Restorer() = default;
-  // Starts from a summary.  The records that it calls learned need not be added.
-  explicit Restorer(StoreSummary summary);
+  // Keeps the keys of at least the last `key_positions` positions.  The records that `summary`
+  // calls learned need not be added.
+  explicit Restorer(std::size_t key_positions, StoreSummary summary = {});
+
+  Restorer() : Restorer(Restored::kKeyPositionsMax) {}
 
   // Adds one record, with or without its payload.  If the record is not learned, it appears in
   // Restored::unlearned exactly as it is passed here.  Requires: positions ascend from call to
@@ -54,10 +56,10 @@ class Restorer {
 
   // Its `first`, its `end`, and the unlearned records to which marks do not apply.
   Restored restored_;
-  LearnedState learned_;
   std::optional<Metadata> metadata_;
   std::optional<StoreNote> note_;
   Position learned_below_;
+  LearnedState learned_;
   // The highest RecordMark::count so far.
   std::uint64_t count_ = 0;
   // The actions that are not flagged as learned and that no mark has covered so far, in ascending

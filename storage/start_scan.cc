@@ -43,6 +43,7 @@ StoreResult<Scanned> scan_rest(RecordCursor& cursor, Scanned scanned) {
 StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
                                                    Position at,
                                                    StoreSummary summary,
+                                                   std::size_t key_positions,
                                                    Scanned& scanned) {
   // Truncated votes from `learned_below` on are read too, because that position (below which all
   // stored votes are chosen) cannot advance past them until they are deleted.
@@ -51,7 +52,7 @@ StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
   // where the summary is stored, because it may be the last one of the log.
   std::vector<Interval> gaps = summary.learned.absent(from, at, SIZE_MAX);
   gaps.push_back({at, at});
-  scanned.restorer = Restorer(std::move(summary));
+  scanned.restorer = Restorer(key_positions, std::move(summary));
   std::optional<Position> reached;
   for (const Interval& gap : gaps) {
     if (reached >= gap.last) continue;
@@ -106,8 +107,10 @@ StoreResult<Scanned> scan_all(RecordCursor cursor) {
   return scan_rest(cursor, {});
 }
 
-StoreResult<Scanned> scan_from_summary(RecordCursor cursor, const std::string& path) {
-  Scanned scanned;
+StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
+                                       const std::string& path,
+                                       std::size_t key_positions) {
+  Scanned scanned{Restorer(key_positions)};
   if (const auto added = add_records(cursor, Position{}, scanned); !added)
     return tl::unexpected(added.error());
   const Metadata metadata = scanned.restorer.metadata().value_or(Metadata());
@@ -115,13 +118,13 @@ StoreResult<Scanned> scan_from_summary(RecordCursor cursor, const std::string& p
   const std::optional<Position> first = scanned.restorer.take({}).first;
   const auto has_summary = cursor.seek_last_summary();
   if (!has_summary) return tl::unexpected(has_summary.error());
-  if (!*has_summary) return scan_rest(cursor, {});
+  if (!*has_summary) return scan_rest(cursor, {Restorer(key_positions)});
   const auto record = cursor.next();
   if (!record) return tl::unexpected(record.error());
   auto* const summary = *record == nullptr ? nullptr : std::get_if<StoreSummary>(&(*record)->other);
   if (summary == nullptr) return wrong_summary(path, "its place");
   const Position at = (*record)->positions.last;
-  const auto end = add_uncovered(cursor, at, std::move(*summary), scanned);
+  const auto end = add_uncovered(cursor, at, std::move(*summary), key_positions, scanned);
   if (!end) return tl::unexpected(end.error());
   if (*end < at) return wrong_summary(path, "the last position");
   scanned.restored = scanned.restorer.take(metadata);

@@ -24,7 +24,7 @@ inline constexpr std::string_view kWrongSummary = "the summary and the records d
 struct Scanned {
   Restorer restorer;
   // Its unlearned records have no payloads.
-  Restored restored;
+  Restored restored{};
   // No key but that of the metadata is below this position.
   Position lowest = Position::max();
   // The size of the records that no summary covers.
@@ -34,8 +34,10 @@ struct Scanned {
 
 StoreResult<Scanned> scan_all(RecordCursor cursor);
 
-// Reads everything if there is no summary.
-StoreResult<Scanned> scan_from_summary(RecordCursor cursor, const std::string& path);
+// Reads everything if there is no summary.  See Restorer for `key_positions`.
+StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
+                                       const std::string& path,
+                                       std::size_t key_positions = Restored::kKeyPositionsMax);
 
 // Fails with kCorrupt unless a start from the summary has found what `all` records say.
 StoreResult<void> compare_scans(const Scanned& summarized,
