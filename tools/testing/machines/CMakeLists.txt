@@ -4,3 +4,7 @@ holdfast_layer(testing_machines
   SOURCES clients.cc hosted_run.cc state_machine_run.cc simulated.cc story.cc
   DEPS testing_definition scenarios
   LIBS fmt::fmt)
+
+holdfast_rest_is_for_developers()
+
+holdfast_test(machines_story_test PROGRAM testing_tests SOURCES story_test.cc DEPS testing_machines)

@@ -87,18 +87,23 @@ std::string fault_text(const sim::FaultNote& note) {
 }  // namespace
 
 std::string in_quotes(std::string_view text, std::size_t bytes_max) {
-  const auto escaped = [](std::string_view part) {
+  constexpr std::size_t kJsonBytesMax = 240;
+  const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
+  const bool is_like_json = text.find('"') != std::string_view::npos;
+  if (is_like_json) bytes_max = std::max(bytes_max, kJsonBytesMax);
+  const char quote = is_like_json ? '\'' : '"';
+  const auto escaped = [&](std::string_view part) {
     std::string out;
     for (const char c : part) {
-      const auto byte = static_cast<unsigned char>(c);
-      const bool is_plain = byte >= ' ' && byte < 0x7f && c != '"' && c != '\\';
-      out += is_plain ? std::string(1, c) : fmt::format("\\x{:02x}", byte);
+      if (c == quote || c == '\\') out += '\\';
+      out += is_printable(c) ? std::string(1, c)
+                             : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
     }
     return out;
   };
-  if (text.size() <= bytes_max) return '"' + escaped(text) + '"';
-  return '"' + escaped(text.substr(0, bytes_max / 2)) + "..." +
-         escaped(text.substr(text.size() - bytes_max / 2)) + '"';
+  if (text.size() <= bytes_max) return quote + escaped(text) + quote;
+  return quote + escaped(text.substr(0, bytes_max / 2)) + "..." +
+         escaped(text.substr(text.size() - bytes_max / 2)) + quote;
 }
 
 std::string question_of(const Call& call) {

@@ -22,7 +22,8 @@ std::string question_of(const Call& call);
 std::string answer_of(const Call& call);
 
 // Formats a user's text for use within one line: quotes and escapes the text, and omits its middle
-// if it is longer than `bytes_max`.
+// if it is longer than `bytes_max`.  A text with double quotes, such as JSON, gets single quotes
+// around it, and is shown whole up to 240 bytes.
 std::string in_quotes(std::string_view text, std::size_t bytes_max = 60);
 
 class Story {

@@ -2,16 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "tools/testing/definition/history_text.h"
+
 namespace holdfast::testing::checker {
 
 std::string shown(std::string_view bytes) {
   constexpr std::size_t kLongest = 60;
-  std::string text = "\"";
-  for (const char c : bytes.substr(0, kLongest)) {
-    const bool is_plain = c >= ' ' && c <= '~' && c != '"' && c != '\\';
-    text += is_plain ? std::string(1, c) : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-  }
-  return text + (bytes.size() > kLongest ? fmt::format("\"... ({} bytes)", bytes.size()) : "\"");
+  const std::string text = holdfast::testing::in_quotes(bytes.substr(0, kLongest));
+  return bytes.size() > kLongest ? fmt::format("{}... ({} bytes)", text, bytes.size()) : text;
 }
 
 }  // namespace holdfast::testing::checker
