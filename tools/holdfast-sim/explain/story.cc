@@ -101,6 +101,7 @@ class Story final : public sim::Observer, public sim::EventSink {
     requests_.on_event(event);
     lines_.push_back(text_.take());
     over_ = event.sequence >= until_;
+    if (over_ && event.kind == EventKind::kAccepted) tell_request_of(event);
     if (!over_) tell_own(event);
   }
 
@@ -141,7 +142,15 @@ class Story final : public sim::Observer, public sim::EventSink {
     // The network may duplicate a frame, but a connection delivers it once, so it is shown once.
     if (!envelope || (payload && !received_.insert(hash_bytes(*note.frame)).second)) return;
     const std::string who = fmt::format("{}>{}", note.from.value, note.to.value);
-    if (const auto* promise = std::get_if<PromiseReply>(&envelope->body)) {
+    if (const auto* write = std::get_if<WriteRequest>(&envelope->body)) {
+      writes_.push_back({note.at,
+                         note.from,
+                         note.to,
+                         write->ballot,
+                         {write->position, write->last()},
+                         lines_.size()});
+      lines_.emplace_back();
+    } else if (const auto* promise = std::get_if<PromiseReply>(&envelope->body)) {
       if (promise->answer != Answer::kAccept) return;
       lines_.push_back(line_of(note.at, who, "promise answer", carried_text(*promise)));
     } else if (const auto* bounds = std::get_if<RecoverReply>(&envelope->body)) {
@@ -185,6 +194,16 @@ class Story final : public sim::Observer, public sim::EventSink {
     std::size_t line = 0;
   };
 
+  // A request for votes that has arrived, and the line that is reserved for it.
+  struct Write {
+    Instant at;
+    NodeId from;
+    NodeId to;
+    Ballot ballot;
+    Interval positions;
+    std::size_t line = 0;
+  };
+
   struct Member {
     // `opened` is true once the member's first disk job after its boot has ended.  That job only
     // opens the data directory, so it is not shown as a commit.
@@ -204,6 +223,27 @@ class Story final : public sim::Observer, public sim::EventSink {
 
   void add(Instant at, NodeId id, std::string_view what, std::string_view text) {
     lines_.push_back(line_of(at, std::to_string(id.value), what, text));
+  }
+
+  // Shows the latest request that has asked for this vote.
+  void tell_request_of(const sim::TraceEvent& vote) {
+    const Position position{vote.words.begin()[0]};
+    const Ballot ballot{vote.words.begin()[1]};
+    const auto write = std::find_if(writes_.rbegin(), writes_.rend(), [&](const Write& each) {
+      return each.to == vote.node && each.ballot == ballot && each.positions.first <= position &&
+             position <= each.positions.last;
+    });
+    if (write == writes_.rend()) return;
+    const auto [first, last] = write->positions;
+    const std::string positions = first == last
+                                      ? fmt::format("position {}", first.value)
+                                      : fmt::format("positions {} to {}", first.value, last.value);
+    std::string& line = lines_[write->line];
+    line = line_of(write->at,
+                   fmt::format("{}>{}", write->from.value, write->to.value),
+                   "write request",
+                   fmt::format("ballot {}, {}", ballot_text(ballot), positions));
+    line.front() = kRequestMark;
   }
 
   void tell_own(const sim::TraceEvent& event) {
@@ -289,6 +329,7 @@ class Story final : public sim::Observer, public sim::EventSink {
   Trace trace_;
   Codec codec_;
   RequestLines requests_;
+  std::vector<Write> writes_;
   // `received_` holds the hashes of the members' frames that have arrived on connections.
   std::set<std::uint64_t> received_;
   scenarios::Cluster* cluster_ = nullptr;

@@ -8,6 +8,7 @@
 
 #include "protocol/model/text.h"
 
+#include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/service_text.h"
@@ -21,10 +22,14 @@ using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::Not;
 
-// Finds the first append that is forwarded, and the last event of the run.
+// Finds the first append that is forwarded, the first vote of member 2, and the run's last event.
 class ForwardedAppend final : public sim::Observer {
  public:
-  void on_event(const sim::TraceEvent& event) override { last_event = event.sequence; }
+  void on_event(const sim::TraceEvent& event) override {
+    last_event = event.sequence;
+    if (first_vote_of_2 == 0 && event.kind == EventKind::kAccepted && event.node == NodeId{2})
+      first_vote_of_2 = event.sequence;
+  }
 
   void on_point(NodeId, Point) override {}
 
@@ -44,6 +49,7 @@ class ForwardedAppend final : public sim::Observer {
 
   std::optional<std::uint64_t> digest;
   std::uint64_t last_event = 0;
+  std::uint64_t first_vote_of_2 = 0;
 };
 
 // A long run with clients, and a violation at its end that names an early, forwarded append.
@@ -92,6 +98,16 @@ TEST_F(StoryOfTheService, KeepsTheRequestsOfTheFailureInALongRun) {
     EXPECT_THAT(line, HasSubstr(append));
   }
   EXPECT_THAT(timeline, Not(ContainsRegex("request +status")));
+}
+
+TEST(Story, ShowsTheRequestBehindAVoteThatIsTheFailure) {
+  StackPool stacks;
+  const scenarios::RunPlan plan = scenarios::draw_late_run(1, sim::Profile::kDefault);
+  ForwardedAppend seen;
+  scenarios::run(plan, stacks, {.watcher = &seen});
+  ASSERT_NE(seen.first_vote_of_2, 0U);
+  EXPECT_THAT(tell_story(plan, {.event = seen.first_vote_of_2}, stacks),
+              ContainsRegex("\\+ +[0-9.]+s +1>2  write request +ballot [0-9.]+, position"));
 }
 
 TEST_F(StoryOfTheService, KeepsThemInTheShortReport) {
