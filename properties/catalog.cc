@@ -13,6 +13,7 @@
 #include "properties/clients/truthful.h"
 #include "properties/liveness/available.h"
 #include "properties/liveness/bounded.h"
+#include "properties/liveness/first_attempt.h"
 #include "properties/liveness/links.h"
 #include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
@@ -77,6 +78,8 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kRepaired, make<ReportedJudge<kRepaired>>},
     {&kTraffic, make<ReportedJudge<kTraffic>>},
     {&kTimely, make<ReportedJudge<kTimely>>},
+    {&kRestoredState, make<ReportedJudge<kRestoredState>>},
+    {&kFirstAttempt, make<ReportedJudge<kFirstAttempt>>},
 });
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include "properties/facts/verdict.h"
 #include "properties/liveness/available.h"
 #include "properties/liveness/bounded.h"
+#include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
 #include "properties/liveness/steady.h"
 #include "properties/liveness/whole_log.h"
@@ -68,6 +69,9 @@ class JudgeSet {
 
   // Returns the judge that is told which machines must read the log at the end of the run.
   WholeLog* whole_log() { return whole_log_; }
+
+  // Returns the judge that is shown the fields of the entries that are read.
+  NoHoles* no_holes() { return no_holes_; }
 
   // Returns the judge that limits how often the coordinator (the leader) may change.
   Steady* steady() { return steady_; }
@@ -124,6 +128,7 @@ class JudgeSet {
   std::vector<std::unique_ptr<Judge>> judges_;
   Progress* progress_ = nullptr;
   WholeLog* whole_log_ = nullptr;
+  NoHoles* no_holes_ = nullptr;
   Steady* steady_ = nullptr;
   OncePerKey* once_per_key_ = nullptr;
   Feeds* feeds_ = nullptr;

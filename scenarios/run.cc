@@ -12,6 +12,7 @@
 
 #include "properties/facts/progress_report.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/state_machines.h"
@@ -99,9 +100,19 @@ class Run {
     is_load_over_ = true;
     check_depths();
     check_idle_frames();
+    check_first_attempts();
     check_listeners_disks();
     check_room();
     run_last_commands();
+  }
+
+  void check_first_attempts() {
+    // With `d8`, a member behaves as in Mesos, and fetches nothing by itself.
+    if (cluster_.clients() || rollout_ || plan_.cluster.mesos_compat.d8 || undecided_ || objected())
+      return;
+    judge_first_attempts(cluster_, plan_.cluster, [this](const auto& reached) {
+      return run_until(reached, plan_.liveness_events_max);
+    });
   }
 
   // Appends at each `interval`, unless earlier appends are piling up.

@@ -49,6 +49,17 @@ inline constexpr PropertyInfo kStored{
     .reference = "docs/internals/storage.md, Runs, notes and summaries",
 };
 
+// The check is in scenarios/cluster/durable_state.h.  It does not see the bytes of learned entries,
+// which the judge `no_holes` checks when they are read.
+inline constexpr PropertyInfo kRestoredState{
+    .name = "restored",
+    .statement =
+        "a start finds exactly what the member's finished writes have made durable, and all or "
+        "nothing of an unfinished one: each field of the metadata, the beginning, the learned "
+        "positions, each vote, the last time and the recent keys",
+    .reference = "docs/internals/storage.md",
+};
+
 // Applies once no fault has begun or ended for a while (scenarios/cluster/conditions.h).
 inline constexpr PropertyInfo kFresh{
     .name = "fresh",

@@ -11,7 +11,8 @@ namespace holdfast::properties {
 
 NoHoles::NoHoles(const JudgeContext& context)
     : Judge(kNoHoles,
-            {EventKind::kReadCalled,
+            {EventKind::kAppendCalled,
+             EventKind::kReadCalled,
              EventKind::kReadEntry,
              EventKind::kReadReturned,
              EventKind::kCatchupReturned,
@@ -22,7 +23,9 @@ NoHoles::NoHoles(const JudgeContext& context)
             context) {}
 
 void NoHoles::on_event(const Event& e) {
-  if (e.kind == EventKind::kReadCalled) {
+  if (e.kind == EventKind::kAppendCalled) {
+    keys_.at(e.word(1)) = {e.word(2), e.word(3)};
+  } else if (e.kind == EventKind::kReadCalled) {
     called(e);
   } else if (e.kind == EventKind::kReadEntry) {
     entry(e);
@@ -73,6 +76,8 @@ void NoHoles::called(const Event& e) {
   begin = std::max(begin, facts().chosen().forgotten());
   reads_.push_back(
       {.op = e.word(0),
+       .name = e.bytes.empty() ? fmt::format("read {}", e.word(0))
+                               : fmt::format("read {} ({})", e.word(0), e.bytes),
        .node = e.node,
        .range = {{e.word(1)}, {e.word(2)}},
        .begin = begin,
@@ -87,7 +92,8 @@ void NoHoles::entry(const Event& e) {
     violated(e, fmt::format("an entry for read {}, which is not under way", e.word(0)));
     return;
   }
-  it->entries.push_back({.position = {e.word(1)}, .digest = e.word(2)});
+  it->entries.push_back(
+      {.position = {e.word(1)}, .digest = e.word(2), .fields = std::exchange(shown_, {})});
 }
 
 void NoHoles::returned(const Event& e) {
@@ -100,8 +106,8 @@ void NoHoles::returned(const Event& e) {
   const Interval range{{e.word(2)}, {e.word(3)}};
   if (range != read.range || range.last < range.first) {
     violated(e,
-             fmt::format("read {} of [{}, {}] succeeded with [{}, {}]",
-                         read.op,
+             fmt::format("{} of [{}, {}] succeeded with [{}, {}]",
+                         read.name,
                          read.range.first.value,
                          read.range.last.value,
                          range.first.value,
@@ -113,15 +119,15 @@ void NoHoles::returned(const Event& e) {
 
 void NoHoles::check(const Event& e, const Read& read) {
   if (read.range.first < read.begin) {
-    violated(e,
-             fmt::format(
-                 "read {} of [{}, {}] succeeded, but {} and below was truncated{}, before it was "
-                 "called",
-                 read.op,
-                 read.range.first.value,
-                 read.range.last.value,
-                 read.begin.value - 1,
-                 at_event(read.begin_seq)));
+    violated(
+        e,
+        fmt::format("{} of [{}, {}] succeeded, but {} and below was truncated{}, before it was "
+                    "called",
+                    read.name,
+                    read.range.first.value,
+                    read.range.last.value,
+                    read.begin.value - 1,
+                    at_event(read.begin_seq)));
     return;
   }
   if (e.node != facts().members().clients) check_replica(e, read);
@@ -133,9 +139,9 @@ void NoHoles::check_replica(const Event& e, const Read& read) {
   const Position first = std::max(read.range.first, view.begin);
   if (first > read.range.last || view.learned.contains_all(first, read.range.last)) return;
   violated(e,
-           fmt::format("read {} of [{}, {}] succeeded on a replica that has not learned all of it; "
+           fmt::format("{} of [{}, {}] succeeded on a replica that has not learned all of it; "
                        "its first unlearned position is {}",
-                       read.op,
+                       read.name,
                        read.range.first.value,
                        read.range.last.value,
                        view.learned.frontier().value));
@@ -147,8 +153,8 @@ void NoHoles::check_entries(const Event& e, const Read& read) {
   for (const Entry& entry : read.entries) {
     if (entry.position < next || entry.position > read.range.last) {
       violated(e,
-               fmt::format("read {} of [{}, {}]: an entry at position {} out of order or range",
-                           read.op,
+               fmt::format("{} of [{}, {}]: an entry at position {} out of order or range",
+                           read.name,
                            read.range.first.value,
                            read.range.last.value,
                            entry.position.value));
@@ -166,19 +172,18 @@ void NoHoles::check_gap(const Event& e, const Read& read, Interval gap) {
     const ChosenSlot* slot = facts().chosen().find(p);
     if (slot != nullptr && slot->decided) {
       if (!slot->named || slot->value.type() != ValueType::kAppend) continue;
-      violated(
-          e,
-          fmt::format("read {} of [{}, {}] succeeded without position {}, where {} was chosen{}",
-                      read.op,
-                      read.range.first.value,
-                      read.range.last.value,
-                      p.value,
-                      show(slot->value),
-                      chosen_at(p)));
+      violated(e,
+               fmt::format("{} of [{}, {}] succeeded without position {}, where {} was chosen{}",
+                           read.name,
+                           read.range.first.value,
+                           read.range.last.value,
+                           p.value,
+                           show(slot->value),
+                           chosen_at(p)));
     } else {
       violated(e,
-               fmt::format("read {} of [{}, {}] succeeded, but nothing is chosen at position {}",
-                           read.op,
+               fmt::format("{} of [{}, {}] succeeded, but nothing is chosen at position {}",
+                           read.name,
                            read.range.first.value,
                            read.range.last.value,
                            p.value));
@@ -195,12 +200,29 @@ void NoHoles::check_entry(const Event& e, const Read& read, const Entry& entry) 
   }
   const bool decided = slot != nullptr && slot->decided;
   violated(e,
-           fmt::format("read {} returned {:016x} at position {}, where {} was chosen{}",
-                       read.op,
+           fmt::format("{} returned {:016x} at position {}, where {} was chosen{}{}",
+                       read.name,
                        entry.digest,
                        entry.position.value,
                        decided ? show(slot->value) : "nothing",
-                       chosen_at(entry.position)));
+                       chosen_at(entry.position),
+                       decided ? difference(entry.fields, slot->value.digest) : ""));
+}
+
+std::string NoHoles::difference(const KeyedEntry& read, std::uint64_t digest) const {
+  const IdempotencyKey* const key = keys_.find(digest);
+  if (read.bytes == nullptr || key == nullptr) return "";
+  const std::string bytes =
+      Value::append(read.bytes, *key).digest() == digest
+          ? "its bytes are right"
+          : fmt::format("its {} bytes are not those that were appended", read.bytes->size());
+  if (read.key == *key) return fmt::format("; its key is right, but {}", bytes);
+  return fmt::format("; {}, and its key is {}:{} in place of {}:{}",
+                     bytes,
+                     read.key.client,
+                     read.key.sequence,
+                     key->client,
+                     key->sequence);
 }
 
 }  // namespace holdfast::properties

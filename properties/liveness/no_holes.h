@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
 #include "properties/facts/position_window.h"
 
@@ -35,14 +36,21 @@ class NoHoles : public Judge {
   void on_crash(NodeId node) override;
   void forget_below(Position p) override;
 
+  // Shows the entry of the next event kReadEntry, so that a report can say which field is wrong.
+  void show_entry(const Value& entry) { shown_ = {entry.bytes, entry.key}; }
+
  private:
   struct Entry {
     Position position;
     std::uint64_t digest = 0;
+    // Its bytes are null if the entry was not shown.
+    KeyedEntry fields;
   };
 
   struct Read {
     std::uint64_t op = 0;
+    // Such as "read 637 (holdfast backup)".
+    std::string name;
     NodeId node;
     Interval range;
     // The start of the replica's log when the read was called.
@@ -66,11 +74,17 @@ class NoHoles : public Judge {
   void check_gap(const Event& e, const Read& read, Interval gap);
   void check_entry(const Event& e, const Read& read, const Entry& entry);
 
+  // Says how the fields of an entry differ from those of the append with this digest, or "".
+  std::string difference(const KeyedEntry& read, std::uint64_t digest) const;
+
   // Cites the event that chose the value at `p`, as in " at #29".  Returns an empty string if no
   // event of this run did.
   std::string chosen_at(Position p) const;
 
   std::vector<Read> reads_;
+  KeyedEntry shown_;
+  // The key of each appended value, by the value's digest.
+  FlatMap<IdempotencyKey> keys_;
   // For each position, the sequence number of the vote that completed the first quorum.
   PositionWindow<std::uint64_t> chosen_seq_;
   // For each node, the sequence number of the last event that reported the start of its log.

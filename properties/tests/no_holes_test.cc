@@ -56,6 +56,22 @@ TEST(NoHoles, AnotherValue) {
   EXPECT_EQ(run.count("no_holes"), 1u);
 }
 
+TEST(NoHoles, AReportNamesTheCallerAndTheWrongField) {
+  const auto report_of = [](const Value& read) {
+    EventScript run = filled();
+    run.event(1, EventKind::kReadCalled, {10, 1, 1}, "holdfast backup");
+    run.judge_set().no_holes()->show_entry(read);
+    run.event(1, EventKind::kReadEntry, {10, 1, read.digest()});
+    run.event(1, EventKind::kReadReturned, {10, static_cast<std::uint64_t>(Outcome::kOk), 1, 1});
+    return run.describe();
+  };
+  const std::string other_key = report_of(Value::append(entry(2).bytes, {8, 2}));
+  EXPECT_THAT(other_key, HasSubstr("read 10 (holdfast backup) returned"));
+  EXPECT_THAT(other_key, HasSubstr("its bytes are right, and its key is 8:2 in place of 7:2"));
+  EXPECT_THAT(report_of(Value::append(entry(3).bytes, entry(2).key)),
+              HasSubstr("its key is right, but its 7 bytes are not those that were appended"));
+}
+
 TEST(NoHoles, AnEntryWhereANopIs) {
   EventScript run = filled();
   run.read(1, 10, {{1}, {2}}, {{1, 2}, {2, 3}});

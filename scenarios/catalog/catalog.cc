@@ -343,7 +343,11 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
 
 // --- The swarm: runs that each have a random subset of the features and faults.
 
-RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
+// The first phase is stretched by `factor`, unless the user has set its length.
+RunPlan draw_ordinary(std::uint64_t seed,
+                      sim::Profile profile,
+                      const Overrides& overrides,
+                      std::int64_t factor) {
   RunPlan plan;
   plan.scenario = "swarm";
   plan.world = sim::draw_world_options(seed, profile);
@@ -353,9 +357,12 @@ RunPlan draw_ordinary(std::uint64_t seed, sim::Profile profile, const Overrides&
     plan.cluster.witness_deadline = sim::log_uniform(key.draw(1), ms(200), ms(2000));
     plan.world.schedule.copies_every = sim::log_uniform(key.draw(2), length / 20, length / 2);
   }
+  const Duration stretched = plan.world.length * factor;
+  plan.world.length = stretched;
   overrides.apply(plan);
   plan.faults = sim::draw_faults(plan.world);
-  WorkloadOptions workload = draw_workload(seed, plan.world.length);
+  WorkloadOptions workload =
+      draw_workload(seed, plan.world.length / (plan.world.length == stretched ? factor : 1));
   if (plan.cluster.elections == Elections::kByElector) {
     // With a timeout shorter than a round trip, a member would never get an answer in time.
     const sim::NetworkOptions& network = plan.world.network;
@@ -431,6 +438,11 @@ std::optional<RunPlan> draw_with_clients_or_scripted(std::uint64_t seed, sim::Pr
     return sim::chance(key.draw(1), 500'000) ? draw_late_run(seed, profile)
                                              : draw_truncated_run(seed, profile);
   }
+  if (const auto key = key_of(seed, "failovers");
+      profile == sim::Profile::kDefault && sim::chance(key.draw(0), 20'000)) {
+    return sim::chance(key.draw(1), 400'000) ? draw_repeat_after_failover(seed, profile)
+                                             : draw_members_replaced(seed, profile);
+  }
   return std::nullopt;
 }
 
@@ -440,7 +452,7 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
   RunPlan plan = loses_disks ? draw_wipes(seed, profile) : RunPlan();
   loses_disks = loses_disks && overrides.suit(plan);
-  if (!loses_disks) plan = draw_ordinary(seed, profile, overrides);
+  if (!loses_disks) plan = draw_ordinary(seed, profile, overrides, length_factor(seed));
   if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
     plan.cluster.first_format = kFormat3;
     plan.cluster.copies_run = sim::chance(key.draw(1), 500'000) ? 1 : 0;
@@ -475,7 +487,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 52> kScenarios{{
+constexpr std::array<Scenario, 54> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -548,6 +560,12 @@ constexpr std::array<Scenario, 52> kScenarios{{
      draw_stand_in},
     {"late_run", "a late run of entries meets a newer vote in its middle", draw_late_run},
     {"truncated_run", "a truncation ends inside a run that was fetched", draw_truncated_run},
+    {"repeat_after_failover",
+     "an append is repeated at a new coordinator, and the old one returns with its first attempt",
+     draw_repeat_after_failover},
+    {"members_replaced",
+     "a listener returns after all members that it knew were replaced",
+     draw_members_replaced},
     {"elector_steady",
      "slow disks, drifting and jumping clocks, short pauses and lost messages must not cause a "
      "second election",
@@ -674,7 +692,7 @@ RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Override
 }
 
 RunPlan draw_members_only(std::uint64_t seed, sim::Profile profile) {
-  return draw_ordinary(seed, profile, {});
+  return draw_ordinary(seed, profile, {}, 1);
 }
 
 }  // namespace holdfast::scenarios

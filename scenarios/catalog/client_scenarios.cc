@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "sim/plan/keyed_random.h"
@@ -16,11 +17,20 @@ namespace {
 
 using sim::KeyedRandom;
 
+// The first phase of most runs lasts at most this long.
+constexpr Duration kUsualLengthMax = ms(8000);
+
 // In half of the runs there are one or two non-voting machines, which the operator may turn into
 // members.
 std::int64_t draw_newcomers(const KeyedRandom& key) {
   const KeyedRandom one = key.at("newcomers");
   return sim::chance(one.draw(0), 500'000) ? sim::uniform(one.draw(1), 1, 2) : 0;
+}
+
+// Some judges apply only when no fault has begun or ended for twice ClientSettings::bound.  So some
+// runs have the greatest usual length, and only the faults that last.
+bool is_calm(const KeyedRandom& key) {
+  return sim::chance(key.at("calm").draw(), 80'000);
 }
 
 sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
@@ -32,20 +42,21 @@ sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const Key
   world.nodes = members + 1;
   world.quorum = world.nodes / 2 + 1;
   world.broken_disks_max = members;
-  world.length = sim::uniform(key.at("length").draw(), ms(4000), ms(8000));
+  world.length = sim::uniform(key.at("length").draw(), kUsualLengthMax / 2, kUsualLengthMax);
+  if (is_calm(key)) world.length = kUsualLengthMax;
   world.restart_max = ms(300);
   world.network.delay_base =
       sim::log_uniform(key.at("delay").draw(), Duration::microseconds(20), ms(2));
   world.network.delay_spread =
       sim::log_uniform(key.at("spread").draw(), Duration::microseconds(20), ms(3));
-  if (sim::chance(key.at("lossy").draw(), 300'000)) {
+  if (sim::chance(key.at("lossy").draw(), 300'000) && !is_calm(key)) {
     world.network.loss_ppm = world.network.duplicate_ppm = world.network.corrupt_ppm = 3000;
   }
   if (sim::chance(key.at("bandwidth").draw(0), 500'000))
     world.network.bandwidth_kbit =
         sim::log_uniform(key.at("bandwidth").draw(1), 200'000, 10'000'000);
   const auto every = [&](std::string_view name, std::int64_t percent) {
-    if (!sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
+    if (is_calm(key) || !sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
     return sim::log_uniform(key.at(name).draw(1), world.length / 6, world.length);
   };
   sim::ScheduleOptions& schedule = world.schedule;
@@ -61,6 +72,7 @@ sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const Key
   schedule.copies_every = every("copies", 25);
   schedule.fault_length_min = ms(200);
   schedule.fault_length_max = world.length * 4;
+  world.length = world.length * length_factor(seed);
   return world;
 }
 
@@ -141,6 +153,54 @@ void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const 
                       .target = target,
                       .arg = is_low ? 1'000'000 : 0});
   }
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+// If all disks are low, no member can take over, and appends are refused.
+void add_low_disks(std::vector<sim::Fault>& faults, const RunPlan& plan) {
+  for_each_node(sim::NodeSet::first(members_in(plan.world, plan.cluster)), [&](NodeId id) {
+    faults.push_back({.kind = sim::FaultKind::kDiskFull,
+                      .at = ms(500),
+                      .duration = plan.world.length,
+                      .target = id,
+                      .arg = 1'000'000});
+  });
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+// In some runs the members lose each other for longer than a call waits.  So calls end without a
+// coordinator, and must report correctly what their earlier attempts may have written.
+struct Outage {
+  Duration at;
+  Duration length;
+  // The clients reach this member, and in most of these runs no other.
+  NodeId reached;
+  bool hides_others = false;
+};
+
+std::optional<Outage> draw_outage(const RunPlan& plan, const KeyedRandom& clients) {
+  const KeyedRandom key = clients.at("outage");
+  const Duration length = plan.cluster.clients.bound / 2;
+  if (plan.world.length < length * 2 || is_calm(clients) || !sim::chance(key.draw(0), 150'000))
+    return std::nullopt;
+  const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
+  return Outage{.at = sim::uniform(key.draw(1), length / 2, plan.world.length - length),
+                .length = length,
+                .reached = sim::node_at(static_cast<unsigned>(sim::below(key.draw(2), founders))),
+                .hides_others = sim::chance(key.draw(3), 700'000)};
+}
+
+void add_outage(std::vector<sim::Fault>& faults, const RunPlan& plan, const Outage& outage) {
+  const int machines = members_in(plan.world, plan.cluster);
+  for_each_node(sim::NodeSet::first(machines), [&](NodeId id) {
+    const bool is_hidden = outage.hides_others && id != outage.reached;
+    faults.push_back({.kind = sim::FaultKind::kCut,
+                      .at = outage.at,
+                      .duration = outage.length,
+                      .target = id,
+                      .group = {.nodes = sim::NodeSet::first(machines + (is_hidden ? 1 : 0))},
+                      .arg = static_cast<std::int64_t>(sim::Direction::kBoth)});
+  });
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
@@ -286,6 +346,47 @@ constexpr Share kShares[] = {
     {OperationKind::kShowRetention, 30, 4, 1},    {OperationKind::kBadRequest, 60, 12, 1000},
     {OperationKind::kRescue, 60, 4, 1000},        {OperationKind::kMemberCancel, 15, 2, 1}};
 
+// Most runs have many kinds of operations.  The others have a few, and repeat them often.
+void add_common_operations(std::vector<Operation>& operations,
+                           const RunPlan& plan,
+                           const KeyedRandom& key) {
+  const std::int64_t repeats =
+      std::max<std::int64_t>(1, plan.world.length.ns() / kUsualLengthMax.ns());
+  if (const KeyedRandom few = key.at("few"); sim::chance(few.draw(), 200'000)) {
+    add_shares(operations, few_of(kShares, 5, few.at("kinds")), plan, key, repeats * 6);
+  } else {
+    add_shares(operations, kShares, plan, key, repeats);
+  }
+}
+
+// Begins streams just before the coordinator, the members or the roles change, so that the change
+// meets requests that are in flight, and others that wait for room in the window.
+void add_streams_at_changes(std::vector<Operation>& operations,
+                            const RunPlan& plan,
+                            const KeyedRandom& key) {
+  using enum OperationKind;
+  if (!sim::chance(key.draw(), 400'000)) return;
+  std::set<Duration> moments;
+  for (const sim::Fault& fault : plan.faults)
+    if (fault.target == sim::Target(sim::Role::kCoordinator)) moments.insert(fault.at);
+  constexpr std::array kChanges{kHandOver, kMemberAdd, kMemberReplace, kMemberRemove, kRevoke};
+  for (const Operation& operation : operations)
+    if (std::ranges::count(kChanges, operation.kind) != 0) moments.insert(operation.at);
+  const auto members = static_cast<std::uint64_t>(members_in(plan.world, plan.cluster));
+  const auto window = static_cast<std::int64_t>(plan.cluster.window);
+  for (const Duration at : moments) {
+    const KeyedRandom one = key.at(static_cast<std::uint64_t>(at.ns()));
+    const Duration lead = sim::log_uniform(one.draw(0), ms(1) / 20, ms(10));
+    if (at <= lead || at >= plan.world.length || !sim::chance(one.draw(1), 600'000)) continue;
+    operations.push_back(
+        {.at = at - lead,
+         .node = sim::node_at(static_cast<unsigned>(sim::below(one.draw(2), members))),
+         .kind = kStream,
+         .arg = static_cast<std::uint32_t>(
+             sim::uniform(one.draw(3), window, std::min(window * 2, window + 64)))});
+  }
+}
+
 // Adds commands with which non-voting machines become members, and other members leave.  Some of
 // these changes are cancelled soon after they start.
 void add_member_commands(std::vector<Operation>& operations,
@@ -336,6 +437,12 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
                    .target = NodeId{3}});
   }
   add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
+  if (const auto outage = draw_outage(plan, clients_key(plan.world.seed)))
+    add_outage(faults, plan, *outage);
+  if (const KeyedRandom key = clients_key(plan.world.seed);
+      is_calm(key) && plan.world.length > ms(600) &&
+      sim::chance(key.at("low_disks").draw(), 350'000))
+    add_low_disks(faults, plan);
   if (const auto at = draw_deposition(plan, clients_key(plan.world.seed).at("deposition")))
     add_deposition(faults, plan, *at);
   if (const KeyedRandom key = clients_key(plan.world.seed).at("minority"); has_minority(plan, key))
@@ -352,7 +459,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   const std::int64_t members = members_in(plan.world, plan.cluster);
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
-  add_shares(operations, kShares, plan, key);
+  add_common_operations(operations, plan, key);
   // Some truncations race with a request for a hold, a reader's claim that would keep the same
   // positions from being truncated.
   for (const Operation& truncation : std::vector(operations)) {
@@ -381,6 +488,14 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
     operations.push_back(
         {.at = ms(400), .node = NodeId{1}, .kind = OperationKind::kTail, .arg = 6});
   add_streams_at_stops(operations, key.at("stops"));
+  add_streams_at_changes(operations, plan, key.at("changes"));
+  if (const auto outage = draw_outage(plan, clients_key(plan.world.seed))) {
+    // The stream is longer than the window, so only its first appends are written.
+    operations.push_back({.at = outage->at + ms(1),
+                          .node = outage->reached,
+                          .kind = OperationKind::kStream,
+                          .arg = static_cast<std::uint32_t>(plan.cluster.window + 4)});
+  }
   add_renumbering(operations, plan, key.at("renumbering"));
   const KeyedRandom deposition = clients_key(plan.world.seed).at("deposition");
   if (const auto at = draw_deposition(plan, deposition))

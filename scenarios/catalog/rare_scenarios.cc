@@ -223,4 +223,54 @@ RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+// n1 is cut off with several appends that are on its own disk only.  A client repeats one of them
+// at n2, where it may get a lower position.  The next election then finds n1's old votes beyond the
+// end of the log, and must not choose the entry a second time.
+RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("repeat_after_failover", seed, profile, 3);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  const auto number = [&](std::uint64_t i, std::int64_t from, std::int64_t to) {
+    return static_cast<std::uint8_t>(sim::uniform(key.draw(i), from, to));
+  };
+  plan.world.length = Duration::seconds(3);
+  if (sim::chance(key.draw(0), 500'000)) plan.cluster.first_format = kFormat3;
+  plan.cluster.window = 8;
+  plan.cluster.write_deadline = ms(700);
+  suffer(plan, ms(400), ms(1500), FaultKind::kIsolate, 1);
+  suffer(plan, ms(1300), ms(2500), FaultKind::kIsolate, 2);
+  // After this restart, only the disk of n3 can tell that n1's votes are void.
+  suffer(plan, ms(1350), ms(1400), FaultKind::kCrashLost, 3);
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 2);
+  add_rare_operation(plan, ms(420), 1, OperationKind::kAppend, number(1, 3, 8));
+  add_rare_operation(plan, ms(600), 2, OperationKind::kRetry, number(2, 1, 2));
+  // The first of these elections only tells n1 of the higher ballot.
+  add_rare_operation(plan, ms(1600), 1, OperationKind::kElect);
+  add_rare_operation(plan, ms(1800), 1, OperationKind::kElect);
+  add_rare_operation(plan, ms(2000), 1, OperationKind::kAppend);
+  return plan;
+}
+
+// The listener n4 is down while n3 replaces n2, the only member that n4 knows.  n2 is then switched
+// off, so n4 can find the log only through the addresses in its configuration.
+RunPlan draw_members_replaced(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("members_replaced", seed, profile, 4);
+  plan.world.length = Duration::seconds(9);
+  plan.world.down_max = plan.world.nodes;
+  plan.cluster.newcomers = 3;
+  plan.cluster.recovery_pause = ms(50);
+  if (sim::chance(sim::KeyedRandom(seed).at(plan.scenario).draw(), 500'000))
+    plan.cluster.first_format = kFormat3;
+  const auto replace = [&](Duration at, std::uint8_t member, std::uint8_t by) {
+    plan.operations.push_back(
+        {.at = at, .node = NodeId{member}, .kind = OperationKind::kChange, .members = node(by)});
+    add_rare_operation(plan, at + ms(2500), by, OperationKind::kAppend, 2);
+  };
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 2);
+  replace(ms(500), 1, 2);
+  replace(ms(4500), 2, 3);
+  suffer(plan, ms(4000), ms(8500), FaultKind::kCrashLost, 4);
+  suffer(plan, ms(8000), ms(60'000), FaultKind::kCrashLost, 2);
+  return plan;
+}
+
 }  // namespace holdfast::scenarios

@@ -41,4 +41,11 @@ RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile);
 // A member learns in its election that the log now begins inside a run that it has fetched.
 RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile);
 
+// A client repeats an append after a failover, while the deposed coordinator still has its vote for
+// the first attempt.
+RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile);
+
+// All members that a listener knows are replaced and switched off while that listener is down.
+RunPlan draw_members_replaced(std::uint64_t seed, sim::Profile profile);
+
 }  // namespace holdfast::scenarios

@@ -1,6 +1,6 @@
 #pragma once
 
-// Draws operations from a table that says how common each kind is.
+// Draws operations from a table that says how common each kind is, and how long a run goes on.
 
 #include <cstdint>
 #include <span>
@@ -22,10 +22,20 @@ struct Share {
 };
 
 // Adds operations at random times of the plan's first phase, and at random members and listeners.
-// They are not sorted.
+// They are not sorted.  Each kind occurs up to `repeats` times as often as its share says.
 void add_shares(std::vector<Operation>& operations,
                 std::span<const Share> shares,
                 const RunPlan& plan,
-                const sim::KeyedRandom& key);
+                const sim::KeyedRandom& key,
+                std::int64_t repeats = 1);
+
+// Returns `count` drawn kinds of `shares`, each with the percentage 100.
+std::vector<Share> few_of(std::span<const Share> shares,
+                          std::size_t count,
+                          const sim::KeyedRandom& key);
+
+// Returns by how much the first phase of a seed is stretched, at the same rates of faults and
+// operations.  That is 1 for most seeds.
+std::int64_t length_factor(std::uint64_t seed);
 
 }  // namespace holdfast::scenarios

@@ -75,7 +75,7 @@ void Application::perform(const Operation& operation) {
       return;
     case OperationKind::kCatchUp:
       spawn([this] {
-        if (const auto end = catch_up()) read_to(*end);
+        if (const auto end = catch_up(settings_.patience)) read_to(*end);
       });
       return;
     case OperationKind::kRetry:
@@ -83,7 +83,7 @@ void Application::perform(const Operation& operation) {
       return;
     case OperationKind::kBarrier:
       spawn([this] {
-        if (const auto end = barrier()) read_to(*end);
+        if (const auto end = barrier(settings_.patience)) read_to(*end);
       });
       return;
     case OperationKind::kAwait:
@@ -271,7 +271,8 @@ void Application::read_last(std::uint32_t count) {
 }
 
 std::optional<ReadError> Application::read_range(Position from, Position to) {
-  const auto entries = recorded_read(ports_.tracer, notebook_.ids().next(), reader_, from, to);
+  const auto entries =
+      recorded_read(ports_.tracer, notebook_.ids().next(), reader_, from, to, settings_.judges);
   return entries ? std::nullopt : std::optional(entries.error());
 }
 
@@ -279,10 +280,10 @@ void Application::read_to(Position end) {
   if (reader_.beginning() <= end) read_range(reader_.beginning(), end);
 }
 
-std::optional<Position> Application::catch_up() {
+std::optional<Position> Application::catch_up(Duration patience) {
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kCatchupCalled, {op});
-  const auto end = reader_.catchup(settings_.patience);
+  const auto end = reader_.catchup(patience);
   if (!end) record_refusal(ports_.tracer, op, end.error());
   const bool ok = end && *end;
   ports_.tracer.record(EventKind::kCatchupReturned,
@@ -290,10 +291,10 @@ std::optional<Position> Application::catch_up() {
   return ok ? *end : std::nullopt;
 }
 
-std::optional<Position> Application::barrier() {
+std::optional<Position> Application::barrier(Duration patience) {
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kBarrierCalled, {op});
-  const auto end = reader_.barrier(settings_.patience);
+  const auto end = reader_.barrier(patience);
   if (!end) record_refusal(ports_.tracer, op, end.error());
   ports_.tracer.record(
       EventKind::kBarrierReturned,
@@ -301,10 +302,10 @@ std::optional<Position> Application::barrier() {
   return end.value_or(std::nullopt);
 }
 
-bool Application::await(Position to) {
+bool Application::await(Position to, Duration patience) {
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kAwaitCalled, {op, to.value});
-  const auto waited = reader_.await(to, settings_.patience);
+  const auto waited = reader_.await(to, patience);
   if (!waited) record_refusal(ports_.tracer, op, waited.error());
   ports_.tracer.record(EventKind::kAwaitReturned,
                        {op, word(waited ? Outcome::kOk : Outcome::kFailed), to.value});
@@ -313,7 +314,8 @@ bool Application::await(Position to) {
 
 void Application::read_acknowledged() {
   const auto token = notebook_.last_acknowledged();
-  if (token && await(*token) && reader_.beginning() <= *token) read_range(*token, *token);
+  if (token && await(*token, settings_.patience) && reader_.beginning() <= *token)
+    read_range(*token, *token);
 }
 
 // Catches up and reads the whole log, and starts again if a truncation overtakes the read.  Unlike
@@ -321,7 +323,7 @@ void Application::read_acknowledged() {
 void Application::copy() {
   const Instant deadline = node_.scheduler().now() + settings_.patience;
   while (node_.scheduler().now() < deadline) {
-    const auto end = catch_up();
+    const auto end = catch_up(settings_.patience);
     if (!end || reader_.beginning() > *end) return;
     const auto error = read_range(reader_.beginning(), *end);
     if (!error || error->kind != ReadError::Kind::kTruncated) return;
@@ -331,7 +333,8 @@ void Application::copy() {
 
 void Application::copy_at_once() {
   const auto copy = reader_.copy(settings_.patience);
-  if (copy && copy->end >= copy->begin) record_entries(copy->begin, *copy->end, copy->entries);
+  if (copy && copy->end >= copy->begin)
+    record_entries("Reader::copy", copy->begin, *copy->end, copy->entries);
   record_command("Reader::copy", copy ? Outcome::kOk : Outcome::kFailed);
 }
 
@@ -347,7 +350,7 @@ void Application::follow(std::uint32_t batches) {
       follower.seek(batch.next);
     } else if (batch.kind == Follower::Kind::kEntries) {
       HOLDFAST_CHECK(follower.position() == batch.next, batch.next);
-      record_entries(from, batch.next.previous(), batch.entries);
+      record_entries("Follower", from, batch.next.previous(), batch.entries);
       has_read = true;
     }
   }
@@ -356,11 +359,14 @@ void Application::follow(std::uint32_t batches) {
 
 // Records a finished read for the invariant checks, as if it happened now.  If its range has been
 // truncated in the meantime, the read is left out, because the checks would object to it.
-void Application::record_entries(Position from, Position to, const std::vector<Entry>& entries) {
+void Application::record_entries(std::string_view caller,
+                                 Position from,
+                                 Position to,
+                                 const std::vector<Entry>& entries) {
   if (from < reader_.beginning()) return;
   const std::uint64_t op = notebook_.ids().next();
-  ports_.tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
-  record_read_entries(ports_.tracer, op, entries);
+  ports_.tracer.record(EventKind::kReadCalled, {op, from.value, to.value}, caller);
+  record_read_entries(ports_.tracer, op, entries, settings_.judges);
   ports_.tracer.record(EventKind::kReadReturned, {op, word(Outcome::kOk), from.value, to.value});
 }
 
@@ -405,25 +411,47 @@ void Application::change_members(const sim::NodeSet& wanted) {
   maybe(node_.change_members(goal, now.version, settings_.patience).ok());
 }
 
-std::optional<Position> Application::readable_end(Position wanted, ReadLevel level) {
+std::optional<Position> Application::readable_end(Position wanted,
+                                                  ReadLevel level,
+                                                  Duration patience) {
   switch (level) {
     case ReadLevel::kLocal:
       return reader_.learned();
     case ReadLevel::kAwait:
-      return await(wanted) ? reader_.learned() : std::nullopt;
+      return await(wanted, patience) ? reader_.learned() : std::nullopt;
     case ReadLevel::kCatchUp:
-      return node_.listener().listens() ? readable_end(wanted, ReadLevel::kAwait) : catch_up();
+      return node_.listener().listens() ? readable_end(wanted, ReadLevel::kAwait, patience)
+                                        : catch_up(patience);
     case ReadLevel::kBarrier:
-      return barrier();
+      return barrier(patience);
   }
   HOLDFAST_UNREACHABLE("read level");
+}
+
+void Application::append_once(std::function<void(const WriteResult&)> done) {
+  spawn([this, done = std::move(done)] {
+    writer_ = node_.log().current_writer();
+    done(append_one());
+  });
+}
+
+void Application::read_once(Position end,
+                            ReadLevel level,
+                            Duration patience,
+                            std::function<void(bool)> done) {
+  spawn([this, end, level, patience, done = std::move(done)] {
+    const auto last = readable_end(end, level, patience);
+    if (!last) return done(false);
+    const Position at = std::min(*last, end);
+    done(at < reader_.beginning() || !read_range(at, at));
+  });
 }
 
 void Application::persist_until_read(Position end, ReadLevel level) {
   spawn([this, end, level] {
     Duration pause = node_.options().backoff;
     while (true) {
-      const auto last = readable_end(end, level);
+      const auto last = readable_end(end, level, settings_.patience);
       const Position first = reader_.beginning();
       if (last && *last >= std::max(first, end) && !read_range(first, *last)) return;
       node_.scheduler().sleep_for(pause);

@@ -11,12 +11,14 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/env/process.h"
 
 #include "protocol/node.h"
 
+#include "properties/judge_set.h"
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/operations.h"
 
@@ -83,6 +85,8 @@ class Application {
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
     // If set, this tracker records each change of the members that the application asks for.
     MembershipTracker* membership = nullptr;
+    // If set, these judges are shown the fields of each entry that is read.
+    properties::JudgeSet* judges = nullptr;
   };
 
   // The consistency levels of Log::Reader.
@@ -100,6 +104,12 @@ class Application {
   // log from its beginning to `end` or further.  A listener cannot call catchup(), and uses
   // kAwait in its place.  Must be called inside a step.
   void persist_until_read(Position end, ReadLevel level);
+
+  // These two make one attempt, and pass its result to `done`.  The append requires that this node
+  // coordinates.  The read goes to `end`, or as far as catchup() has come.  Both must be called
+  // inside a step.
+  void append_once(std::function<void(const WriteResult&)> done);
+  void read_once(Position end, ReadLevel level, Duration patience, std::function<void(bool)> done);
 
   // Starts an append of exactly `bytes` bytes, for tests that need a constant load.  Must be called
   // inside a step.
@@ -137,15 +147,18 @@ class Application {
   void read_last(std::uint32_t count);
   std::optional<ReadError> read_range(Position from, Position to);
   void read_to(Position end);
-  std::optional<Position> catch_up();
-  std::optional<Position> barrier();
-  bool await(Position to);
-  std::optional<Position> readable_end(Position wanted, ReadLevel level);
+  std::optional<Position> catch_up(Duration patience);
+  std::optional<Position> barrier(Duration patience);
+  bool await(Position to, Duration patience);
+  std::optional<Position> readable_end(Position wanted, ReadLevel level, Duration patience);
   void read_acknowledged();
   void copy();
   void copy_at_once();
   void follow(std::uint32_t batches);
-  void record_entries(Position from, Position to, const std::vector<Entry>& entries);
+  void record_entries(std::string_view caller,
+                      Position from,
+                      Position to,
+                      const std::vector<Entry>& entries);
   void append_keyless();
   void append_oversize(std::uint32_t excess);
   void deliver_foreign_frame(std::uint32_t draw);

@@ -141,7 +141,9 @@ std::optional<Position> ClientCalls::barrier(const std::function<CatchUpResult()
   return *upto ? std::optional((*upto)->next()) : std::nullopt;
 }
 
-void ClientCalls::record_page(std::optional<Position>& from, const protocol_client::Entries& page) {
+void ClientCalls::record_page(std::string_view caller,
+                              std::optional<Position>& from,
+                              const protocol_client::Entries& page) {
   if (page.entries.empty() && !(from && page.next > from)) {
     if (page.next) from = page.next;
     return;
@@ -153,8 +155,8 @@ void ClientCalls::record_page(std::optional<Position>& from, const protocol_clie
   // cannot check a read that starts there.
   if (first < host_.judges.facts().chosen().forgotten()) return;
   const std::uint64_t op = host_.notebook.ids().next();
-  tracer_.record(EventKind::kReadCalled, {op, first.value, last.value});
-  record_read_entries(tracer_, op, page.entries);
+  tracer_.record(EventKind::kReadCalled, {op, first.value, last.value}, caller);
+  record_read_entries(tracer_, op, page.entries, &host_.judges);
   tracer_.record(EventKind::kReadReturned, {op, word(Outcome::kOk), first.value, last.value});
 }
 

@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "protocol/client/cluster_client.h"
@@ -132,8 +133,11 @@ class ClientCalls {
   using CatchUpResult = protocol_client::ClientResult<std::optional<Position>>;
   std::optional<Position> barrier(const std::function<CatchUpResult()>& catch_up);
 
-  // Records that a read from `from` has returned `page`, and moves `from` behind that page.
-  void record_page(std::optional<Position>& from, const protocol_client::Entries& page);
+  // Records that a read from `from` has returned `page`, and moves `from` behind that page. Reports
+  // name `caller`, which is the command or call that the read belongs to.
+  void record_page(std::string_view caller,
+                   std::optional<Position>& from,
+                   const protocol_client::Entries& page);
 
   // These two record a command or a gRPC call in words, for traces and for `--gate-features`.
   std::uint64_t asked(const std::string& text);

@@ -345,7 +345,7 @@ void ClientPool::follow(SimClient& client,
   } else if (followed->kind == protocol_client::Followed::Kind::kTruncated) {
     from = followed->begin;
   } else {
-    calls_.record_page(from, {followed->entries, followed->next});
+    calls_.record_page("ClusterClient::follow", from, {followed->entries, followed->next});
   }
 }
 
@@ -356,7 +356,7 @@ bool ClientPool::poll(protocol_client::TailSource& source, std::optional<Positio
   const auto page = source.read(*from);
   if (!page && page.error().kind == ErrorKind::kTruncated) from.reset();
   if (!page) return false;
-  calls_.record_page(from, *page);
+  calls_.record_page("holdfast tail", from, *page);
   if (!page->entries.empty() || page->next) return false;
   if (is_late && host_.overdue() && source.warning().empty()) {
     calls_.object(properties::kFresh,

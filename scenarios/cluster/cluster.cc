@@ -10,7 +10,6 @@
 #include "storage/start_scan.h"
 
 #include "properties/safety/voting.h"
-#include "scenarios/backups/directory_audit.h"
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/copies/running_copy.h"
 #include "scenarios/cluster/eager_disk.h"
@@ -196,7 +195,9 @@ class Cluster::Member final : public Process {
   std::shared_ptr<ReplicaStore> make_store(Files& files) {
     auto store = cluster_.make_store(id_, files);
     store_ = store.get();
-    return store;
+    // Without syncs of directories, a power loss may take what the store has called durable.
+    if (cluster_.options_.directory_sync == 0) return store;
+    return cluster_.machine(id_).durable.watch(store, cluster_.options_of(id_).key_positions);
   }
 
   void follow_members() {
@@ -301,7 +302,8 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                             .careless = options.careless_clients != 0,
                             .gives_times = visitors.rollout != nullptr,
                             .is_newcomer = [this](NodeId id) { return is_newcomer(id); },
-                            .membership = &membership_},
+                            .membership = &membership_,
+                            .judges = &judge_set_},
       judge_set_(members_of(world_options, options),
                  world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
                                                                 : properties::Profile::kBudget),
@@ -369,9 +371,10 @@ NodeOptions Cluster::options_of(NodeId id) {
 }
 
 std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
-  if (options_.store == StoreKind::kMemory) {
-    return std::make_shared<storage::MemoryStore>(machine(id).image);
-  }
+  // As in production, the store keeps no more keys than the member needs.
+  const std::size_t key_positions = options_of(id).key_positions;
+  if (options_.store == StoreKind::kMemory)
+    return std::make_shared<storage::MemoryStore>(machine(id).image, key_positions);
   if (options_.clients.is_production != 0) return storage::make_durable_store(files, kDirectory);
   return storage::make_durable_store(
       files,
@@ -383,7 +386,8 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
        .summary_bytes = static_cast<std::uint64_t>(options_.summary_bytes),
        // Only the default fault profile verifies all records at a start.  Runs that flip bits on
        // the disk skip that, so that a member can start with undetected damage.
-       .verifies_at_start = world_->options().profile == sim::Profile::kDefault},
+       .verifies_at_start = world_->options().profile == sim::Profile::kDefault,
+       .key_positions = key_positions},
       {.log_zeros = world_->disk(id).log_padding(),
        .syncs_directories = options_.directory_sync != 0});
 }
@@ -425,6 +429,7 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
 }
 
 std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
+  machine(id).durable.forget();
   if (copies_.is_suspect(id)) {
     beyond_promise_ = "a member restarted from an old disk copy, running an earlier release";
   }
@@ -446,6 +451,7 @@ void Cluster::power_failed(NodeId id) {
 
 void Cluster::wiped(NodeId id) {
   machine(id).image.wipe();
+  machine(id).durable.forget();
   copies_.clear(id);
   lose_disk(id);
 }
@@ -598,20 +604,6 @@ RescueCheck Cluster::rescue(sim::NodeSet machines) {
   return rescuer.merge();
 }
 
-void Cluster::audit(NodeId id) {
-  const sim::SimDisk& disk = world_->disk(id);
-  if (options_.store != StoreKind::kLevelDb || options_.directory_sync == 0 ||
-      node(id) == nullptr || !node(id)->is_ready() || node(id)->members().format() < kFormat3 ||
-      !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault) {
-    return;
-  }
-  const sim::FileSystemImage files = disk.snapshot();
-  const std::uint64_t key = mix(mix(seed_, id.value), world_->events());
-  auto found = audit_directory(files, kDirectory, key);
-  if (!found && disk.idle()) found = audit_last_write(files, kDirectory, key);
-  if (found) judge_set_.object(*found->property, id, "in a copy of its directory: " + found->text);
-}
-
 void Cluster::judge_rescue(const Operation& operation) {
   if (world_->options().profile != sim::Profile::kDefault || !beyond_promise_.empty()) return;
   sim::NodeSet machines = sim::NodeSet::of(operation.node);
@@ -670,6 +662,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
                                  .words = {event.words.begin(), event.words.end()},
                                  .bytes = event.bytes};
   judge_set_.on_event(judged);
+  if (event.kind == EventKind::kRestored) check_restored(event.node);
   const Node* const member = node(event.node);
   if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
     judge_set_.watermark()->compare(judged, *member->watermark());
@@ -686,26 +679,6 @@ void Cluster::on_event(const sim::TraceEvent& event) {
     judge_set_.on_abort(
         event.node,
         "its files are corrupt, but no fault has damaged them: " + std::string(event.bytes));
-  }
-}
-
-// A disk's own random errors count as storage faults, just like the faults that the plan lists.
-void Cluster::note_disk_faults(NodeId id) {
-  const sim::DiskFaultCounts& faults = world_->disk(id).faults();
-  using sim::DiskFault;
-  for (const DiskFault fault : {DiskFault::kOpenError,
-                                DiskFault::kReadError,
-                                DiskFault::kAppendError,
-                                DiskFault::kSyncError,
-                                DiskFault::kDirectoryError,
-                                DiskFault::kFull,
-                                DiskFault::kBitFlip,
-                                DiskFault::kStaleCopy,
-                                DiskFault::kDataSectors,
-                                DiskFault::kDataStretched}) {
-    if (faults.of(fault) == 0) continue;
-    judge_set_.on_storage_fault(id);
-    return;
   }
 }
 

@@ -33,6 +33,7 @@
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/cluster_clients.h"
 #include "scenarios/cluster/copies/older_copies.h"
+#include "scenarios/cluster/durable_state.h"
 #include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
@@ -134,6 +135,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     // The server through which this machine's member serves clients; null in runs without clients.
     SimServer* server = nullptr;
     storage::MemoryImage image;
+    DurableState durable;
     bool catching_up = false;
     std::uint64_t life = 0;
     std::uint16_t disks_lost = 0;
@@ -180,6 +182,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   NodeId redirect(const Operation& operation);
   bool is_newcomer(NodeId id);
   void tell_of_space(const sim::FaultNote& note);
+  void check_restored(NodeId id);
   void note_disk_faults(NodeId id);
   void note_status(NodeId id, std::uint64_t status);
   std::vector<NodeId> ids_of(sim::NodeSet set) const;

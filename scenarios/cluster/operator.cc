@@ -291,7 +291,7 @@ void Operator::check(const Backup& backup, Position acknowledged) {
                       std::to_string(acknowledged.value) + " was acknowledged");
   }
   std::optional<Position> from = begin;
-  calls_.record_page(from, {backup.entries, end.next()});
+  calls_.record_page("holdfast backup", from, {backup.entries, end.next()});
   const std::uint64_t op = calls_.asked("holdfast restore on a spare machine");
   const std::string wrong =
       check_restore(backup, member_options(calls_.host().options, 1, NodeId{1}));

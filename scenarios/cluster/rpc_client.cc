@@ -154,7 +154,13 @@ bool RpcClient::tail(NodeId at, std::uint32_t back) {
 }
 
 bool RpcClient::read_everything(NodeId at) {
-  return read("Read linearizable", at, {.linearizable = true}, calls_.acknowledged());
+  // A call has a fixed timeout, which is too short for the whole log of a long run.
+  constexpr std::uint64_t kPositionsMax = 500;
+  const Position last = calls_.acknowledged();
+  RpcReading reading{.linearizable = true};
+  if (last > calls_.host().judges.facts().chosen().truncated() + kPositionsMax)
+    reading.from = Position{last.value - kPositionsMax};
+  return read("Read linearizable", at, reading, last);
 }
 
 bool RpcClient::read(const std::string& method,
@@ -186,7 +192,7 @@ bool RpcClient::read(const std::string& method,
       const Position latest_start = reading.since_ms ? std::max(since, truncated) : truncated;
       next = std::min(latest_start, page.entries.front().position);
     }
-    calls_.record_page(next, page);
+    calls_.record_page("gRPC Read", next, page);
   }
   const auto failed = failure_of(*exchange);
   if (failed && failed->kind == ErrorKind::kTruncated) {

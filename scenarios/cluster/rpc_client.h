@@ -27,6 +27,7 @@ class RpcClient {
   // an entry that was acknowledged after its start.
   bool read(NodeId at, std::uint32_t back);
   bool tail(NodeId at, std::uint32_t back);
+  // Of a long log, this reads only the end.
   bool read_everything(NodeId at);
 
   // Makes the call `method`, which has one request and one response.

@@ -31,6 +31,7 @@ holdfast_test(elector_scenarios_test PROGRAM scenario_tests SOURCES elector_scen
 holdfast_test(rare_scenarios_test PROGRAM scenario_tests
   SOURCES close_calls_test.cc rare_scenarios_test.cc DEPS scenarios)
 holdfast_test(link_scenarios_test PROGRAM scenario_tests SOURCES link_scenarios_test.cc DEPS scenarios)
+holdfast_test(durable_state_test PROGRAM scenario_tests SOURCES durable_state_test.cc DEPS scenarios)
 holdfast_test(standby_test PROGRAM scenario_tests SOURCES standby_test.cc DEPS scenarios)
 holdfast_test(member_scenarios_test PROGRAM scenario_tests
   SOURCES excuses_test.cc member_scenarios_test.cc DEPS scenarios)

@@ -77,6 +77,8 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"repaired", "storage"},
     {"traffic", "coordinator catch-up fill"},
     {"timely", "elector coordinator fill"},
+    {"restored", "storage replica"},
+    {"first_attempt", "reader catch-up"},
 };
 
 // Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt

@@ -1,0 +1,61 @@
+#pragma once
+
+// For the judge `restored`: works out from a store's writes what its next start must find.  It
+// shares no code with the stores, so that it does not share their errors.
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/model/replica_store.h"
+
+namespace holdfast::scenarios {
+
+// Belongs to a machine, and outlasts its processes.
+class DurableState {
+ public:
+  // Returns a store that passes each call on to `store`, and shows it to this object.  A start must
+  // find the keys of the last `key_positions` positions.  This object must outlive the result.
+  std::shared_ptr<ReplicaStore> watch(std::shared_ptr<ReplicaStore> store,
+                                      std::size_t key_positions);
+
+  // Call this when the disk is replaced, or is used by a store that is not watched.  What the next
+  // start finds is then taken as given.
+  void forget();
+
+  // Returns how the last start differs from what was durable, or "" if it does not.
+  std::string take_difference();
+
+ private:
+  class Store;
+
+  // The records of truncated positions are left out.
+  struct Contents {
+    static Contents of(const Restored& restored);
+
+    void apply(const WriteBatch& batch);
+    std::string difference_from(const Restored& restored) const;
+    std::string difference_in_votes(const Restored& restored) const;
+    std::string difference_in_keys(const Restored& restored) const;
+
+    Metadata metadata;
+    Position begin;
+    IntervalSet learned;
+    std::map<Position, Action> votes;
+    std::map<Position, IdempotencyKey> keys;
+    LastStamp last_stamp;
+  };
+
+  void on_opened(const Restored& restored, std::size_t key_positions);
+
+  std::optional<Contents> contents_;
+  // The writes that have failed since the last start, in order.  Each may be on the disk as a
+  // whole, if those before it are.
+  std::vector<WriteBatch> unsure_;
+  std::string difference_;
+};
+
+}  // namespace holdfast::scenarios

@@ -1,0 +1,223 @@
+#include "scenarios/cluster/first_attempts.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "sim/network/streams.h"
+#include "sim/plan/keyed_random.h"
+#include "sim/plan/text.h"
+
+#include "properties/liveness/first_attempt.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+using ReadLevel = Application::ReadLevel;
+
+// A *turn* is a round trip, with a write and a read of a disk that each wait for an earlier one.
+constexpr std::int64_t kTurnsOfAnAppend = 2;
+constexpr std::int64_t kTurnsOfARead = 4;
+
+// Three things can still happen in a healed cluster, and excuse a call: a disk job is slow by
+// chance, a frame from before arrives late and raises a promise, or a change of the members goes
+// on.
+struct Disturbances {
+  std::uint64_t slow_disk_jobs = 0;
+  Ballot promised;
+  std::uint64_t list_version = 0;
+  bool is_changing_members = false;
+
+  bool operator==(const Disturbances&) const = default;
+};
+
+// The fibers of the calls share this object, because they may outlive a run that ends early.
+class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
+ public:
+  FirstAttempts(Cluster& cluster, const ClusterOptions& options)
+      : cluster_(cluster),
+        world_(cluster.world()),
+        options_(options),
+        key_(sim::KeyedRandom(world_.options().seed).at("first attempts")) {}
+
+  void judge(const RunUntil& run) {
+    const auto are_over = [&] { return calls_.empty(); };
+    if (!run([&] { return is_at_rest(); })) return;
+    disturbances_ = disturbances();
+    const std::optional<NodeId> absent = draw_absent();
+    if (absent) world_.crash(*absent, {});
+    for_each_machine([&](NodeId id, const Node& node) {
+      // An append would have to wait for an open position, whose write may have been lost.
+      const bool has_open = node.image().first_missing(Position{}) <= node.image().voting_end();
+      if (node.coordinating() && !has_open && calls_.empty()) append(id);
+    });
+    const bool has_appended = run(are_over) && appended_;
+    if (has_appended)
+      for_each_machine([&](NodeId id, Node& node) { read(id, node, time_of_read(node)); });
+    if (!absent) return maybe(run(are_over));
+    world_.boot(*absent);
+    const auto is_back = [&] {
+      return cluster_.node(*absent) && cluster_.node(*absent)->is_ready();
+    };
+    if (!run(is_back) || !has_appended) return;
+    Node& back = *cluster_.node(*absent);
+    read(*absent, back, time_after_restart(back));
+    run(are_over);
+  }
+
+ private:
+  struct Call {
+    std::string name;
+    Duration limit;
+  };
+
+  void for_each_machine(const std::function<void(NodeId, Node&)>& visit) {
+    for_each_node(sim::NodeSet::first(cluster_.members()), [&](NodeId id) {
+      if (Node* const node = cluster_.node(id); node != nullptr && node->is_ready())
+        visit(id, *node);
+    });
+  }
+
+  // True if no member still recovers, no append is in flight, and all have learned the same.
+  bool is_at_rest() {
+    bool rests = true;
+    std::optional<Position> common_end;
+    for_each_machine([&](NodeId, Node& node) {
+      const LogImage& image = node.image();
+      const Position end = image.first_missing(Position{});
+      const bool votes = image.metadata().status == Status::kVoting;
+      rests = rests && end == common_end.value_or(end) && node.window_bytes() == 0 &&
+              (votes || node.listener().listens());
+      common_end = end;
+    });
+    return rests;
+  }
+
+  // In half of the runs, returns a member that is to be down during the append, so that its read
+  // has entries to fetch.  Runs with listeners have none, because those would lose their upstream.
+  std::optional<NodeId> draw_absent() {
+    const int members = cluster_.members();
+    const NodeId id = sim::node_at(static_cast<unsigned>(sim::below(key_.draw(), members)));
+    const Node* const node = cluster_.node(id);
+    if (options_.newcomers != 0 || members < 3 || node == nullptr || node->coordinating() ||
+        !sim::chance(key_.at("absent").draw(), 500'000))
+      return std::nullopt;
+    return id;
+  }
+
+  Duration turn() const {
+    const sim::NetworkOptions& network = world_.options().network;
+    const sim::DiskOptions& disk = world_.options().disk;
+    return (network.delay_base + network.delay_spread + disk.commit.base + disk.commit.spread +
+            disk.bulk.base + disk.bulk.spread +
+            sim::time_to_carry(network, options_.entry_bytes_max)) *
+           2;
+  }
+
+  Duration time_of_read(Node& node) const {
+    // A coordinator leaves out an announcement if it has sent another frame since the last one.
+    const Duration timers =
+        options_.chosen_interval * 2 + options_.fetch_delay + options_.fetch_pause;
+    // A request is repeated if its member is down, or first has to check the boot of the sender.
+    const Duration requests = options_.resend_min + turn() * kTurnsOfARead;
+    // Each machine above a listener adds the time of a member.
+    const std::size_t hops = node.listener().listens() ? node.listener().path().size() + 2 : 1;
+    return (timers + requests) * static_cast<std::int64_t>(hops);
+  }
+
+  // The others drop the first requests of a new boot, until they have checked it.  The timeout of
+  // its fetches begins at `resend_min`, and doubles until replies are in time.  And it may have to
+  // fetch each position that it lacks by itself.
+  Duration time_after_restart(Node& node) const {
+    Duration time = time_of_read(node) + options_.resend_min;
+    for (Duration timeout = options_.resend_min; timeout < turn(); timeout = timeout * 2)
+      time = time + time_of_read(node) + options_.backoff * 2;
+    const std::uint64_t lacking =
+        appended_->next().value - node.image().first_missing(Position{}).value;
+    return time + (turn() + options_.fetch_pause) * static_cast<std::int64_t>(lacking);
+  }
+
+  Disturbances disturbances() {
+    Disturbances all;
+    all.slow_disk_jobs =
+        world_.counters().disk_faults.at(static_cast<std::size_t>(sim::DiskFault::kTailLatency));
+    for_each_machine([&](NodeId, const Node& node) {
+      all.promised = std::max(all.promised, node.image().metadata().promised);
+      all.list_version = std::max(all.list_version, node.members().version());
+      all.is_changing_members |= !node.members().describe().goal.empty();
+    });
+    return all;
+  }
+
+  void append(NodeId id) {
+    begin(id, {"an append", turn() * kTurnsOfAnAppend});
+    cluster_.with_application(id, [&](Application& application) {
+      application.append_once([self = shared_from_this(), id](const WriteResult& result) {
+        if (result.ok()) self->appended_ = result.position;
+        // A promise that ends the term is not in the member's state before it is durable.
+        self->end(id, result.ok() || result.failure == Failure::kHigherPromise ? "" : "fails");
+      });
+    });
+  }
+
+  void read(NodeId id, Node& node, Duration limit) {
+    constexpr std::array<std::pair<ReadLevel, const char*>, 3> kLevels{
+        {{ReadLevel::kAwait, "await()"},
+         {ReadLevel::kBarrier, "barrier()"},
+         {ReadLevel::kCatchUp, "catchup()"}}};
+    // A listener has no catchup().
+    const std::size_t levels = kLevels.size() - (node.listener().listens() ? 1 : 0);
+    const auto level = kLevels.at(sim::below(key_.draw(id.value), levels));
+    begin(id, {fmt::format("{} for position {}", level.second, appended_->value), limit});
+    cluster_.with_application(id, [&](Application& application) {
+      application.read_once(
+          *appended_, level.first, limit * 2, [self = shared_from_this(), id](bool has_read) {
+            self->end(id, has_read ? "" : "fails");
+          });
+    });
+  }
+
+  void begin(NodeId id, Call call) {
+    const std::string late = "has no result after " + sim::format_duration(call.limit);
+    world_.at(world_.now() + call.limit, [self = shared_from_this(), id, late, name = call.name] {
+      if (self->calls_.contains(id) && self->calls_.at(id).name == name) self->end(id, late);
+    });
+    calls_.emplace(id, std::move(call));
+  }
+
+  // `failure` is empty if the call has succeeded.
+  void end(NodeId id, const std::string& failure) {
+    const auto call = calls_.extract(id);
+    if (call.empty() || failure.empty()) return;
+    if (disturbances() != disturbances_ || disturbances_.is_changing_members) return;
+    cluster_.judge_set().object(
+        properties::kFirstAttempt,
+        id,
+        fmt::format("in the healed cluster, {} {}", call.mapped().name, failure));
+  }
+
+  Cluster& cluster_;
+  sim::World& world_;
+  const ClusterOptions& options_;
+  const sim::KeyedRandom key_;
+  Disturbances disturbances_;
+  std::optional<Position> appended_;
+  // The calls that have no result yet.
+  std::map<NodeId, Call> calls_;
+};
+
+}  // namespace
+
+void judge_first_attempts(Cluster& cluster, const ClusterOptions& options, const RunUntil& run) {
+  // On links that keep the order, a frame from before the healing may delay all later ones.
+  if (cluster.world().options().network.in_order != 0) return;
+  std::make_shared<FirstAttempts>(cluster, options)->judge(run);
+}
+
+}  // namespace holdfast::scenarios
