@@ -72,6 +72,27 @@ class Pace {
   bool has_paused_ = false;
 };
 
+struct FetchKind {
+  bool is_long = false;
+  // One member is asked first for a large range, because all members would send the same bytes.
+  bool is_much = false;
+  // That member gets at least this time.
+  Duration timeout_min;
+};
+
+// Paced links lose nothing, so there any chosen range is treated as large.  A range that is not
+// known to be chosen is never long there, because a distant coordinator has a larger window.
+FetchKind kind_of_fetch(const Proposer::Wiring& w, Interval range, std::size_t answer_bytes) {
+  const bool is_paced = Links(w).all_are_paced();
+  const bool is_chosen = range.first <= w.peers.chosen().upto;
+  const bool is_long =
+      range.last.value - range.first.value > 2 * w.options.window && (is_chosen || !is_paced);
+  const bool is_heavy = answer_bytes > w.options.fetch_bytes_max / kHeavyShare;
+  return {.is_long = is_long,
+          .is_much = is_long || is_heavy || (is_paced && is_chosen),
+          .timeout_min = is_paced ? w.options.election_timeout : Duration()};
+}
+
 }  // namespace
 
 class CatchUp::Turn {
@@ -269,18 +290,9 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     progressed = progressed || learned;
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
-  // One member is asked first for a large range, because all members would send the same bytes.
-  // Paced links lose nothing, so there any chosen range is treated as large.  A range that is not
-  // known to be chosen is never long there, because a distant coordinator has a larger window.
-  const Links links(w_);
-  const bool is_paced = links.all_are_paced();
-  const bool is_chosen = range.first <= w_.peers.chosen().upto;
-  const bool is_long =
-      range.last.value - range.first.value > 2 * w_.options.window && (is_chosen || !is_paced);
-  const bool is_much = is_long || answer_bytes_ > w_.options.fetch_bytes_max / kHeavyShare ||
-                       (is_paced && is_chosen);
-  const Duration timeout = std::max(answer_time_, links.resend_delay());
-  if (is_much) {
+  const FetchKind kind = kind_of_fetch(w_, range, answer_bytes_);
+  const Duration timeout = std::max(answer_time_, Links(w_).resend_delay());
+  if (kind.is_much) {
     const NodeId chosen = choose_source();
     const StackNote note(w_.scheduler, "one", [&](StateHash& hash) {
       add_frame(hash);
@@ -288,8 +300,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     });
     proposer_.fetch(
         request,
-        asked + std::max(timeout + window_.last_round() * 3,
-                         is_paced ? w_.options.election_timeout : Duration()),
+        asked + std::max(timeout + window_.last_round() * 3, kind.timeout_min),
         [chosen](NodeId id) { return id == chosen; },
         sink);
     if (progressed) return Fetched::kLearned;
@@ -299,7 +310,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
   }
   const StackNote note(w_.scheduler, "all", [&](StateHash& hash) {
     add_frame(hash);
-    if (is_much) hash.add(std::uint64_t{1});
+    if (kind.is_much) hash.add(std::uint64_t{1});
   });
   proposer_.fetch(
       request,
@@ -308,8 +319,8 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
       [&](FetchReply& reply) {
         // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any
         // other fetch waits for all members, because the slowest may be the only one with entries.
-        const bool decide = means == Means::kFetchFill && !is_long;
-        enough = sink(reply) || (is_much && progressed) ||
+        const bool decide = means == Means::kFetchFill && !kind.is_long;
+        enough = sink(reply) || (kind.is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;
       });

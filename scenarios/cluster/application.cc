@@ -272,7 +272,7 @@ void Application::read_last(std::uint32_t count) {
 
 std::optional<ReadError> Application::read_range(Position from, Position to) {
   const auto entries =
-      recorded_read(ports_.tracer, notebook_.ids().next(), reader_, from, to, settings_.judges);
+      recorded_read(ports_.tracer, notebook_.ids().next(), reader_, {from, to}, settings_.judges);
   return entries ? std::nullopt : std::optional(entries.error());
 }
 

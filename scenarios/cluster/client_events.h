@@ -40,14 +40,14 @@ void record_read_entries(Tracer& tracer,
   }
 }
 
-// Reads the positions [from, to], and records the call, each entry that it returns, and the
+// Reads the positions of `range`, and records the call, each entry that it returns, and the
 // outcome.
 inline ReadResult<std::vector<Entry>> recorded_read(Tracer& tracer,
                                                     std::uint64_t op,
                                                     Log::Reader& reader,
-                                                    Position from,
-                                                    Position to,
+                                                    Interval range,
                                                     properties::JudgeSet* judges = nullptr) {
+  const auto [from, to] = range;
   tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
   auto entries = reader.read(from, to);
   if (entries) {

@@ -260,7 +260,7 @@ class LogActor final : public explore::Actor {
   }
 
   void read(std::uint64_t op, Position to) {
-    recorded_read(ports_.tracer, op, reader_, reader_.beginning(), to);
+    recorded_read(ports_.tracer, op, reader_, {reader_.beginning(), to});
   }
 
   void catch_up(std::uint64_t op) {

@@ -92,7 +92,7 @@ std::string refused(const ScriptCluster::Call& call, const ReadError& error) {
 }
 
 std::string read(const ScriptCluster::Call& call, Position from, Position to) {
-  const auto entries = recorded_read(call.tracer, call.op, call.client.reader, from, to);
+  const auto entries = recorded_read(call.tracer, call.op, call.client.reader, {from, to});
   if (!entries) return told(entries.error());
   if (entries->empty()) return "ok: no entries";
   std::string text = "ok:";
