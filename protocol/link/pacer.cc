@@ -26,8 +26,6 @@ constexpr std::uint8_t kLastPiece = 8;
 constexpr std::size_t kQueueEntryBytes = 64;
 // A receipt that takes longer says more about a paused process or a clock than about the link.
 constexpr Duration kLongestSample = Duration::seconds(4);
-// The round trip between the farthest regions.
-constexpr Duration kLongestDistance = Duration::milliseconds(300);
 
 }  // namespace
 
@@ -72,7 +70,7 @@ Duration Pacer::aim() const {
   const Duration trip = round_trip_.value_or(Duration());
   // A longer round trip comes from the queues of other connections, and this one must not add as
   // much again.
-  return trip + std::max(std::min(trip, kLongestDistance), pace_.delay);
+  return trip + std::max(std::min(trip, distance_), pace_.delay);
 }
 
 // The link may have become slower while its window was not used.  A whole window would then fill a
@@ -173,6 +171,7 @@ void Pacer::on_receipt() {
   Duration trip = std::min(round_trip_.value_or(taken), taken);
   if (asked.in_flight <= pace_.window_bytes_min * 3 / 2) trip = trip + (taken - trip) / 4;
   round_trip_ = trip;
+  distance_ = std::min(distance_, trip);
 
   // The link has carried `in_flight` bytes in the time `taken`.  If it had room for more, that
   // figure is too low, so a quick receipt never shrinks the window.

@@ -120,6 +120,8 @@ class Pacer {
   // When a receipt last confirmed that the link carries at least half of the window.
   Instant confirmed_at_;
   std::optional<Duration> round_trip_;
+  // The shortest round trip of this connection, and at most that between the farthest regions.
+  Duration distance_ = Duration::milliseconds(300);
   // When the last receipt arrived or, if that is later, when bytes began to wait for one.
   Instant delivered_at_;
   Timer receipt_due_;
