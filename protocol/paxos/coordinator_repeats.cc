@@ -70,9 +70,9 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
     repeats.not_before = now + more;
   }
   if (now < repeats.not_before) return false;
-  // A member whose disk stalls answers no copy, so the pauses between large copies keep doubling.
+  // A member whose disk stalls answers no copy, so the pauses between large copies grow fourfold.
   const bool is_large = window_bytes_ >= Links::kWindowBytesMin / 4;
-  if (is_large && now - repeats.last < repeats.last - slot.sent_at) return false;
+  if (is_large && now - repeats.last < (repeats.last - slot.sent_at) * 3) return false;
   repeats.last = now;
   return true;
 }
