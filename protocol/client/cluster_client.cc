@@ -157,7 +157,7 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
 }
 
 // Returns the error that a large write would get from a target that does not coordinate, so that
-// the entry does not cross the network in vain.  A target that has just taken a write is not asked.
+// the entry is not sent to the wrong member.  A target that just accepted a write is not asked.
 std::optional<Failed> ClusterClient::refusal_of_large(std::size_t entry_bytes, Duration patience) {
   if (route_.forwards() || chosen_.is_recent(options(), dialer_->now()) ||
       !is_worth_asking_first(entry_bytes, std::numeric_limits<std::size_t>::max()))
