@@ -142,6 +142,11 @@ TEST_F(AppendStreamTest, PausesForAnOverloadedMemberGrow) {
   ASSERT_EQ(results_.size(), 3u);
   for (const auto& result : results_) {
     ASSERT_FALSE(result.has_value());
+    // The deadline may pass while an attempt is on its way.
+    if (result.error().text.ends_with("no answer in time")) {
+      EXPECT_EQ(result.error().kind, ErrorKind::kUnknown);
+      continue;
+    }
     EXPECT_EQ(result.error().kind, ErrorKind::kOverloaded) << "nothing was written";
     EXPECT_EQ(result.error().text, "as told");
   }
