@@ -139,7 +139,8 @@ def wrong_in_header(mutant, tree):
         return "Test: needs a program of build/release/test and one of its tests, as in: Test: members_test Members.grow_from_one_to_three"
     if mutant.explored and not re.match(r"[\w-]+ \w+=\d", " ".join(mutant.explored)):
         return "Explored: needs a configuration and a budget, as in: Explored: running append=2"
-    if unknown := [p for p in mutant.caught_by if f'.name = "{p}"' not in properties_of(tree)]:
+    if unknown := [p for p in mutant.caught_by if f'.name = "{p}"' not in properties_of(tree)
+                   and f'= "{p}";' not in properties_of_services(tree)]:
         return f"Caught-by: there is no property {', '.join(unknown)}"
     return None
 
@@ -148,6 +149,13 @@ def wrong_in_header(mutant, tree):
 def properties_of(tree):
     """The headers of the judges, one text."""
     return "\n".join(tree.read(p) for p in tree.files if re.fullmatch(r"properties/[\w/]+\.h", p))
+
+
+@functools.cache
+def properties_of_services(tree: Tree) -> str:
+    """The sources that name the judges of the default run's service, one text."""
+    return "\n".join(tree.read(p) for p in tree.files
+                     if p.startswith(("tools/testing/services/", "tools/testing/machines/hosted_run")))
 
 
 def wrong_in_changes(mutant):

@@ -11,4 +11,5 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
 endif()
 
 add_test(NAME drawn_mutants COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/draw_test.py)
+add_test(NAME mutant_costs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cost_test.py)
 add_test(NAME line_coverage COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/line_coverage_test.py)

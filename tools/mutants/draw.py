@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Measures the simulator: makes small random changes to the code, and counts how many it finds.
 
-Each mutant is one change in a .cc file of protocol/ or storage/ that the simulator links: a flipped
-or shifted comparison, a dropped statement or condition, or a wrong operand or operator.  The same
-N, S and sources give the same mutants.  All are built into one copy of the simulator, each behind a
-switch.  That copy must pass the seeds with all mutants off; then each mutant is hunted with the
-default run.  The table is build/drawn/SOURCE-N-S/table.md.
+Each mutant is one change in a file of protocol/ or storage/ that the simulator uses: a flipped or
+shifted comparison, a dropped statement or condition, or a wrong operand or operator.  The same N, S
+and sources give the same mutants.  All are built into one copy of the simulator and of the unit
+tests, each behind a switch.  That copy must pass with all mutants off; then each mutant is hunted
+with the tests and the default run.  The table is build/drawn/SOURCE-N-S/table.md.
 
 exit codes: 0 done, also if mutants survived; 2 bad usage, or the sources do not build or fail
 without mutants; 130 interrupted
@@ -20,7 +20,7 @@ import signal
 from draw_build import DrawBuild
 from draw_choice import choose, in_random_order
 from draw_hunt import Hunter
-from draw_record import Baseline, Draw, Mutant, Record, Result
+from draw_record import HARMS, Baseline, Draw, Mutant, Record, Result
 from draw_table import result_text, table, totals
 from measured_sources import commit_of, copy_of, positive
 from mutant_bench import ROOT, run
@@ -29,6 +29,7 @@ from source_copy import Failed
 DEFAULT_SEEDS = 2000
 # drawn_switch.h.in has room for these and the spare ones.
 MUTANTS_MAX = 10000
+_HARMFUL = [(word, text) for word, text in HARMS.items() if word != "none"]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,6 +37,8 @@ def parse_arguments() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     # The number is optional here, so that `--draw --help` prints the help.
     parser.add_argument("--draw", type=positive, nargs="?", metavar="N", help="how many mutants")
+    parser.add_argument("--headers", type=positive, default=0, metavar="H",
+                        help="so many more in headers")
     parser.add_argument("--seed", type=int, required=True, metavar="S", help="decides the mutants")
     parser.add_argument("--commit", metavar="REV",
                         help="take the sources of this commit (default: the working tree)")
@@ -52,6 +55,9 @@ def parse_arguments() -> argparse.Namespace:
     action.add_argument("--patch", metavar="K", help="print mutant K as a patch")
     action.add_argument("--harmless", nargs=2, action="append", metavar=("K", "REASON"),
                         help="record that survivor K is harmless, because REASON; '' withdraws it")
+    action.add_argument("--harmful", nargs=3, action="append", metavar=("K", "HARM", "REASON"),
+                        help="record what survivor K can do: "
+                             + ", ".join(f"{word} ({text})" for word, text in _HARMFUL))
     arguments = parser.parse_args()
     if not arguments.draw or arguments.draw > MUTANTS_MAX:
         parser.error(f"--draw needs the number of mutants, at most {MUTANTS_MAX}")
@@ -69,23 +75,28 @@ class Measurement:
         self.arguments = arguments
         self.commit = "" if arguments.commit is None else commit_of(arguments.commit)
         name = f"{self.commit or 'tree'}-{arguments.draw}-{arguments.seed}"
+        name += f"-{arguments.headers}" if arguments.headers else ""
         self.record = Record(ROOT / "build" / "drawn" / name)
         self.command = (f"./dev mutants --draw {arguments.draw} --seed {arguments.seed}"
+                        + (f" --headers {arguments.headers}" if arguments.headers else "")
                         + (f" --commit {self.commit}" if self.commit else ""))
 
     def build(self) -> Draw:
         folder = self.record.folder
         source, copy = copy_of(self.commit, folder)
         self.record.clear()
-        build = DrawBuild(copy, self.arguments.jobs)
+        build = DrawBuild(copy, self.arguments.jobs, "release" if self.commit else "fast")
         say(f"drawing {self.arguments.draw} mutants that compile, from {len(build.sources)} files")
-        chosen = choose(in_random_order(build.sources, self.arguments.seed), self.arguments.draw,
-                        build.library_of, build.check)
+        chosen = []
+        for suffix, count in ((".cc", self.arguments.draw), (".h", self.arguments.headers)):
+            files = {path: text for path, text in build.sources.items() if path.endswith(suffix)}
+            order = in_random_order(files, self.arguments.seed)
+            chosen += choose(order, count, build.library_of, build.check)
         mutations = dict(enumerate(chosen, 1))
         say(f"building them; the progress is in {folder / 'build.log'}")
         draw = Draw(source, str(build.build(mutations)), [
             Mutant(number, m.path, m.line, m.kind, m.patch(build.sources[m.path]))
-            for number, m in mutations.items()])
+            for number, m in mutations.items()], build.build_tests())
         self.record.put_draw(draw)
         return draw
 
@@ -101,12 +112,12 @@ class Measurement:
             raise Failed(f"{draw.program} is gone; run {self.command} --again")
         return Hunter(draw.program, self.record.folder / "runs")
 
-    def baseline(self, hunter: Hunter) -> Baseline:
+    def baseline(self, hunter: Hunter, draw: Draw) -> Baseline:
         baseline = self.record.baseline()
         seeds = self.arguments.seeds or (baseline.seeds if baseline else DEFAULT_SEEDS)
         if not baseline or baseline.seeds != seeds:
-            say(f"running the seeds 1 to {seeds} with all mutants off")
-            baseline = hunter.baseline(seeds, self.arguments.jobs)
+            say(f"running the tests and the seeds 1 to {seeds} with all mutants off")
+            baseline = hunter.baseline(seeds, self.arguments.jobs, draw.tests)
             self.record.put_baseline(baseline)
         return baseline
 
@@ -126,7 +137,7 @@ class Measurement:
         draw = draw or self.build()
         say(f"sources: {draw.source}")
         hunter = self.hunter(draw)
-        baseline, done = self.baseline(hunter), self.record.results()
+        baseline, done = self.baseline(hunter, draw), self.record.results()
         with concurrent.futures.ThreadPoolExecutor(self.arguments.jobs) as pool:
             try:
                 hunts = {pool.submit(hunter.hunt, m.number, baseline): m
@@ -143,7 +154,8 @@ class Measurement:
         if before and self.arguments.seeds not in (None, before.seeds):
             raise Failed(f"this draw is hunted with {before.seeds} seeds; to run others, type\n  "
                          + self.run_line(draw, mutant, 1, self.arguments.seeds))
-        result = hunter.hunt_all_seeds(mutant.number, self.baseline(hunter), self.arguments.jobs)
+        result = hunter.hunt_all_seeds(mutant.number, self.baseline(hunter, draw),
+                                       self.arguments.jobs)
         self.keep(mutant, result)
         seeds = (1, result.seeds) if result.seed is None else (result.seed, 1)
         say(f"to see the run: {self.run_line(draw, mutant, *seeds)}")
@@ -153,14 +165,16 @@ class Measurement:
         return (f"HOLDFAST_MUTANT={mutant.number} {shlex.quote(draw.program)} run "
                 f"--seed {first} --seeds {count}")
 
-    def call_harmless(self, number: str, reason: str) -> None:
+    def sort(self, number: str, harm: str, reason: str) -> None:
+        if harm not in HARMS:
+            raise Failed(f"--harmful: {harm!r} is no harm; use data, answer or stop")
         mutant = self.mutant(number)[1]
         result = self.record.results().get(mutant.number)
         if not result:
             raise Failed(f"mutant {number} has not been hunted; run {self.command} --resume")
         if result.found:
             raise Failed(f"mutant {number} is no survivor; it was {result_text(result)}")
-        self.record.put_verdict(mutant, reason.strip().removeprefix("because "))
+        self.record.put_verdict(mutant, harm, reason.strip().removeprefix("because "))
 
 
 def main() -> int:
@@ -171,9 +185,10 @@ def main() -> int:
     if arguments.patch is not None:
         print(measurement.mutant(arguments.patch)[1].patch, end="")
         return 0
-    if arguments.harmless:
-        for number, reason in arguments.harmless:
-            measurement.call_harmless(number, reason)
+    verdicts = arguments.harmful or [(k, "none", reason) for k, reason in arguments.harmless or []]
+    if verdicts:
+        for number, harm, reason in verdicts:
+            measurement.sort(number, harm, reason)
     elif arguments.only is not None:
         measurement.hunt_one(arguments.only)
     else:

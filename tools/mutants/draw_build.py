@@ -9,10 +9,12 @@ import subprocess
 from collections.abc import Iterable, Mapping, Sequence
 
 from mutations import SWITCH_HEADER, Mutation, with_switches
+from owning_tests import owning_tests
 from source_copy import Failed, SourceCopy, run
 
 _SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
 _MUTATED = re.compile(r"(protocol|storage)/.*\.cc")
+_INCLUDED = re.compile(r'^#include "((?:protocol|storage)/\S+(?<!\.pb)\.h)"', re.M)
 _GENERATED = re.compile(r"^(generated/(protocol/\S+)\.pb\.h):", re.M)
 _PLAYER = "tools/holdfast-sim/base/play.cc"
 _PLAYS_SEED = re.compile(r"Player::play\(std::uint64_t seed\b[^{;]*\{")
@@ -30,18 +32,21 @@ def export(root: pathlib.Path, commit: str, folder: pathlib.Path) -> list[str]:
 class DrawBuild:
     """Copies and configures the sources.  A library is known by the path of its object file."""
 
-    def __init__(self, copy: SourceCopy, jobs: int) -> None:
+    def __init__(self, copy: SourceCopy, jobs: int, preset: str = "release") -> None:
         self._tree: pathlib.Path = copy.tree
         self._work: pathlib.Path = copy.work
-        self._build, self._jobs = self._tree / "build" / "release", jobs
+        self._build, self._jobs = self._tree / "build" / preset, jobs
         copy.refresh()
-        run(["cmake", "--preset", "release"], self._tree, self._work / "configure.log")
+        # A mutant may leave a variable unused or hidden.
+        run(["cmake", "--preset", preset, "-DCMAKE_CXX_FLAGS=-w"], self._tree,
+            self._work / "configure.log")
         targets = self._ninja_tool("targets", "all")
         self._target = "bin/holdfast-run" if "bin/holdfast-run:" in targets else "bin/holdfast-sim"
         self._commands: dict[str, list[str]] = {}
         self.library_of: dict[str, str] = {}  # of each source that may be mutated
         steps = self._ninja_tool("commands", self._target)
         self._find_libraries(steps)
+        self._find_headers()
         self.sources = {path: self._read(path) for path in sorted(self.library_of)}
         shutil.copyfile(_SWITCHES, self._tree / SWITCH_HEADER)
         self._build_headers(targets, steps)
@@ -61,7 +66,7 @@ class DrawBuild:
 
     def _find_libraries(self, steps: str) -> None:
         linked = set(re.findall(r" -o (\S+\.o) ", steps))
-        for entry in json.loads(self._read("build/release/compile_commands.json")):
+        for entry in json.loads((self._build / "compile_commands.json").read_bytes()):
             command = shlex.split(entry["command"])
             at = command.index("-o")
             library, files = command[at + 1], [entry["file"]]
@@ -76,6 +81,15 @@ class DrawBuild:
                     self._commands[library] = command[:at] + command[at + 2:]
         if not self.library_of:
             raise Failed(f"{self._target} links no source of protocol/ or storage/")
+
+    def _find_headers(self) -> None:
+        """A header counts as part of the first library that includes it."""
+        paths = sorted(self.library_of)
+        for path in paths:
+            for header in _INCLUDED.findall(self._read(path)):
+                if header not in self.library_of:
+                    self.library_of[header] = self.library_of[path]
+                    paths.append(header)
 
     def _build_headers(self, targets: str, steps: str) -> None:
         """The generated and the precompiled ones, which check() needs."""
@@ -106,8 +120,20 @@ class DrawBuild:
         if (self._tree / _PLAYER).exists():
             player = _PLAYS_SEED.sub(r"\g<0> ::drawn::begin_seed(seed);", self._read(_PLAYER))
             self._write(_PLAYER, with_switches(player, {}))
-        # Only libraries with mutants lose their warnings, so that ccache still has the others.
-        return self.build_with("-w", [m.path for m in mutations.values()])
+        return self.build_texts({})
+
+    def build_texts(self, texts: Mapping[str, str]) -> pathlib.Path:
+        """The simulator, with these texts in place of the files of the same paths."""
+        for path, text in texts.items():
+            self._write(path, text)
+        self._ninja(self._target)
+        return self._build / self._target
+
+    def build_tests(self) -> list[str]:
+        """The programs of the tests that own the mutated code."""
+        names = owning_tests(self._build)
+        self._ninja(*names)
+        return [str(self._build / "test" / name) for name in names]
 
     def build_with(self, options: str, paths: Iterable[str], more: str = "") -> pathlib.Path:
         """The simulator, with compiler options for the libraries of these sources.
@@ -119,5 +145,4 @@ class DrawBuild:
         lines = [f"target_compile_options({name} PRIVATE {options})" for name in sorted(targets)]
         lines += [f"set(program {self._target.removeprefix('bin/')})", more]
         self._write("CMakeLists.txt", self._read("CMakeLists.txt") + "\n".join(lines) + "\n")
-        self._ninja(self._target)
-        return self._build / self._target
+        return self.build_texts({})

@@ -9,6 +9,10 @@ import shutil
 from dataclasses import dataclass
 from typing import Any
 
+# What a reader may find that a survivor can do.
+HARMS = {"data": "loses data", "answer": "gives a wrong answer", "stop": "stops a cluster",
+         "none": "harmless"}
+
 
 @dataclass(frozen=True)
 class Mutant:
@@ -29,6 +33,7 @@ class Draw:
     source: str  # the commit, for people
     program: str
     mutants: list[Mutant]
+    tests: list[str] = dataclasses.field(default_factory=list)  # programs
 
 
 @dataclass(frozen=True)
@@ -39,6 +44,7 @@ class Baseline:
     worker_seconds: float  # real time, times the number of workers
     reached: list[int]  # the mutants whose place was run
     differs: dict[str, list[int]]  # for a mutant's number, the seeds that it would change
+    tests: dict[str, list[str]] = dataclasses.field(default_factory=dict)  # the same for tests
 
     def seeds_of(self, number: int) -> list[int]:
         return self.differs.get(str(number), [])
@@ -75,7 +81,8 @@ class Record:
     def draw(self) -> Draw | None:
         if not (saved := self._read("results/draw.json")):
             return None
-        return Draw(saved["source"], saved["program"], [Mutant(**m) for m in saved["mutants"]])
+        return Draw(saved["source"], saved["program"], [Mutant(**m) for m in saved["mutants"]],
+                    saved.get("tests", []))
 
     def put_draw(self, draw: Draw) -> None:
         self._write("results/draw.json", dataclasses.asdict(draw))
@@ -98,11 +105,14 @@ class Record:
     def put_result(self, number: int, result: Result) -> None:
         self._write(f"results/{number}.json", dataclasses.asdict(result))
 
-    def verdicts(self) -> dict[str, str]:
-        """Why a mutant is harmless, by its key."""
-        return dict(self._read("harmless.json") or {})
+    def verdicts(self) -> dict[str, list[str]]:
+        """A key of HARMS and the reason, by the mutant's key."""
+        harmless = {key: ["none", why] for key, why in (self._read("harmless.json") or {}).items()}
+        return harmless | dict(self._read("harmful.json") or {})
 
-    def put_verdict(self, mutant: Mutant, reason: str) -> None:
+    def put_verdict(self, mutant: Mutant, harm: str, reason: str) -> None:
         """An empty reason withdraws the verdict."""
-        verdicts = self.verdicts() | {mutant.key: reason}
-        self._write("harmless.json", {key: why for key, why in verdicts.items() if why})
+        every = {key: pair for key, pair in (self.verdicts() | {mutant.key: [harm, reason]}).items()
+                 if pair[1]}
+        self._write("harmless.json", {k: why for k, (what, why) in every.items() if what == "none"})
+        self._write("harmful.json", {k: pair for k, pair in every.items() if pair[0] != "none"})

@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 
-from draw_record import Mutant, Record, Result
+from draw_record import HARMS, Mutant, Record, Result
 
 
 def result_text(result: Result) -> str:
@@ -25,18 +25,16 @@ def _lines_of(mutant: Mutant, sign: str) -> str:
 def totals(record: Record) -> str:
     draw, results, verdicts = record.draw(), record.results(), record.verdicts()
     mutants = draw.mutants if draw else []
-    found = sum(result.found for result in results.values())
-    survivors = [m for m in mutants if m.number in results and not results[m.number].found]
-    missed = Counter(results[m.number].how.partition(",")[0]
-                     for m in survivors if m.key not in verdicts)
-    text = (f"{len(mutants)} mutants: {found} found, {len(survivors) - missed.total()} harmless, "
-            f"{missed.total()} missed")
-    if missed:
-        text += f" ({', '.join(f'{count} {how}' for how, count in sorted(missed.items()))})"
+    found = [result for result in results.values() if result.found]
+    by_tests = sum(result.how.startswith("test ") for result in found)
+    survivors = Counter(HARMS[verdicts[m.key][0]] if m.key in verdicts else "not sorted yet"
+                        for m in mutants if m.number in results and not results[m.number].found)
+    text = (f"{len(mutants)} mutants: {by_tests} found by tests, {len(found) - by_tests} more by "
+            f"seeds, {survivors.total()} survived")
+    if survivors:
+        text += f" ({', '.join(f'{what}: {count}' for what, count in sorted(survivors.items()))})"
     if len(results) < len(mutants):
-        return f"{text}, {len(mutants) - len(results)} not hunted yet"
-    if harmful := found + missed.total():
-        text += f"; {100 * found // harmful} % of those not called harmless were found"
+        text += f", {len(mutants) - len(results)} not hunted yet"
     return text
 
 
@@ -49,8 +47,8 @@ def table(record: Record, command: str) -> str:
     for mutant in draw.mutants:
         result, verdict = results.get(mutant.number), ""
         if result and not result.found:
-            reason = verdicts.get(mutant.key)
-            verdict = f"harmless, because {_plain(reason)}" if reason else "missed"
+            harm, reason = verdicts.get(mutant.key, ["", ""])
+            verdict = f"{HARMS[harm]}, because {_plain(reason)}" if harm else "not sorted yet"
         rows.append(f"| {mutant.number} | `{mutant.path}:{mutant.line}` | {mutant.kind} "
                     f"| {_lines_of(mutant, '-')} → {_lines_of(mutant, '+')} "
                     f"| {_plain(result_text(result)) if result else 'not hunted yet'} "
@@ -62,7 +60,7 @@ def table(record: Record, command: str) -> str:
 
 {totals(record)}.
 
-A survivor counts as missed until a reader adds `--harmless K "REASON"` to that command.
+A reader sorts a survivor by adding `--harmless K "REASON"` or `--harmful K HARM "REASON"` to it.
 
 | K | place | kind | change | result | verdict |
 |---|---|---|---|---|---|

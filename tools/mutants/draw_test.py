@@ -213,6 +213,16 @@ class HuntTest(InFolder):
         self.assertEqual((self.folder / "calls").read_text().splitlines()[:5],
                          ["0 1 10", "3 3 1", "3 7 1", "4 3 1", "4 7 1"])
 
+    def test_a_test_that_fails_saves_the_seeds(self):
+        test = self.folder / "own_test"
+        test.write_text('#!/bin/sh\n[ $HOLDFAST_MUTANT != 0 ] && exit $((HOLDFAST_MUTANT == 1))\n'
+                        'printf "1 0 differs\\n2 0 differs\\n" >> "$HOLDFAST_MUTANT_LOG"\n')
+        test.chmod(0o755)
+        hunter = self.hunter()
+        baseline = hunter.baseline(10, 1, [str(test)])
+        self.assertEqual([hunter.hunt(number, baseline) for number in (1, 2)],
+                         [Result(10, True, "test own_test"), Result(10, False, "never differs")])
+
     def test_a_hang_and_growing_memory_count_as_found(self):
         baseline = self.hunter().baseline(10, 1)
         self.assertEqual(self.hunter(Limits(0, 0)).hunt(8, baseline),
@@ -237,21 +247,23 @@ class TableTest(InFolder):
         record.put_result(2, Result(10, False, "not reached"))
         record.put_result(3, Result(10, False, "reached, by 2 of 10 seeds"))
         record.put_result(4, Result(5, True, "of another number of seeds", 1))
-        self.assertEqual(totals(record), "4 mutants: 1 found, 0 harmless, 2 missed "
-                                         "(1 not reached, 1 reached), 1 not hunted yet")
-        record.put_result(4, Result(10, True, "crash", 1))
-        record.put_verdict(mutants[1], "a | b\n<i>")
-        self.assertEqual(totals(record), "4 mutants: 2 found, 1 harmless, 1 missed (1 reached); "
-                                         "66 % of those not called harmless were found")
+        self.assertEqual(totals(record), "4 mutants: 0 found by tests, 1 more by seeds, 2 survived "
+                                         "(not sorted yet: 2), 1 not hunted yet")
+        record.put_result(4, Result(10, True, "test log_test"))
+        record.put_verdict(mutants[1], "none", "a | b\n<i>")
+        self.assertEqual(totals(record), "4 mutants: 1 found by tests, 1 more by seeds, 2 survived "
+                                         "(harmless: 1, not sorted yet: 1)")
         rows = table(record, "command").splitlines()[-4:]
         self.assertTrue(rows[0].endswith("| found: agreement, seed 7 |  |"), rows[0])
         self.assertEqual(rows[1], r"| 2 | `protocol/a.cc:7` | shifted comparison "
                                   r"| `if (low >= high \|\|` → `if (low > high \|\|` "
                                   r"| survived: not reached | harmless, because a \| b \<i\> |")
-        self.assertTrue(rows[2].endswith("| missed |"), rows[2])
+        self.assertTrue(rows[2].endswith("| not sorted yet |"), rows[2])
         record.clear()
         self.assertEqual((record.draw(), len(record.verdicts())), (None, 1))
-        record.put_verdict(mutants[1], "")
+        record.put_verdict(mutants[1], "data", "it does")
+        self.assertEqual(list(record.verdicts().values()), [["data", "it does"]])
+        record.put_verdict(mutants[1], "none", "")
         self.assertEqual(record.verdicts(), {})
 
 

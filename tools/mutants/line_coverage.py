@@ -91,9 +91,10 @@ def main() -> int:
     name, copy = copy_of(commit, folder)
     print(f"building the {name}; the progress is in {folder / 'build.log'}", flush=True)
     build = DrawBuild(copy, os.cpu_count() or 1)
-    sources = [path for path in build.sources if path.startswith("protocol/")]
+    sources = [path for path in build.sources
+               if path.startswith("protocol/") and path.endswith(".cc")]
     (copy.tree / "worker_exit.cc").write_text(_WORKER_EXIT, encoding="utf-8")
-    program = build.build_with("--coverage -Og -w", sources, _LINK)
+    program = build.build_with("--coverage -Og", sources, _LINK)
     objects = {program.parents[1] / build.library_of[source] for source in sources}
     for file in objects:
         file.with_suffix(".gcda").unlink(missing_ok=True)

@@ -41,6 +41,9 @@ JOBS = (
          "./dev build fast holdfast-run",
          "python3 tools/night/same_seeds.py 2000 build/optimised build/fast"),
         ("CMakePresets.json", "tools/cmake/HoldfastLayer.cmake", "tools/night/same_seeds.py")),
+    Job("mutants", "the processor time until the named mutants are found has not risen much",
+        ("./dev mutants --cost",),
+        ("scenarios/catalog/swarm.cc",)),
     Job("site", "the manual builds as a site, and a broken link fails that build",
         ("./dev docs", "./dev test --night site"),
         # ./dev check tests the links of every change.

@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""Measures the processor time until the simulator finds each named mutant.
+
+All mutants with `Caught-by` are built into one simulator, each behind a switch, and are hunted from
+seed 1 on.  The times are compared with those in tools/mutants/cost.tsv.
+
+exit codes: 0 done; 1 the time has risen much, or a judge that the header does not name has found a
+mutant; 2 bad usage, or a mutant does not apply or build; 130 interrupted
+"""
+
+import argparse
+import concurrent.futures
+import os
+import pathlib
+import signal
+from collections import defaultdict
+from collections.abc import Sequence
+
+import cost_table
+import first_seed
+from block_switches import fits, with_blocks
+from cost_table import Cost
+from draw_build import DrawBuild
+from measured_sources import copy_of, positive
+from mutant_bench import ROOT, choose, mutant_files, run
+from source_copy import Failed
+from switched_runs import Ended, SwitchedRuns, seeds_command
+
+WORK = ROOT / "build" / "cost"
+RECORDED = ROOT / "tools" / "mutants" / "cost.tsv"
+SECONDS_MAX = 120
+# A line of a plan file that tells the kind of a run; the first match counts.
+_KINDS = (("class.on 1", "service"), ("judge.links 1", "links"), ("service.on 1", "clients"))
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev mutants --cost", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--cost", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="hunt only these (default: all)")
+    parser.add_argument("--from", dest="folder", type=pathlib.Path, metavar="FOLDER",
+                        help="take the mutants of this folder, which need no Caught-by, and "
+                             "compare nothing")
+    parser.add_argument("--seeds", type=positive, metavar="M",
+                        help=f"give up after M seeds, not after {SECONDS_MAX} processor seconds")
+    parser.add_argument("--jobs", type=positive, default=os.cpu_count() or 1, metavar="J",
+                        help="processes that build and hunt (default: one per processor)")
+    parser.add_argument("--write", action="store_true",
+                        help="record the times, and each mutant's First-seed")
+    arguments = parser.parse_args()
+    if arguments.write and (arguments.folder or arguments.seeds):
+        parser.error("--write records only the usual hunt; leave out --from and --seeds")
+    return arguments
+
+
+def mutants_of(arguments: argparse.Namespace) -> list[mutant_files.Mutant]:
+    if not arguments.folder:
+        return [m for m in choose([]) if m.caught_by and not m.is_incompatibility]
+    files = sorted(arguments.folder.glob(f"*{mutant_files.SUFFIX}"))
+    if not files:
+        raise Failed(f"--from: {arguments.folder} has no file NAME{mutant_files.SUFFIX}")
+    return [mutant_files.parse(str(file), file.read_text(encoding="utf-8")) for file in files]
+
+
+def build(mutants: Sequence[mutant_files.Mutant], jobs: int) -> str:
+    """The simulator, in which mutant K of the list has the number K + 1."""
+    mutated: dict[str, dict[int, str]] = defaultdict(dict)
+    for number, mutant in enumerate(mutants, 1):
+        for path, text in mutant_files.changed_files(ROOT, mutant).items():
+            if not fits(path, (ROOT / path).read_text(encoding="utf-8"), text):
+                raise Failed(f"{mutant.path} changes {path} outside a function; there it may only "
+                             "add declarations")
+            mutated[path][number] = text
+    print(f"building {len(mutants)} mutants; the progress is in {WORK / 'build.log'}", flush=True)
+    texts = {path: with_blocks(path, (ROOT / path).read_text(encoding="utf-8"), each)
+             for path, each in mutated.items()}
+    return str(DrawBuild(copy_of("", WORK)[1], jobs).build_texts(texts))
+
+
+def kind_of(mutant: mutant_files.Mutant, ended: Ended, folder: pathlib.Path) -> str:
+    if mutant.scenario != "swarm":
+        return "other scenarios"
+    plans = [failure["file"] for failure in ended.report["failures"]] if ended.report else []
+    plan = (folder / plans[0]).read_text(encoding="utf-8") if plans and plans[0] else ""
+    return next((kind for line, kind in _KINDS if f" {line}\n" in plan), "members")
+
+
+def hunt(runs: SwitchedRuns, program: str, number: int, mutant: mutant_files.Mutant,
+         seeds: int | None) -> Cost:
+    command = seeds_command(program, range(1, (seeds or 10**9) + 1), 1, mutant.scenario,
+                            *mutant.flags)
+    ended = runs.run(number, command, SECONDS_MAX + (seeds or 0) / 4)
+    if ended.exit_code == 0 or ended.stopped.startswith("hang"):
+        return Cost(ended.seconds, None, "not found", "")
+    how, seed = ended.failure()
+    return Cost(ended.seconds, seed, "no_abort" if how == "crash" else how,
+                kind_of(mutant, ended, runs.folder / str(number)))
+
+
+def hunt_all(arguments: argparse.Namespace,
+             mutants: Sequence[mutant_files.Mutant]) -> dict[str, Cost]:
+    if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
+        raise Failed(f"seeds hunt no mutant {', '.join(sorted(unknown))}; see ./dev mutants --list")
+    program, runs = build(mutants, arguments.jobs), SwitchedRuns(WORK / "runs")
+    costs = {}
+    with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
+        try:
+            hunts = {pool.submit(hunt, runs, program, number, mutant, arguments.seeds): mutant.name
+                     for number, mutant in enumerate(mutants, 1)
+                     if mutant.name in (arguments.names or [mutant.name])}
+            for done in concurrent.futures.as_completed(hunts):
+                costs[hunts[done]] = done.result()
+                print(f"{hunts[done]}: {done.result()}", flush=True)
+        finally:
+            runs.interrupted.set()
+            pool.shutdown(cancel_futures=True)
+    return costs
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    # The simulators have their own process groups, so this process must live to stop them.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    mutants = mutants_of(arguments)
+    costs = hunt_all(arguments, mutants)
+    print(cost_table.summary(costs))
+    if arguments.folder or arguments.seeds:
+        return 0
+    recorded, problems = cost_table.read(RECORDED), []
+    for mutant in mutants:
+        cost = costs.get(mutant.name)
+        if cost and cost.is_found and cost.how not in mutant.caught_by:
+            problems.append(f"{mutant.name} is caught by {cost.how}, which its header lacks")
+        elif cost and cost.seed and arguments.write:
+            first_seed.write(ROOT / mutant.path, cost.seed)
+    if arguments.write:
+        now = recorded | costs
+        cost_table.write(RECORDED, {m.name: now[m.name] for m in mutants if m.name in now})
+    else:
+        problems += cost_table.rises(recorded, costs)
+    print("".join(f"{problem}\n" for problem in problems), end="")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    run("mutants", main)
