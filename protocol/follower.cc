@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/fiber/stack_note.h"
 
 namespace holdfast {
@@ -64,7 +66,8 @@ Follower::Batch Follower::next_until(Instant deadline) {
   if (position_ < image.begin().position) return truncated();
 
   const std::uint64_t learned = image.first_missing(Position{}).value - position_.value;
-  const Position end = position_ + std::min(learned, kBatchPositions);
+  const Position end =
+      position_ + std::min(learned, lowered(Limit::kFollowerBatch, kBatchPositions));
   auto page =
       node_.log().reader().read_page(position_, end.previous(), node_.options().entry_bytes_max);
   if (page) {

@@ -112,6 +112,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The number of bytes that are queued in memory until the disk finishes its current write.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
+  // The number of other members' requests for which this member reads records.
+  std::size_t reads_in_flight() const { return replica_.reads_in_flight(); }
+
   // The size of the entries that this coordinator has in flight.
   std::size_t window_bytes() const { return coordinator_.window_bytes(); }
 

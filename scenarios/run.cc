@@ -11,6 +11,7 @@
 #include "sim/time_watch.h"
 
 #include "properties/facts/progress_report.h"
+#include "properties/liveness/first_attempt.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
@@ -110,9 +111,13 @@ class Run {
     // With `d8`, a member behaves as in Mesos, and fetches nothing by itself.
     if (cluster_.clients() || rollout_ || plan_.cluster.mesos_compat.d8 || undecided_ || objected())
       return;
-    judge_first_attempts(cluster_, plan_.cluster, [this](const auto& reached) {
-      return run_until(reached, plan_.liveness_events_max);
-    });
+    const auto restless =
+        judge_first_attempts(cluster_, plan_.cluster, [this](const auto& reached) {
+          return run_until(reached, plan_.liveness_events_max);
+        });
+    if (restless) excuse_if_disks_were_lost();
+    if (restless && !is_cut_short())
+      cluster_.judge_set().object(properties::kFirstAttempt, *restless, "this machine never rests");
   }
 
   // Appends at each `interval`, unless earlier appends are piling up.
@@ -193,12 +198,13 @@ class Run {
     };
     const NodeId machine = clients->machine();
     LastFailure failure{"the operator's last commands do not end"};
-    while (within_limit([&] { return world_.up(machine) && !world_.paused(machine); })) {
+    while (within_limit([&] { return clients->are_all_running(); })) {
       last_commands_.reset();
       clients->run_last_commands([this](LastFailure said) { last_commands_ = std::move(said); });
       if (!within_limit([&] { return last_commands_.has_value(); })) break;
       if (last_commands_->text.empty()) return;
       failure = *last_commands_;
+      if (failure.is_final) break;
     }
     excuse_if_disks_were_lost();
     if (is_cut_short()) return;
@@ -286,8 +292,9 @@ class Run {
   // Marks the run as undecided, instead of failed, if too many disks were lost for a quorum.  Call
   // this only after the run has missed a goal.
   void excuse_if_disks_were_lost() {
-    if (!cluster_.has_quorums(all_members()))
-      undecided("more disks were lost than a quorum can tolerate");
+    if (cluster_.has_quorums(all_members()) || is_cut_short()) return;
+    cluster_.demand_complete_rescue();
+    undecided("more disks were lost than a quorum can tolerate");
   }
 
   bool has_chosen() const {
@@ -439,6 +446,8 @@ class Run {
       return met() || needs_others();
     };
     std::uint64_t left = plan_.liveness_events_max;
+    // Without a quorum the goal is out of reach, unless a change of the members is nearly done.
+    if (!cluster_.has_quorums(all_members())) left /= 20;
     while (!met()) {
       const std::uint64_t before = world_.events();
       if (!run_until(done, left)) break;

@@ -93,6 +93,9 @@ class World final : private DiskHost, private FaultHost {
   // unfinished disk writes.  Requires: the node is up.
   void crash(NodeId node, const CrashChoice& choice) override;
 
+  // Erases the disk of `node`.  Requires: the node is down.
+  void wipe(NodeId node) override;
+
   // Runs `action` as a step of the process on `node`.  Requires: the node is up and not paused.
   void step(NodeId node, const Action& action);
 
@@ -182,8 +185,7 @@ class World final : private DiskHost, private FaultHost {
   // The implementation of DiskHost.
   void disk_wakeup(NodeId node, std::uint64_t ticket, Duration after) override;
 
-  // The implementation of FaultHost, apart from crash().
-  void wipe(NodeId node) override;
+  // The implementation of FaultHost, apart from crash() and wipe().
   void plan_boot(NodeId node, Duration after) override;
   void begin_pause(NodeId node) override;
   void end_pause(NodeId node) override;

@@ -25,6 +25,20 @@ void Times::asked_to_truncate(Position to) {
   truncated_ = std::max(truncated_, to);
 }
 
+void Times::truncates(NodeId coordinator, Position to, std::int64_t age_ns, std::int64_t now_ns) {
+  for (auto entry = acknowledged_ns_.lower_bound(truncated_);
+       watches_ && entry != acknowledged_ns_.end() && entry->first < to;
+       ++entry) {
+    if (age_ns != 0 && now_ns - entry->second >= age_ns) continue;
+    return violated(
+        coordinator,
+        fmt::format("retention removes position {} after {} ms, but the log now has {}",
+                    entry->first.value,
+                    (now_ns - entry->second) / kNsPerMs,
+                    age_ns == 0 ? "no limit" : fmt::format("the limit {} ms", age_ns / kNsPerMs)));
+  }
+}
+
 void Times::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kBegin) return check_age(e, Position{e.word(0)});

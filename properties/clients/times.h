@@ -60,6 +60,10 @@ class Times : public Judge {
   void asked_for_age(std::int64_t age_ns);
   void asked_to_truncate(Position to);
 
+  // Reports that `coordinator` has had a truncation to `to` chosen, while the log has no size limit
+  // and this age limit, or 0 for none.
+  void truncates(NodeId coordinator, Position to, std::int64_t age_ns, std::int64_t now_ns);
+
   // An entry that was read, with its timestamp converted to the simulator's time.
   struct Reading {
     Position position;

@@ -23,6 +23,8 @@ void Feeds::on_event(const Event& e) {
 }
 
 void Feeds::learned(const Event& e) {
+  const Learning learning = Learning::of(e);
+  if (learning.value.type() == ValueType::kTruncate) beginnings_.insert(learning.truncate_to);
   const ReplicaView& view = facts().replica(e.node);
   const auto listener = listeners_.find(e.node);
   if (view.status != Status::kEmpty || listener == listeners_.end()) return;
@@ -31,7 +33,6 @@ void Feeds::learned(const Event& e) {
   if (!listener->second.is_fed) return;
   // The order of learning is not checked for a machine that any member list names, because members
   // send what they learn to all listed machines, and those messages may arrive in any order.
-  const Learning learning = Learning::of(e);
   const auto member = facts().member(e.node);
   const bool is_named = member && std::ranges::any_of(facts().chosen().lists(), [&](const auto& l) {
                           return l.second.members.contains(*member);
@@ -41,7 +42,8 @@ void Feeds::learned(const Event& e) {
   floor = std::max(floor, view.begin);
   if (learning.value.type() == ValueType::kTruncate) floor = std::max(floor, learning.truncate_to);
   if (learning.value.tombstone()) floor = std::max(floor, learning.position);
-  if (learning.position <= floor) return;
+  // A listener that skips a truncated prefix reports that only when its disk has stored it.
+  if (learning.position <= floor || beginnings_.contains(learning.position)) return;
   const Position before = learning.position.previous();
   if (view.learned.contains(before)) return;
   violated(e,

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "properties/facts/judge.h"
 
@@ -61,6 +62,8 @@ class Feeds : public Judge {
   std::int64_t longest_ns_ = 0;
   std::optional<std::int64_t> healed_ns_;
   std::map<NodeId, Listener> listeners_;
+  // The positions to which the log has been truncated.
+  std::set<Position> beginnings_;
   // For each node that is part of a cycle, the time at which the cycle formed.
   std::map<NodeId, std::int64_t> circles_;
 };

@@ -13,7 +13,7 @@ inline constexpr PropertyInfo kNoAbort{
     .modality = Modality::kAlways,
     .order = Order::kPerNode,
     .failure = FailureClass::kCrash,
-    .statement = "a member whose storage never failed does not stop by itself",
+    .statement = "a member whose storage has not failed does not stop by itself",
     .reference = "docs/internals/proofs.md 1, I8",
 };
 
@@ -25,9 +25,10 @@ class NoAbort : public Judge {
 
   void on_event(const Event& e) override;
   void on_storage_fault(NodeId node) override;
+  void on_boot(NodeId node) override;
 
  private:
-  // The nodes that have had a storage fault.  A damaged disk may stop its node at any later time.
+  // The nodes that have had a storage fault since their last boot.
   std::bitset<256> excused_;
 };
 

@@ -64,6 +64,16 @@ TEST(NoAbort, AStorageFaultExcusesItsNodeOnly) {
   EXPECT_EQ(run.count("no_abort"), 1u);
 }
 
+TEST(NoAbort, AStorageFaultExcusesNoLaterBoot) {
+  EventScript run;
+  run.boot_all();
+  run.judge_set().on_storage_fault({2});
+  run.judge_set().on_crash({2});
+  run.judge_set().on_boot({2});
+  run.event(2, EventKind::kStopped, {0}, "sync failed");
+  EXPECT_EQ(run.count("no_abort"), 1u);
+}
+
 TEST(NoAbort, ADeadProcessIsACrash) {
   EventScript run;
   run.boot_all();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/model/run.h"
 
 namespace holdfast::protocol_client {
@@ -13,7 +15,9 @@ AppendPack::AppendPack(AppendRequest first, std::size_t bytes_max)
 
 bool AppendPack::add(const Payload& entry, IdempotencyKey key, std::optional<Position> after) {
   const std::size_t bytes = entry->size() + RunEntry::kOverheadMax;
-  if (request_.count() == kEntries || bytes > room_ || after != request_.after) return false;
+  if (request_.count() == lowered(Limit::kPackEntries, kEntries) || bytes > room_ ||
+      after != request_.after)
+    return false;
   room_ -= bytes;
   request_.more.push_back({entry, key});
   return true;

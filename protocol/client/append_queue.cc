@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/env/check.h"
+#include "protocol/env/lowered_limits.h"
 
 #include "protocol/client/append_many.h"
 #include "protocol/client/causes.h"
@@ -53,7 +54,9 @@ void AppendQueue::submit(std::string command, IdempotencyKey key, DoneCommand do
 }
 
 bool AppendQueue::has_more() const {
-  const bool has_room = pending_.empty() || next_to_send_ < pending_.begin()->first + kSentMax;
+  const bool has_room =
+      pending_.empty() ||
+      next_to_send_ < pending_.begin()->first + lowered(Limit::kSentAppends, kSentMax);
   return next_to_send_ <= last_id_ && has_room && !awaits_status_;
 }
 
@@ -133,7 +136,9 @@ decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iter
   const std::size_t room =
       *frame_bytes_max_ - std::min(*frame_bytes_max_, kClientOverheadBytes / 2);
   AppendPack pack({first->second.entry, first->second.key, first->second.after},
-                  version_ >= kAgesVersion ? std::min(room, AppendPack::kBytes) : 0);
+                  version_ >= kAgesVersion
+                      ? std::min(room, lowered(Limit::kPackBytes, AppendPack::kBytes))
+                      : 0);
   for (auto at = std::next(first); at != pending_.end() && at->first == next_to_send_ && has_more();
        ++at) {
     Pending& pending = at->second;

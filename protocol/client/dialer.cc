@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/client/codec.h"
 
 namespace holdfast::protocol_client {
@@ -85,7 +87,8 @@ ClientResult<Response> receive_response(Channel& channel,
 }
 
 bool is_worth_asking_first(std::size_t entry_bytes, std::size_t frame_bytes_max) {
-  return entry_bytes >= kLargeEntryBytes && entry_bytes + kClientOverheadBytes <= frame_bytes_max;
+  return entry_bytes >= lowered(Limit::kLargeEntry, kLargeEntryBytes) &&
+         entry_bytes + kClientOverheadBytes <= frame_bytes_max;
 }
 
 }  // namespace holdfast::protocol_client

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast::protocol_link {
 namespace {
 
@@ -10,14 +12,15 @@ constexpr std::size_t kKeysMax = 1024;
 }  // namespace
 
 bool OncePerMinute::allows(const std::string& key, Instant now, std::uint64_t& held_back) {
+  const std::size_t keys_max = lowered(Limit::kJournalKeys, kKeysMax);
   auto found = seen_.find(key);
-  if (found == seen_.end() && seen_.size() >= kKeysMax) {
+  if (found == seen_.end() && seen_.size() >= keys_max) {
     // To make room, keys whose last log line is a minute old are dropped.  A key with suppressed
     // lines stays, so that take_unreported() can still report their number.
     std::erase_if(seen_, [&](const auto& entry) {
       return entry.second.held_back == 0 && now - entry.second.said >= minute_;
     });
-    if (seen_.size() >= kKeysMax) found = seen_.find(kOthers);
+    if (seen_.size() >= keys_max) found = seen_.find(kOthers);
   }
   if (found != seen_.end()) {
     if (now - found->second.said < minute_) {
@@ -27,7 +30,7 @@ bool OncePerMinute::allows(const std::string& key, Instant now, std::uint64_t& h
     held_back = std::exchange(found->second, Seen{now, 0}).held_back;
     return true;
   }
-  seen_.emplace(seen_.size() < kKeysMax ? key : kOthers, Seen{now, 0});
+  seen_.emplace(seen_.size() < keys_max ? key : kOthers, Seen{now, 0});
   held_back = 0;
   return true;
 }

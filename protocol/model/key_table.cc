@@ -94,12 +94,14 @@ std::optional<Position> KeyTable::find_recent(IdempotencyKey key) const {
 
 std::vector<KeyedPosition> KeyTable::spans(Position from) const {
   std::vector<KeyedPosition> all;
-  for (const auto& [first, key] : by_position_) {
-    const std::uint64_t count = by_key_.at(key).count;
+  all.reserve(by_key_.size());
+  for (const auto& [key, place] : by_key_) {
+    const auto& [first, count] = place;
     const std::uint64_t skipped = std::max(from, first).value - first.value;
     if (skipped < count)
       all.push_back({first + skipped, {key.client, key.sequence + skipped}, count - skipped});
   }
+  std::ranges::sort(all, {}, &KeyedPosition::position);
   return all;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/fiber/scope.h"
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
@@ -176,8 +178,9 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       if (window_.on_round(w_.scheduler.now() - began, pace.has_paused()))
         w_.ports.tracer.reach(Point::kCopyWindowGrows);
       if (!w_.replica.make_room(deadline)) return false;
-      const bool is_long = to.value - gaps.front().first.value > Pace::kLongPositions ||
-                           answer_bytes_ >= Pace::kLongBytes;
+      const bool is_long = to.value - gaps.front().first.value >
+                               lowered(Limit::kLongPositions, Pace::kLongPositions) ||
+                           answer_bytes_ >= lowered(Limit::kLongBytes, Pace::kLongBytes);
       // A recovery ends at a fixed position, and a voter normally gets the new entries as writes.
       const bool misses_new = image.metadata().status == Status::kVoting && image.voting_end() < to;
       const auto pause =

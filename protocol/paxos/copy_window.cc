@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast {
 
 CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
@@ -15,7 +17,8 @@ CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
   // `each` bytes per position), because a reply that is cut short leaves a gap.
   std::size_t positions = std::max<std::size_t>((answer - answer / 8) / each, 1);
   if (!is_sized) positions = std::min(positions, options_.fetch_positions_max);
-  return {std::clamp<std::size_t>(bytes_ / (positions * each), 1, kRequestsMax),
+  return {std::clamp<std::size_t>(
+              bytes_ / (positions * each), 1, lowered(Limit::kCopyRequests, kRequestsMax)),
           positions,
           is_sized ? answer : 0};
 }

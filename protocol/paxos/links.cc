@@ -5,6 +5,8 @@
 #include <limits>
 #include <vector>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast {
 namespace {
 
@@ -69,8 +71,9 @@ Links::Window Links::window() const {
       std::clamp(options.window * trip / static_cast<std::size_t>(kNearRoundTrip.ns()),
                  options.window,
                  options.window_max);
-  window.bytes =
-      std::clamp(of_quorum(carried, others, std::greater()), kWindowBytesMin, kWindowBytesMax);
+  window.bytes = std::clamp(of_quorum(carried, others, std::greater()),
+                            lowered(Limit::kWindowBytes, kWindowBytesMin),
+                            kWindowBytesMax);
   return window;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "protocol/env/disk.h"
+#include "protocol/env/lowered_limits.h"
 
 #include "protocol/fiber/event.h"
 #include "protocol/model/replica_store.h"
@@ -75,7 +76,8 @@ class CommitQueue {
   // Returns true if so many records are staged lazily or apart that they start a batch by
   // themselves.
   bool crowded() const {
-    return lazy_positions_ >= kLazyPositionsMax || lazy_bytes_ >= kLazyBytesMax || whole_piece();
+    return lazy_positions_ >= lowered(Limit::kLazyPositions, kLazyPositionsMax) ||
+           lazy_bytes_ >= lowered(Limit::kLazyBytes, kLazyBytesMax) || whole_piece();
   }
 
   // Returns the batch that contains the most recent change.  Once that batch is durable, so are all

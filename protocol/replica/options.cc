@@ -168,7 +168,7 @@ constexpr Setting kSettings[] = {
          "heartbeats"),
     number("reads_in_flight_max",
            &NodeOptions::reads_in_flight_max,
-           {.max = 4096, .only_in = Place::kConfiguration},
+           {.max = 4096},
            "concurrent reads from disk"),
     number("feeds_max",
            &NodeOptions::feeds_max,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/model/points.h"
 
 namespace holdfast {
@@ -122,7 +124,8 @@ void Peers::answer(const Asker& asker, Message message) {
   const FrameLabel label = label_of(message);
   Frame frame = codec_.encode(envelope(asker.request, asker.boot, std::move(message)));
   constexpr std::size_t kLargeBytes = 16 << 10;
-  if (frame->size() > kLargeBytes && is_queued(asker, frame->size())) return;
+  if (frame->size() > lowered(Limit::kLargeReply, kLargeBytes) && is_queued(asker, frame->size()))
+    return;
   ports_.network.send_labelled(asker.node, std::move(frame), label);
 }
 

@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/model/events.h"
 #include "protocol/replica/learner.h"
 #include "protocol/replica/member_lists.h"
@@ -677,7 +679,8 @@ void Replica::keep_witnessed(const Watermarks& watermarks, const VoterMarks& mar
   // While many entries are appended, the write of the metadata is delayed.  The metadata has the
   // lowest key, so among entries it makes LevelDB's tables overlap, and LevelDB rewrites them.
   // From log format 3 on, the store avoids that by itself.
-  const bool appends_flow = image_.last_stamp().total_bytes - witnessed_at_bytes_ > kFlowBytes;
+  const bool appends_flow = image_.last_stamp().total_bytes - witnessed_at_bytes_ >
+                            lowered(Limit::kFlowBytes, kFlowBytes);
   if (members_.format() >= kFormat3 || !only_ends_rose || !appends_flow) return stage_witnessed();
   if (std::exchange(witnessed_waits_, true)) return;
   scheduler_.spawn([this] {

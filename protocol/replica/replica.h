@@ -199,6 +199,8 @@ class Replica {
 
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
 
+  std::size_t reads_in_flight() const { return reads_in_flight_; }
+
   // The sequence numbers of the latest staged batch and of the latest durable batch.  If durable()
   // is still below an earlier value of staged() after some time, the disk is not keeping up.
   CommitQueue::Sequence staged() const { return commits_.last_staged(); }

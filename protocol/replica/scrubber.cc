@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/model/points.h"
 
 namespace holdfast {
@@ -48,7 +50,7 @@ void Scrubber::run() {
     if (!last_.is_in_round) w_.ports.tracer.reach(Point::kScrubbed);
     const Metadata& metadata = w_.image.metadata();
     if (metadata.list && metadata.list->format >= kFormat3 &&
-        (!last_.is_in_round || steps % kStepsPerNote == 0))
+        (!last_.is_in_round || steps % lowered(Limit::kStepsPerNote, kStepsPerNote) == 0))
       w_.commits.stage_uncounted(metadata);
   }
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "protocol/env/check.h"
+#include "protocol/env/lowered_limits.h"
 
 #include "protocol/client/change_progress.h"
 #include "protocol/codec/codec.h"
@@ -440,7 +441,7 @@ void AddressGuard::handle(Request request, Dispatcher::Reply reply) {
   // A member that is still starting checks nothing, because its dispatcher refuses every request.
   if (!names_addresses || !node_.is_ready())
     return forwarder_.handle(std::move(request), std::move(reply));
-  if (checks_.size() >= kChecksMax) {
+  if (checks_.size() >= lowered(Limit::kAddressChecks, kChecksMax)) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
                          .text = "too many changes of the members wait on this member; retry"}});

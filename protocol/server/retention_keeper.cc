@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "protocol/env/check.h"
+#include "protocol/env/lowered_limits.h"
 
 namespace holdfast::protocol_service {
 namespace {
@@ -72,7 +73,8 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
   removed_bytes_ += report->bytes_to_go;
   // After a large truncation the next check comes sooner, because under a high load the log would
   // grow far beyond its limit in a whole interval.
-  if (report->bytes_to_go >= kMuchBytes) timer_.set(context_.loop.now() + interval_ / 4);
+  if (report->bytes_to_go >= lowered(Limit::kLargeTruncation, kMuchBytes))
+    timer_.set(context_.loop.now() + interval_ / 4);
   journal_.say(Level::kInfo,
                "retention_truncated",
                {{"to", std::to_string(report->keep_from.value)},

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -27,7 +29,8 @@ class Search {
 
   // Returns the first entry at or above `from` and below `end`.
   std::optional<Stamped> first(Position from, Position end) {
-    for (std::uint64_t step = 1; from < end && !error_; step = std::min(2 * step, kStepMax)) {
+    for (std::uint64_t step = 1; from < end && !error_;
+         step = std::min(2 * step, lowered(Limit::kSearchStep, kStepMax))) {
       const Position last = std::min(from + (step - 1), end.previous());
       const auto entries = log_.read(from, last);
       if (!entries) error_ = entries.error();

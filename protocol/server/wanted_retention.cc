@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/client/roles.h"
 #include "protocol/text/terminal_text.h"
 
@@ -118,7 +120,7 @@ std::string apply(const RetentionRequest& request, Retention& retention) {
     if (is_there) holds.erase(at);
   } else if (is_there) {
     at->from = wanted.from;
-  } else if (holds.size() < Retention::kHoldsMax) {
+  } else if (holds.size() < lowered(Limit::kHolds, Retention::kHoldsMax)) {
     holds.insert(at, wanted);
   } else {
     return "the log has " + std::to_string(holds.size()) +

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
-#include "sim/plan/text.h"
 
 #include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/catalog/close_calls.h"
@@ -17,16 +15,13 @@
 #include "scenarios/catalog/listener_scenarios.h"
 #include "scenarios/catalog/member_scenarios.h"
 #include "scenarios/catalog/mesos_scenarios.h"
-#include "scenarios/catalog/overrides.h"
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/catalog/recovery_scenarios.h"
-#include "scenarios/catalog/shares.h"
 #include "scenarios/catalog/wipes.h"
 
 namespace holdfast::scenarios {
 namespace {
 
-using sim::Fault;
 using sim::FaultKind;
 using sim::Role;
 
@@ -341,134 +336,10 @@ RunPlan draw_no_directory_sync(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// --- The swarm: runs that each have a random subset of the features and faults.
-
-// The first phase is stretched by `factor`, unless the user has set its length.
-RunPlan draw_ordinary(std::uint64_t seed,
-                      sim::Profile profile,
-                      const Overrides& overrides,
-                      std::int64_t factor) {
-  RunPlan plan;
-  plan.scenario = "swarm";
-  plan.world = sim::draw_world_options(seed, profile);
-  plan.cluster = draw_cluster_options(seed);
-  if (const auto key = key_of(seed, "copies"); sim::chance(key.draw(0), 300'000)) {
-    const Duration length = plan.world.length;
-    plan.cluster.witness_deadline = sim::log_uniform(key.draw(1), ms(200), ms(2000));
-    plan.world.schedule.copies_every = sim::log_uniform(key.draw(2), length / 20, length / 2);
-  }
-  const Duration stretched = plan.world.length * factor;
-  plan.world.length = stretched;
-  overrides.apply(plan);
-  plan.faults = sim::draw_faults(plan.world);
-  WorkloadOptions workload =
-      draw_workload(seed, plan.world.length / (plan.world.length == stretched ? factor : 1));
-  if (plan.cluster.elections == Elections::kByElector) {
-    // With a timeout shorter than a round trip, a member would never get an answer in time.
-    const sim::NetworkOptions& network = plan.world.network;
-    const Duration answer = (network.delay_base + network.delay_spread + network.link_bias_max) * 2;
-    plan.cluster.election_timeout = std::max(plan.cluster.election_timeout, answer * 2);
-    // In this run the members elect a coordinator automatically, so the workload forces an election
-    // rarely or never, as an operator would.  Runs without automatic elections may force many.
-    const bool never = sim::chance(key_of(seed, "elector").draw(), 500'000);
-    workload.elections_every = never ? Duration() : plan.world.length;
-  }
-  plan.operations = draw_operations(plan.world, workload);
-  const bool changes = sim::chance(key_of(seed, "members").draw(), 200'000);
-  // In a larger world, only the first seven machines take part in changes of the members.
-  const std::int64_t nodes = plan.world.nodes;
-  plan.world.nodes = std::min<std::int64_t>(nodes, 7);
-  if (changes && nodes > 1) let_members_change(plan, 6);
-  plan.world.nodes = nodes;
-  return plan;
-}
-
 RunPlan draw_members_only_scenario(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = draw_members_only(seed, profile);
   plan.scenario = "members_only";
   return plan;
-}
-
-constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
-                                  {OperationKind::kFollow, 30, 4, 32},
-                                  {OperationKind::kCopyAtOnce, 30, 4, 1},
-                                  {OperationKind::kRescue, 40, 4, 1000}};
-
-// Adds a load under which the log grows to hundreds of entries, and goes on growing while a member
-// that has missed most of them catches up.
-void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
-  const Duration length = plan.world.length;
-  plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
-  // A machine that catches up gets one batch of entries per round trip, which includes a read and a
-  // write of a disk.  It must itself raise the batch size until it keeps up with the load.  A
-  // non-voting machine can do that only once the cluster uses version 3 of the storage and message
-  // format.  If the run may begin with an older version, the batches are therefore enlarged here.
-  ClusterOptions& cluster = plan.cluster;
-  const sim::NetworkOptions& network = plan.world.network;
-  const auto& disk = plan.world.disk;
-  const Duration round_trip =
-      (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
-      disk.bulk.spread + disk.commit.base + disk.commit.spread;
-  const Duration carried =
-      cluster.newcomers != 0 &&
-              (cluster.first_format < kFormat3 || cluster.auto_initialise == AutoInitialise::kOn)
-          ? round_trip * 2
-          : Duration();
-  cluster.catch_up_bytes = 4 << 20;
-  const auto entries = static_cast<std::size_t>(carried.ns() / cluster.steady_load.ns());
-  cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
-  cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
-  const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
-  plan.faults.push_back(
-      {.kind = FaultKind::kIsolate,
-       .at = length / 10,
-       .duration = length,
-       .target = sim::node_at(static_cast<unsigned>(sim::below(key.draw(2), nodes)))});
-  std::ranges::stable_sort(plan.faults, {}, &Fault::at);
-}
-
-std::optional<RunPlan> draw_with_clients_or_scripted(std::uint64_t seed, sim::Profile profile) {
-  if (sim::chance(key_of(seed, "clients").draw(), 200'000)) return draw_clients(seed, profile);
-  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "recent").draw(), 10'000))
-    return draw_recent_copy(seed, profile);
-  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "stand_in").draw(), 5'000))
-    return draw_stand_in(seed, profile);
-  if (const auto key = key_of(seed, "split_runs");
-      profile == sim::Profile::kDefault && sim::chance(key.draw(0), 10'000)) {
-    return sim::chance(key.draw(1), 500'000) ? draw_late_run(seed, profile)
-                                             : draw_truncated_run(seed, profile);
-  }
-  if (const auto key = key_of(seed, "failovers");
-      profile == sim::Profile::kDefault && sim::chance(key.draw(0), 20'000)) {
-    return sim::chance(key.draw(1), 400'000) ? draw_repeat_after_failover(seed, profile)
-                                             : draw_members_replaced(seed, profile);
-  }
-  return std::nullopt;
-}
-
-RunPlan draw_swarm_without_clients(std::uint64_t seed,
-                                   sim::Profile profile,
-                                   const Overrides& overrides) {
-  bool loses_disks = sim::chance(key_of(seed, "wipes").draw(), 150'000);
-  RunPlan plan = loses_disks ? draw_wipes(seed, profile) : RunPlan();
-  loses_disks = loses_disks && overrides.suit(plan);
-  if (!loses_disks) plan = draw_ordinary(seed, profile, overrides, length_factor(seed));
-  if (const auto key = key_of(seed, "format"); sim::chance(key.draw(0), 500'000)) {
-    plan.cluster.first_format = kFormat3;
-    plan.cluster.copies_run = sim::chance(key.draw(1), 500'000) ? 1 : 0;
-  }
-  add_shares(plan.operations, kSwarmShares, plan, key_of(seed, "shares"));
-  std::ranges::stable_sort(plan.operations, {}, &Operation::at);
-  const auto key = key_of(seed, "load");
-  if (loses_disks || !sim::chance(key.draw(0), 80'000)) return plan;
-  // add_steady_load() sets how many entries a machine may fetch at once, and relies on those
-  // limits.  The load is therefore left out if the user's overrides change what it has set.
-  RunPlan loaded = plan;
-  overrides.apply(loaded);
-  add_steady_load(loaded, key);
-  RunPlan overridden = loaded;
-  overrides.apply(overridden);
-  return overridden == loaded ? loaded : plan;
 }
 
 // Each array lists the coverage points (marked rare code paths) that one scenario must reach.  The
@@ -487,7 +358,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 54> kScenarios{{
+constexpr std::array<Scenario, 55> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -563,6 +434,9 @@ constexpr std::array<Scenario, 54> kScenarios{{
     {"repeat_after_failover",
      "an append is repeated at a new coordinator, and the old one returns with its first attempt",
      draw_repeat_after_failover},
+    {"differing_votes",
+     "disks with different votes for the same positions are merged by a rescue",
+     draw_differing_votes},
     {"members_replaced",
      "a listener returns after all members that it knew were replaced",
      draw_members_replaced},
@@ -653,46 +527,6 @@ const Scenario* find_scenario(std::string_view name) {
     if (scenario.name == name) return &scenario;
   }
   return nullptr;
-}
-
-RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
-  return draw_swarm_with(seed, profile, {});
-}
-
-bool suits_every_run(std::string_view name, std::string_view value) {
-  constexpr std::string_view kFree[] = {"store", "canary", "compat.", "disk.directories", "log."};
-  constexpr std::string_view kTied[] = {"log.newcomers",
-                                        "log.auto_initialise",
-                                        "log.elector",
-                                        "log.comparisons",
-                                        "log.preferred",
-                                        "log.first_position"};
-  const auto is_of = [&](std::string_view prefix) { return name.starts_with(prefix); };
-  const bool is_time = !sim::parse_integer(value) && sim::parse_duration(value);
-  return (is_of("service.") && name != "service.on") ||
-         (std::ranges::any_of(kFree, is_of) && std::ranges::none_of(kTied, is_of) && !is_time);
-}
-
-RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
-  if (profile == sim::Profile::kDefault && sim::chance(key_of(seed, "links").draw(), 50'000)) {
-    // The bounds of such a run hold only for its own settings.
-    RunPlan links = draw_slow_links(seed, profile);
-    links.scenario = "swarm";
-    RunPlan overridden = links;
-    overrides.apply(overridden);
-    if (overridden == links && overrides.suit(links)) return links;
-  }
-  const std::optional<RunPlan> special = draw_with_clients_or_scripted(seed, profile);
-  RunPlan plan = special && overrides.suit(*special)
-                     ? *special
-                     : draw_swarm_without_clients(seed, profile, overrides);
-  draw_long_log_options(seed, plan.cluster);
-  plan.scenario = "swarm";
-  return plan;
-}
-
-RunPlan draw_members_only(std::uint64_t seed, sim::Profile profile) {
-  return draw_ordinary(seed, profile, {}, 1);
 }
 
 }  // namespace holdfast::scenarios

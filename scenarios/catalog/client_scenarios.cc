@@ -33,6 +33,16 @@ bool is_calm(const KeyedRandom& key) {
   return sim::chance(key.at("calm").draw(), 80'000);
 }
 
+// In these runs old entries are read from a slow disk, so that much happens while a request reads.
+bool reads_slowly(const KeyedRandom& key) {
+  return sim::chance(key.at("slow reads").draw(), 150'000) && !is_calm(key);
+}
+
+// In these runs the members cannot read each other's clocks, and the coordinator's is far ahead.
+bool hides_clocks(const KeyedRandom& key) {
+  return sim::chance(key.at("hidden clocks").draw(), 40'000);
+}
+
 sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
   sim::WorldOptions world;
   world.seed = seed;
@@ -95,6 +105,8 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.entry_bytes_max = number("entry_bytes_max", 32, 1 << 10);
   if (sim::chance(key.at("preferred").draw(0), 200'000))
     o.preferred = sim::uniform(key.at("preferred").draw(1), 1, 3);
+  if (hides_clocks(key)) o.preferred = 1;
+  if (reads_slowly(key)) o.unwritten_bytes_max = number("unwritten_bytes_max", 4 << 10, 16 << 10);
   o.newcomers = draw_newcomers(key);
   if (o.newcomers != 0) o.recovery_pause = ms(100);
   ClientSettings& clients = o.clients;
@@ -124,9 +136,16 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
 }
 
 // In half of the runs the wall clocks of a minority are wrong, from the start or from some moment.
-void draw_clocks(RunPlan& plan, const KeyedRandom& key) {
-  if (!sim::chance(key.draw(0), 500'000)) return;
+void draw_clocks(RunPlan& plan, const KeyedRandom& run) {
+  const KeyedRandom key = run.at("clocks");
   ClientSettings& clients = plan.cluster.clients;
+  if (hides_clocks(run)) {
+    clients.wrong_clocks = clients.clocks_ahead = 1;
+    clients.clock_error = Duration::seconds(3600);
+    clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length / 2);
+    return;
+  }
+  if (!sim::chance(key.draw(0), 500'000)) return;
   const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
   clients.wrong_clocks = sim::uniform(key.draw(1), 1, founders / 2);
   clients.clocks_ahead = sim::chance(key.draw(2), 300'000) ? 1 : 0;
@@ -164,6 +183,17 @@ void add_low_disks(std::vector<sim::Fault>& faults, const RunPlan& plan) {
                       .duration = plan.world.length,
                       .target = id,
                       .arg = 1'000'000});
+  });
+  std::ranges::stable_sort(faults, {}, &sim::Fault::at);
+}
+
+void add_slow_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
+  for_each_node(sim::NodeSet::first(members_in(plan.world, plan.cluster)), [&](NodeId id) {
+    faults.push_back({.kind = sim::FaultKind::kDiskSlow,
+                      .at = plan.world.length / 8,
+                      .duration = plan.world.length * 7 / 8,
+                      .target = id,
+                      .arg = sim::uniform(key.at("slowness").draw(), 10, 40)});
   });
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
@@ -418,6 +448,33 @@ void add_member_commands(std::vector<Operation>& operations,
   }
 }
 
+// Links are made again when a member restarts, so that is when a mute port matters.  Runs that hide
+// the clocks, or read slowly, change the limits of retention often.
+void add_mutes_and_limits(std::vector<Operation>& operations,
+                          const RunPlan& plan,
+                          const KeyedRandom& run) {
+  using enum OperationKind;
+  const KeyedRandom key = run.at("mutes");
+  const int members = members_in(plan.world, plan.cluster);
+  if (hides_clocks(run) || (reads_slowly(run) && sim::chance(key.draw(0), 500'000))) {
+    constexpr Share kLimits[] = {{kRetain, 100, 30, 4}};
+    add_shares(operations, kLimits, plan, key);
+  }
+  const auto mute = [&](Duration at, NodeId id, Duration time) {
+    const auto arg = static_cast<std::uint32_t>(time.ns() / ms(1).ns());
+    operations.push_back({.at = at, .node = id, .kind = kMute, .arg = arg});
+  };
+  if (hides_clocks(run)) {
+    for_each_node(sim::NodeSet::first(members),
+                  [&](NodeId id) { mute(ms(60), id, plan.world.length); });
+  } else if (!is_calm(run) && sim::chance(key.draw(1), 150'000)) {
+    const Duration at = sim::uniform(key.draw(2), Duration(), plan.world.length / 2);
+    const NodeId id = sim::node_at(static_cast<unsigned>(sim::below(key.draw(3), members)));
+    mute(at, id, sim::uniform(key.draw(4), ms(300), ms(1500)));
+    operations.push_back({.at = at, .node = id, .kind = kStop});
+  }
+}
+
 KeyedRandom clients_key(std::uint64_t seed) {
   return KeyedRandom(seed).at("clients");
 }
@@ -437,6 +494,8 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
                    .target = NodeId{3}});
   }
   add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
+  if (const KeyedRandom key = clients_key(plan.world.seed); reads_slowly(key))
+    add_slow_disks(faults, plan, key);
   if (const auto outage = draw_outage(plan, clients_key(plan.world.seed)))
     add_outage(faults, plan, *outage);
   if (const KeyedRandom key = clients_key(plan.world.seed);
@@ -487,6 +546,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   if (has_minority(plan, clients_key(plan.world.seed).at("minority")))
     operations.push_back(
         {.at = ms(400), .node = NodeId{1}, .kind = OperationKind::kTail, .arg = 6});
+  add_mutes_and_limits(operations, plan, clients_key(plan.world.seed));
   add_streams_at_stops(operations, key.at("stops"));
   add_streams_at_changes(operations, plan, key.at("changes"));
   if (const auto outage = draw_outage(plan, clients_key(plan.world.seed))) {
@@ -508,7 +568,7 @@ RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
   const KeyedRandom key = clients_key(seed);
   RunPlan plan{
       .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
-  draw_clocks(plan, key.at("clocks"));
+  draw_clocks(plan, key);
   plan.faults = draw_client_faults(plan);
   plan.operations = draw_client_operations(plan);
   return plan;

@@ -4,6 +4,7 @@
 
 #include "sim/plan/keyed_random.h"
 
+#include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/wipes.h"
 
 namespace holdfast::scenarios {
@@ -33,6 +34,15 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
                                    sim::below(one.draw(1), static_cast<std::uint64_t>(nodes)))),
                                .kind = OperationKind::kChange,
                                .members = any_of(one.draw(2))});
+    // A disk that is lost now may have confirmed the log for the next list.
+    const Duration lost = plan.operations.back().at + sim::log_uniform(one.draw(6), ms(1), ms(300));
+    if (lost < plan.world.length && sim::chance(one.draw(7), 150'000)) {
+      plan.faults.push_back({.kind = sim::FaultKind::kWipe,
+                             .at = lost,
+                             .duration = sim::log_uniform(one.draw(8), ms(1), ms(100)),
+                             .target = sim::node_at(static_cast<unsigned>(
+                                 sim::below(one.draw(9), static_cast<std::uint64_t>(nodes))))});
+    }
     if (!sim::chance(one.draw(3), 300'000)) continue;
     plan.operations.push_back({.at = at(one.draw(4)),
                                .node = sim::node_at(0),
@@ -40,6 +50,7 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
                                .arg = static_cast<std::uint32_t>(sim::below(one.draw(5), 4))});
   }
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
+  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
 }
 
 RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {

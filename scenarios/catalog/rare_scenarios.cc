@@ -250,6 +250,47 @@ RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("differing_votes");
+  const int nodes = sim::chance(key.draw(0), 500'000) ? 3 : 5;
+  RunPlan plan = rare_plan("differing_votes", seed, profile, nodes);
+  constexpr std::int64_t kTurns = 5;
+  const Duration turn = ms(700);
+  plan.world.length = turn * kTurns;
+  if (sim::chance(key.draw(1), 600'000)) plan.cluster.first_format = kFormat3;
+  plan.cluster.write_deadline = ms(200);
+  // Voters then hear late, or never, that their votes were chosen.
+  plan.cluster.chosen_interval = plan.cluster.fetch_delay = Duration::seconds(1);
+  for (std::int64_t i = 0; i < kTurns; ++i) {
+    const sim::KeyedRandom one = key.at(static_cast<std::uint64_t>(i));
+    const auto number = [&](std::uint64_t draw, std::int64_t from, std::int64_t to) {
+      return static_cast<std::uint8_t>(sim::uniform(one.draw(draw), from, to));
+    };
+    const auto writer = static_cast<std::uint8_t>(1 + i % nodes);
+    const Duration at = turn * i;
+    add_rare_operation(plan, at + ms(10), writer, OperationKind::kElect);
+    add_rare_operation(plan, at + ms(100), writer, OperationKind::kElect);
+    // Some disks are copied between the promises and the votes of the election's fills.
+    for (std::uint64_t k = 0; k < 12; ++k) {
+      const Duration later =
+          ms(k % 2 == 0 ? 10 : 100) + sim::uniform(one.draw(10 + k), ms(1), ms(25));
+      add_rare_operation(plan, at + later, writer, OperationKind::kRescue, number(30 + k, 1, 255));
+    }
+    if (number(0, 0, 3) != 0)
+      add_rare_operation(plan, at + ms(200), writer, OperationKind::kAppend, number(1, 1, 3));
+    // The writer stays cut off during the next election, which so does not adopt its votes.
+    suffer(plan, at + ms(300), at + turn + ms(300), FaultKind::kIsolate, writer);
+    add_rare_operation(plan, at + ms(300) - ms(number(2, 0, 4)), writer, OperationKind::kAppend);
+    add_rare_operation(plan, at + ms(320), writer, OperationKind::kAppend, number(3, 1, 4));
+    for (std::uint64_t k = 0; k < 3; ++k) {
+      const Duration later = ms(400 + 50 * static_cast<std::int64_t>(k));
+      add_rare_operation(
+          plan, at + later, number(4 + k, 1, nodes), OperationKind::kRescue, number(7 + k, 1, 255));
+    }
+  }
+  return plan;
+}
+
 // The listener n4 is down while n3 replaces n2, the only member that n4 knows.  n2 is then switched
 // off, so n4 can find the log only through the addresses in its configuration.
 RunPlan draw_members_replaced(std::uint64_t seed, sim::Profile profile) {

@@ -45,6 +45,10 @@ RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile);
 // the first attempt.
 RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile);
 
+// Coordinators in turn reach only a minority, so that the disks have different votes for the same
+// positions.  After each turn, random sets of these disks are rescued.
+RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile);
+
 // All members that a listener knows are replaced and switched off while that listener is down.
 RunPlan draw_members_replaced(std::uint64_t seed, sim::Profile profile);
 

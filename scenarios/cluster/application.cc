@@ -142,14 +142,20 @@ bool Application::get_writer() {
   return true;
 }
 
-// The entry has at least `length` bytes, and is longer only within Settings::entry_bytes_max.
+std::size_t Application::largest_entry() const {
+  // An entry begins with the number of its operation.
+  constexpr std::size_t kLeast = 24;
+  return std::min(settings_.entry_bytes_max, std::max(node_.options().entry_bytes_max, kLeast));
+}
+
+// The entry has at least `length` bytes, and is longer only within largest_entry().
 Payload Application::make_entry(std::uint64_t op, std::uint64_t draw, std::size_t length) const {
   auto bytes = std::make_shared<std::string>("op" + std::to_string(op) + " ");
   while (bytes->size() < length) {
     const std::uint64_t word = mix(draw, bytes->size());
     bytes->append(reinterpret_cast<const char*>(&word), sizeof(word));
   }
-  if (const std::size_t most = std::max(length, settings_.entry_bytes_max); bytes->size() > most)
+  if (const std::size_t most = std::max(length, largest_entry()); bytes->size() > most)
     bytes->resize(most);
   return bytes;
 }
@@ -158,7 +164,7 @@ WriteResult Application::append_one() {
   const std::uint64_t op = notebook_.ids().next();
   const std::uint64_t draw = ports_.random.draw(RandomStream::kWorkload);
   // Most entries are short, because a long one is slow to simulate, mostly for LevelDB's checksum.
-  return append_entry(op, make_entry(op, draw, settings_.entry_bytes_max >> (draw % 8)));
+  return append_entry(op, make_entry(op, draw, largest_entry() >> (draw % 8)));
 }
 
 void Application::append_sized(std::size_t bytes) {
@@ -407,7 +413,6 @@ void Application::change_members(const sim::NodeSet& wanted) {
   const MemberList now = node_.members().describe();
   const std::vector<ListedMember> goal = wanted_members(now, wanted, settings_.is_newcomer);
   if (goal.empty()) return;
-  const auto open = settings_.membership ? settings_.membership->on_goal_asked(goal) : nullptr;
   maybe(node_.change_members(goal, now.version, settings_.patience).ok());
 }
 

@@ -19,7 +19,6 @@
 #include "protocol/node.h"
 
 #include "properties/judge_set.h"
-#include "scenarios/cluster/membership_tracker.h"
 #include "scenarios/plan/operations.h"
 
 namespace holdfast::scenarios {
@@ -83,8 +82,6 @@ class Application {
     bool gives_times = false;
     // Returns true if the given machine is up and has never been a member of the cluster.
     std::function<bool(NodeId)> is_newcomer = [](NodeId) { return false; };
-    // If set, this tracker records each change of the members that the application asks for.
-    MembershipTracker* membership = nullptr;
     // If set, these judges are shown the fields of each entry that is read.
     properties::JudgeSet* judges = nullptr;
   };
@@ -135,6 +132,7 @@ class Application {
 
  private:
   void spawn(std::function<void()> body);
+  std::size_t largest_entry() const;
   bool elect();
   bool get_writer();
   void append_burst(std::uint32_t count);

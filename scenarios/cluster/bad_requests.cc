@@ -1,5 +1,7 @@
 #include "scenarios/cluster/bad_requests.h"
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -90,6 +92,89 @@ std::vector<BadRequest> invalid_requests(std::size_t entry_bytes_max) {
           {"an upstream without a port", kAll, ResetUpstreamsRequest{{"node1"}}, kBadRequest}};
 }
 
+std::vector<BadRequest> invalid_commands(int machines) {
+  using namespace protocol_client;  // NOLINT(google-build-using-namespace): a table of its types
+  using enum ErrorKind;
+  using Purpose = RetentionRequest::Purpose;
+  constexpr Certificate kAll = Certificate::kOperator;
+  std::vector<NodeId> all;
+  for_each_node(sim::NodeSet::first(machines), [&](NodeId id) { all.push_back(id); });
+  const auto roles = [](const std::string& role, const std::string& name) {
+    return RetentionRequest{.purpose = Purpose::kSetRoles, .roles = {{role, {name}}}};
+  };
+  const auto text = std::make_shared<const std::string>("x");
+  const Retention::Hold long_name{std::string(Retention::kNameBytesMax + 1, 'x'), {1}};
+  return {{"a change from a list that never was",
+           kAll,
+           ChangeMembersRequest{.version = 1 << 30, .remove = {NodeId{1}}},
+           kChangeRefused},
+          {"the removal of no member",
+           kAll,
+           ChangeMembersRequest{.remove = {kNoSuchMachine}},
+           kChangeRefused},
+          {"the removal of all members", kAll, ChangeMembersRequest{.remove = all}, kChangeRefused},
+          {"a move of no member",
+           kAll,
+           ChangeMembersRequest{.moved = ListedClient{kNoSuchMachine, "node1:1", "node1:2"}},
+           kChangeRefused},
+          {"a move with one port for both uses",
+           kAll,
+           ChangeMembersRequest{.moved = ListedClient{{1}, "node99:1", "node99:1"}},
+           kChangeRefused},
+          {"an append after the end",
+           kAll,
+           AppendRequest{.entry = text, .key = {1, 1}, .after = Position{1ULL << 60}},
+           kNotReady},
+          {"an age above a century",
+           kAll,
+           RetentionRequest{.purpose = Purpose::kSet, .age_ms = kRetentionAgeMaxMs + 1},
+           kBadRequest},
+          {"a backup with a long name",
+           kAll,
+           RetentionRequest{.purpose = Purpose::kPin, .hold = long_name},
+           kBadRequest},
+          {"a role that does not exist", kAll, roles("own", "a"), kBadRequest},
+          {"a role for an empty name", kAll, roles("read", ""), kBadRequest},
+          {"a command without a service",
+           kAll,
+           SubmitRequest{.command = text, .key = {1, 1}},
+           kBadRequest},
+          {"a query without a service", kAll, QueryRequest{.question = "x"}, kBadRequest}};
+}
+
+std::vector<BadRequest> requests_that_a_service_refuses(std::size_t entry_bytes_max) {
+  using namespace protocol_client;  // NOLINT(google-build-using-namespace): a table of its types
+  using enum ErrorKind;
+  constexpr Certificate kAll = Certificate::kOperator;
+  const auto bytes = [](std::size_t size) {
+    return std::make_shared<const std::string>(size, 'x');
+  };
+  return {{"a plain append", kAll, AppendRequest{bytes(1), {}}, kBadRequest},
+          {"a limit",
+           kAll,
+           RetentionRequest{.purpose = RetentionRequest::Purpose::kSet, .age_ms = 9000},
+           kBadRequest},
+          {"a command that is too large",
+           kAll,
+           SubmitRequest{bytes(entry_bytes_max), {1, 1}},
+           kTooLarge}};
+}
+
+std::vector<BadRequest> bad_requests(ClientCalls& calls, NodeId at) {
+  const ClientCalls::Host& host = calls.host();
+  const std::size_t entry_bytes_max = host.options.entry_bytes_max;
+  if (host.options.clients.has_class != 0) return requests_that_a_service_refuses(entry_bytes_max);
+  std::vector<BadRequest> all = requests_without_role(at);
+  std::ranges::move(invalid_requests(entry_bytes_max), std::back_inserter(all));
+  std::ranges::move(invalid_commands(host.machines), std::back_inserter(all));
+  const std::string own = calls.machine().addresses.member_address(at).text();
+  all.push_back({"a machine as its own upstream",
+                 Certificate::kOperator,
+                 protocol_client::ResetUpstreamsRequest{{own}},
+                 ErrorKind::kBadRequest});
+  return all;
+}
+
 std::optional<protocol_client::Failed> send_by_rpc(RpcClient& rpc,
                                                    NodeId at,
                                                    const BadRequest& bad) {
@@ -112,7 +197,8 @@ bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
   // the log's format.
   const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);
   return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||
-         kind == ErrorKind::kNotCaughtUp || (is_retention && kind == ErrorKind::kChangeRefused);
+         kind == ErrorKind::kNotCaughtUp || kind == ErrorKind::kDiskLow ||
+         (is_retention && kind == ErrorKind::kChangeRefused);
 }
 
 // A client of another log must not get past the handshake.
@@ -128,9 +214,7 @@ void call_as_other_log(ClientCalls& calls, NodeId at) {
 }  // namespace
 
 std::string send_bad_request(ClientCalls& calls, RpcClient& rpc, NodeId at, std::uint32_t which) {
-  std::vector<BadRequest> all = requests_without_role(at);
-  for (BadRequest& invalid : invalid_requests(calls.host().options.entry_bytes_max))
-    all.push_back(std::move(invalid));
+  const std::vector<BadRequest> all = bad_requests(calls, at);
   const std::size_t index = which % (all.size() + 1);
   if (index == all.size()) {
     call_as_other_log(calls, at);

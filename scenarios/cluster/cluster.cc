@@ -7,7 +7,6 @@
 
 #include "sim/network/sim_non_voter_network.h"
 #include "storage/durable_store.h"
-#include "storage/start_scan.h"
 
 #include "properties/safety/voting.h"
 #include "scenarios/cluster/addresses.h"
@@ -47,19 +46,6 @@ properties::Members members_of(const sim::WorldOptions& options, const ClusterOp
   if (cluster.clients.on != 0) members.clients = sim::node_at(static_cast<unsigned>(count));
   members.key_positions = cluster.key_positions;
   return members;
-}
-
-bool may_be_damaged(const sim::DiskFaultCounts& faults) {
-  using F = sim::DiskFault;
-  constexpr F kDamaging[] = {F::kBitFlip, F::kStaleCopy, F::kDataSectors, F::kDataStretched};
-  return std::ranges::any_of(kDamaging, [&](F fault) { return faults.of(fault) != 0; });
-}
-
-// Returns true if a member has stopped on corrupt files although no injected fault can have damaged
-// them.  I/O errors and a full disk may stop a member, but must not corrupt its files.
-bool is_corrupt_without_cause(const sim::TraceEvent& stop, const sim::DiskFaultCounts& faults) {
-  return static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt &&
-         !may_be_damaged(faults);
 }
 
 // Returns the member if it runs an earlier release of holdfast, and null if it is down or does not.
@@ -291,6 +277,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                  sim::Observer* watcher,
                  Visitors visitors)
     : options_(options),
+      limits_(options.limits),
       nodes_(members_in(world_options, options)),
       seed_(world_options.seed),
       stacks_(stacks),
@@ -302,7 +289,6 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                             .careless = options.careless_clients != 0,
                             .gives_times = visitors.rollout != nullptr,
                             .is_newcomer = [this](NodeId id) { return is_newcomer(id); },
-                            .membership = &membership_,
                             .judges = &judge_set_},
       judge_set_(members_of(world_options, options),
                  world_options.profile == sim::Profile::kBeyond ? properties::Profile::kBeyond
@@ -357,8 +343,12 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
 
 Cluster::~Cluster() = default;
 
+ClusterOptions Cluster::settings_of(NodeId id) {
+  return options_of_boot(options_, mix(mix(seed_, id.value), life(id)));
+}
+
 NodeOptions Cluster::options_of(NodeId id) {
-  NodeOptions options = member_options(options_, nodes_, id);
+  NodeOptions options = member_options(settings_of(id), nodes_, id);
   options.mesos_compat.disks_lost = machine(id).disks_lost;
   if (options_.clients.on == 0) return options;
   const AddressBook addresses = clients_ ? clients_->addresses() : AddressBook();
@@ -382,8 +372,8 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
       {.database = {.write_buffer_bytes = static_cast<std::size_t>(options_.write_buffer_bytes)},
        .compact_after_erased = static_cast<std::uint64_t>(options_.compact_after_erased),
        .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
-       .run_bytes = static_cast<std::size_t>(options_.run_bytes),
-       .summary_bytes = static_cast<std::uint64_t>(options_.summary_bytes),
+       .run_bytes = static_cast<std::size_t>(settings_of(id).run_bytes),
+       .summary_bytes = static_cast<std::uint64_t>(settings_of(id).summary_bytes),
        // Only the default fault profile verifies all records at a start.  Runs that flip bits on
        // the disk skip that, so that a member can start with undetected damage.
        .verifies_at_start = world_->options().profile == sim::Profile::kDefault,
@@ -423,6 +413,7 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
   ++machine(id).life;
   machine(id).booted_at = world_->now();
   machine(id).frames_harmed_at_boot = frames_harmed();
+  machine(id).disk_errors_at_boot = disk_errors(id);
   if (clients_ && id == clients_->machine()) return clients_->boot(ports, life(id));
   if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
@@ -498,7 +489,7 @@ bool Cluster::may_wipe(NodeId id) {
 }
 
 void Cluster::copied(NodeId id, std::uint64_t copy) {
-  copies_.take(copy, node(id), machine(id).image);
+  copies_.take(copy, node(id), machine(id).image, machine(id).durable);
   if (options_.copies_run == 0) return;
   world_->at(world_->now(), [this, id, copy] {
     if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
@@ -592,32 +583,6 @@ void Cluster::install(const Operation& operation) {
   world_->step(id, [&] { world_->end_process(id); });
 }
 
-RescueCheck Cluster::rescue(sim::NodeSet machines) {
-  Rescuer rescuer(
-      judge_set_.facts().chosen(), options_of(NodeId{1}), Position{options_.first_position});
-  for (const NodeId id : ids_of(machines)) {
-    const sim::SimDisk& disk = world_->disk(id);
-    if (judge_set_.facts().replica(id).may_be_copy || may_be_damaged(disk.faults())) continue;
-    options_.store == StoreKind::kMemory ? rescuer.add(id, machine(id).image)
-                                         : rescuer.add(id, disk.snapshot(), kDirectory);
-  }
-  return rescuer.merge();
-}
-
-void Cluster::judge_rescue(const Operation& operation) {
-  if (world_->options().profile != sim::Profile::kDefault || !beyond_promise_.empty()) return;
-  sim::NodeSet machines = sim::NodeSet::of(operation.node);
-  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_)))
-    if (mix(operation.arg, id.value) % 3 == 0) machines = machines | sim::NodeSet::of(id);
-  const RescueCheck check = rescue(machines);
-  const std::string text = "holdfast rescue of the disks of the nodes " + sim::to_string(machines);
-  with_application(operation.node, [&](Application& application) {
-    application.record_command(text, check.has_merged ? Outcome::kOk : Outcome::kFailed);
-  });
-  if (!check.wrong.empty())
-    judge_set_.object(properties::kBackups, operation.node, text + ": " + check.wrong);
-}
-
 void Cluster::with_application(NodeId id, const std::function<void(Application&)>& action) {
   if (machine(id).member == nullptr || !world_->up(id) || world_->paused(id)) return;
   world_->step(id, [&] {
@@ -638,8 +603,6 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   }
   if (options_.witness_deadline != Duration()) watch_copies(event);
   if (options_.newcomers != 0) membership_.on_event(event);
-  if (event.kind == EventKind::kMembersChanged && node(event.node) != nullptr)
-    membership_.on_list(node(event.node)->members().describe());
   const Member* const opened =
       event.kind == EventKind::kRestored ? machine(event.node).member : nullptr;
   if (watcher_ != nullptr && opened != nullptr) {
@@ -662,24 +625,12 @@ void Cluster::on_event(const sim::TraceEvent& event) {
                                  .words = {event.words.begin(), event.words.end()},
                                  .bytes = event.bytes};
   judge_set_.on_event(judged);
-  if (event.kind == EventKind::kRestored) check_restored(event.node);
+  if (event.node.value <= nodes_) check_restored(event);
   const Node* const member = node(event.node);
   if (member != nullptr && member->watermark() && judge_set_.watermark() != nullptr)
     judge_set_.watermark()->compare(judged, *member->watermark());
   if (clients_ && member != nullptr) clients_->on_event(*member, event);
-  if (event.kind == EventKind::kStopped &&
-      event.bytes.find(storage::kWrongSummary) != std::string::npos &&
-      world_->options().profile == sim::Profile::kDefault) {
-    judge_set_.object(properties::kStored, event.node, std::string(event.bytes));
-  }
-  // A run that tests a user's state machines checks the stops of members separately.
-  if (event.kind == EventKind::kStopped && state_machines_ == nullptr &&
-      judge_set_.verdict().clean() && world_->options().profile == sim::Profile::kDefault &&
-      is_corrupt_without_cause(event, world_->disk(event.node).faults())) {
-    judge_set_.on_abort(
-        event.node,
-        "its files are corrupt, but no fault has damaged them: " + std::string(event.bytes));
-  }
+  if (event.kind == EventKind::kStopped) check_stop(event);
 }
 
 void Cluster::on_point(NodeId id, Point point) {

@@ -121,6 +121,12 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // out disks that a fault may have damaged or replaced.  Must not be called inside a step.
   RescueCheck rescue(sim::NodeSet machines);
 
+  // Call when lost disks have left a list without a quorum.  That can follow from a change of the
+  // members, and the remaining disks must then have every chosen entry.
+  void demand_complete_rescue();
+
+  const DurableState& durable(NodeId id) { return machine(id).durable; }
+
   // Has the judge `stored` check a copy of the machine's directory, if that may hold runs.
   void audit(NodeId id);
 
@@ -143,6 +149,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     bool had_copy = false;
     Instant booted_at;
     std::uint64_t frames_harmed_at_boot = 0;
+    std::uint64_t disk_errors_at_boot = 0;
+    // Earlier boots may have used the ballots up to this round.
+    std::uint64_t rounds_at_boot = 0;
   };
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override;
@@ -162,6 +171,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   bool wants_frames() const override;
   void on_frame(const sim::FrameNote& note) override;
 
+  ClusterOptions settings_of(NodeId id);
   NodeOptions options_of(NodeId id);
   std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files);
   void initialise(NodeId id);
@@ -182,8 +192,13 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   NodeId redirect(const Operation& operation);
   bool is_newcomer(NodeId id);
   void tell_of_space(const sim::FaultNote& note);
-  void check_restored(NodeId id);
+  void check_restored(const sim::TraceEvent& event);
+  void check_own_ballot(NodeId id, Ballot ballot);
+  std::uint64_t disk_errors(NodeId id);
   void note_disk_faults(NodeId id);
+  void check_stop(const sim::TraceEvent& stop);
+  // False if a fault may have damaged or replaced the machine's disk.
+  bool is_sound(NodeId id);
   void note_status(NodeId id, std::uint64_t status);
   std::vector<NodeId> ids_of(sim::NodeSet set) const;
 
@@ -192,6 +207,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   Machine& machine(NodeId id) { return machines_[sim::index_of(id)]; }
 
   const ClusterOptions options_;
+  const LoweredLimits limits_;
   const int nodes_;
   const std::uint64_t seed_;
   StackPool& stacks_;

@@ -27,20 +27,9 @@ void tell_of_request(properties::Times& times, const protocol_client::Request& r
     times.asked_to_truncate(truncation->to);
   const auto* const retention = std::get_if<protocol_client::RetentionRequest>(&request.body);
   using Purpose = protocol_client::RetentionRequest::Purpose;
-  if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms >= 1000u)
+  if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms >= 1000u &&
+      retention->age_ms <= protocol_client::kRetentionAgeMaxMs)
     times.asked_for_age(static_cast<std::int64_t>(*retention->age_ms) * kNsPerMs);
-}
-
-MembershipTracker::Change change_of(const protocol_client::ChangeMembersRequest& request,
-                                    int machines) {
-  MembershipTracker::Change change;
-  for_each_node(sim::NodeSet::first(machines), [&](NodeId id) {
-    if (std::ranges::count(request.add, member_address_of(id).text()) != 0)
-      change.joining = change.joining | sim::NodeSet::of(id);
-    if (std::ranges::count(request.remove, id) != 0)
-      change.leaving = change.leaving | sim::NodeSet::of(id);
-  });
-  return change;
 }
 
 std::int64_t simulated_ns(std::uint64_t wall_ms) {
@@ -158,6 +147,15 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
     if (node.members().format() == kFormat2 && settings.clocks_ahead != 0)
       times->allow_lateness(settings.clock_error.ns());
   }
+  if (event.kind == EventKind::kLearned && times != nullptr && node.coordinating()) {
+    const Position to{event.words.begin()[3]};
+    const MemberListPtr& list = node.members().list();
+    if (event.words.begin()[1] == event_flags(Value::truncate(to), true) && list &&
+        list->retention.bytes == 0) {
+      const auto age_ns = static_cast<std::int64_t>(list->retention.age_ms) * kNsPerMs;
+      times->truncates(event.node, to, age_ns, event.at.ns());
+    }
+  }
   if (event.kind != EventKind::kMembersChanged) return;
   const MemberList list = with_addresses(node.members().describe());
   if (list.version > version_) {
@@ -209,6 +207,10 @@ void ClusterClients::restart_all() {
 
 bool ClusterClients::faults_have_ended() const {
   return world_.now() >= Instant() + world_.options().length;
+}
+
+bool ClusterClients::is_mute(NodeId id) const {
+  return !faults_have_ended() && mute_until_.contains(id) && world_.now() < mute_until_.at(id);
 }
 
 sim::Streams::Tuning ClusterClients::tuning() const {
@@ -274,6 +276,7 @@ void ClusterClients::watch() {
     conditions_->note_acknowledged(world_.now(), host_.notebook.last_acknowledged());
     conditions_->look(world_);
     for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+      if (is_mute(id)) conditions_->disturb(world_.now());
       if (const Node* const node = host_.node(id)) check_links(*node);
     });
   }
@@ -379,7 +382,8 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .wall_ms = [this, id] { return wall_ms(id); },
                       .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node)),
                       .tuning = tuning(),
-                      .delivered = std::move(delivered)});
+                      .delivered = std::move(delivered),
+                      .is_mute = [this, id] { return is_mute(id); }});
 }
 
 SimServer::Host::Answered ClusterClients::observe(const Node& node,
@@ -402,8 +406,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
           std::get_if<protocol_client::ChangeMembersRequest>(&request.body)) {
     if (change->purpose == protocol_client::ChangeMembersRequest::Purpose::kCallMoved)
       told_addresses_.emplace(change->moved->id, change->moved->address);
-    const auto open = host_.membership.on_change_asked(change_of(*change, host_.members));
-    return [this, &node, open, change = *change](const protocol_client::Response& response) {
+    return [this, &node, change = *change](const protocol_client::Response& response) {
       check_encoding(node.options().self, response);
       if (!std::holds_alternative<protocol_client::Failed>(response.body)) check_move(node, change);
     };
@@ -493,6 +496,14 @@ void ClusterClients::compare_with_backup(NodeId member, const protocol_client::R
   }
 }
 
+bool ClusterClients::are_all_running() const {
+  bool all = world_.up(machine()) && !world_.paused(machine());
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    all = all && host_.server(id) != nullptr && !host_.server(id)->is_stopping();
+  });
+  return all;
+}
+
 void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   NodeId newcomer;
   for_each_node(sim::NodeSet::first(host_.members) - host_.membership.ever_listed(),
@@ -511,6 +522,11 @@ void ClusterClients::start(const std::function<void(ClientCalls&)>& client) {
 void ClusterClients::perform(const Operation& operation) {
   const bool at_member =
       operation.kind == OperationKind::kStop || operation.kind == OperationKind::kBlockLog;
+  if (operation.kind == OperationKind::kMute) {
+    Instant& until = mute_until_[operation.node];
+    until = std::max(until, world_.now() + Duration::milliseconds(operation.arg));
+    return host_.faults.add(operation.node, until);
+  }
   if (operation.kind == OperationKind::kBlockName)
     host_.faults.add(operation.node, world_.now() + Duration::milliseconds(operation.arg));
   if (operation.kind == OperationKind::kRenumber)

@@ -56,7 +56,7 @@ class ClusterClients {
     // The number of machines that are members or may become members.  The clients run on the next
     // machine.
     int members = 0;
-    MembershipTracker& membership;
+    const MembershipTracker& membership;
     FaultHistory& faults;
     // The backup from which the log was restored, or null.
     const Backup* restored = nullptr;
@@ -103,6 +103,9 @@ class ClusterClients {
   // The cluster calls these two when the simulated world reports that a machine booted, paused or
   // went down, or a fault began or ended.  The judges do not require the cluster to be available
   // just after such events.
+  // True if all machines are up, and none has been told to shut down.
+  bool are_all_running() const;
+
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 
@@ -114,6 +117,7 @@ class ClusterClients {
 
  private:
   bool faults_have_ended() const;
+  bool is_mute(NodeId id) const;
   sim::Streams::Tuning tuning() const;
   std::uint64_t wall_ms(NodeId id) const;
   bool may_lack_right_clocks(const Node& coordinator) const;
@@ -145,6 +149,7 @@ class ClusterClients {
   std::set<std::pair<NodeId, std::string>> told_addresses_;
   // True once the role of Certificate::kContractor has been taken away.
   bool is_revoked_ = false;
+  std::map<NodeId, Instant> mute_until_;
   // The ids and addresses of the newest list, its version, and when they have last changed.
   std::vector<ListedMember> listed_;
   std::uint64_t version_ = 0;

@@ -40,7 +40,7 @@ std::vector<OlderCopies::Other> Cluster::open_members(std::optional<NodeId> link
     const Node* const member = node(id);
     if (member == nullptr || !member->is_open() || id == linked_to) continue;
     if (linked_to && (world_->paused(id) || !world_->linked(id, *linked_to))) continue;
-    found.push_back({member, life(id)});
+    found.push_back({member, life(id), machine(id).durable.metadata()});
   }
   return found;
 }

@@ -1,14 +1,28 @@
 // The part of Cluster that tells the judges what the disks hold, and which faults they have had.
 
+#include <algorithm>
 #include <string>
 
 #include "protocol/env/hash.h"
+
+#include "protocol/model/events.h"
+
+#include "storage/start_scan.h"
 
 #include "scenarios/backups/directory_audit.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/rollout.h"
 
 namespace holdfast::scenarios {
+namespace {
+
+bool may_be_damaged(const sim::DiskFaultCounts& faults) {
+  using F = sim::DiskFault;
+  constexpr F kDamaging[] = {F::kBitFlip, F::kStaleCopy, F::kDataSectors, F::kDataStretched};
+  return std::ranges::any_of(kDamaging, [&](F fault) { return faults.of(fault) != 0; });
+}
+
+}  // namespace
 
 void Cluster::audit(NodeId id) {
   const sim::SimDisk& disk = world_->disk(id);
@@ -24,29 +38,101 @@ void Cluster::audit(NodeId id) {
   if (found) judge_set_.object(*found->property, id, "in a copy of its directory: " + found->text);
 }
 
-void Cluster::check_restored(NodeId id) {
+// A ballot that is used twice does harm only by rare chance, so the rule itself is checked.
+void Cluster::check_own_ballot(NodeId id, Ballot ballot) {
+  if (node(id) == nullptr || ballot.round() > machine(id).rounds_at_boot) return;
+  const Metadata& metadata = node(id)->image().metadata();
+  if (ballot != Ballot::of(ballot.round(), metadata.incarnation.value, id)) return;
+  judge_set_.object(properties::kRestoredState,
+                    id,
+                    "this member proposes in round " + std::to_string(ballot.round()) +
+                        ", which an earlier boot has reserved");
+}
+
+void Cluster::check_restored(const sim::TraceEvent& event) {
+  const NodeId id = event.node;
+  if (event.kind == EventKind::kPromised) check_own_ballot(id, {event.words.begin()[1]});
+  if (event.kind == EventKind::kRestored) {
+    const Metadata* const stored = machine(id).durable.metadata();
+    machine(id).rounds_at_boot = stored == nullptr ? 0 : stored->rounds_reserved;
+  }
   if (const std::string difference = machine(id).durable.take_difference(); !difference.empty())
     judge_set_.object(properties::kRestoredState, id, "after its start, " + difference);
 }
 
-// A disk's own random errors count as storage faults, just like the faults that the plan lists.
+std::uint64_t Cluster::disk_errors(NodeId id) {
+  using enum sim::DiskFault;
+  std::uint64_t errors = 0;
+  for (const auto fault :
+       {kOpenError, kReadError, kAppendError, kSyncError, kDirectoryError, kFull})
+    errors += world_->disk(id).faults().of(fault);
+  return errors;
+}
+
+// An error of the disk excuses only the stop of the process that has met it.  Damage excuses every
+// later stop.
 void Cluster::note_disk_faults(NodeId id) {
-  const sim::DiskFaultCounts& faults = world_->disk(id).faults();
-  using sim::DiskFault;
-  for (const DiskFault fault : {DiskFault::kOpenError,
-                                DiskFault::kReadError,
-                                DiskFault::kAppendError,
-                                DiskFault::kSyncError,
-                                DiskFault::kDirectoryError,
-                                DiskFault::kFull,
-                                DiskFault::kBitFlip,
-                                DiskFault::kStaleCopy,
-                                DiskFault::kDataSectors,
-                                DiskFault::kDataStretched}) {
-    if (faults.of(fault) == 0) continue;
+  if (disk_errors(id) != machine(id).disk_errors_at_boot ||
+      may_be_damaged(world_->disk(id).faults()))
     judge_set_.on_storage_fault(id);
-    return;
+}
+
+// I/O errors and a full disk may stop a member, but must not corrupt its files.
+void Cluster::check_stop(const sim::TraceEvent& stop) {
+  if (world_->options().profile != sim::Profile::kDefault) return;
+  const std::string reason(stop.bytes);
+  if (reason.find(storage::kWrongSummary) != std::string::npos)
+    judge_set_.object(properties::kStored, stop.node, reason);
+  const bool is_corrupt =
+      static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt;
+  // A run that tests a user's state machines checks the stops of members separately.
+  if (is_corrupt && state_machines_ == nullptr && judge_set_.verdict().clean() &&
+      !may_be_damaged(world_->disk(stop.node).faults())) {
+    judge_set_.on_abort(stop.node,
+                        "its files are corrupt, but no fault has damaged them: " + reason);
   }
+}
+
+RescueCheck Cluster::rescue(sim::NodeSet machines) {
+  Rescuer rescuer(
+      judge_set_.facts().chosen(), options_of(NodeId{1}), Position{options_.first_position});
+  for (const NodeId id : ids_of(machines)) {
+    if (!is_sound(id)) continue;
+    options_.store == StoreKind::kMemory
+        ? rescuer.add(id, machine(id).image)
+        : rescuer.add(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
+  }
+  return rescuer.merge();
+}
+
+void Cluster::judge_rescue(const Operation& operation) {
+  if (world_->options().profile != sim::Profile::kDefault || !beyond_promise_.empty()) return;
+  sim::NodeSet machines = sim::NodeSet::of(operation.node);
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_)))
+    if (mix(operation.arg, id.value) % 3 == 0) machines = machines | sim::NodeSet::of(id);
+  const RescueCheck check = rescue(machines);
+  const std::string text = "holdfast rescue of the disks of the nodes " + sim::to_string(machines);
+  with_application(operation.node, [&](Application& application) {
+    application.record_command(text, check.has_merged ? Outcome::kOk : Outcome::kFailed);
+  });
+  if (!check.wrong.empty())
+    judge_set_.object(properties::kBackups, operation.node, text + ": " + check.wrong);
+}
+
+bool Cluster::is_sound(NodeId id) {
+  return !judge_set_.facts().replica(id).may_be_copy && !may_be_damaged(world_->disk(id).faults());
+}
+
+void Cluster::demand_complete_rescue() {
+  const sim::NodeSet all = sim::NodeSet::first(nodes_);
+  const RescueCheck check = rescue(all);
+  std::string wrong = check.wrong;
+  const bool are_sound = std::ranges::all_of(ids_of(all), [&](NodeId id) { return is_sound(id); });
+  if (wrong.empty() && are_sound && check.has_lost) wrong = "it lacks an entry that was chosen";
+  if (wrong.empty()) return;
+  judge_set_.object(properties::kBackups,
+                    NodeId{1},
+                    "holdfast rescue of all disks, after the loss of a quorum: " + wrong);
 }
 
 }  // namespace holdfast::scenarios

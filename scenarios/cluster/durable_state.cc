@@ -84,6 +84,7 @@ class DurableState::Store final : public ReplicaStore {
   }
 
   StoreResult<void> write(const WriteBatch& batch) override {
+    if (batch.metadata) state_.check_marks(*batch.metadata);
     auto written = store_->write(batch);
     written ? state_.contents_->apply(batch) : state_.unsure_.push_back(batch);
     return written;
@@ -102,7 +103,10 @@ class DurableState::Store final : public ReplicaStore {
   StoreResult<bool> free_below(Position bound,
                                std::size_t records_max,
                                std::size_t bytes_max) override {
-    return store_->free_below(bound, records_max, bytes_max);
+    auto is_complete = store_->free_below(bound, records_max, bytes_max);
+    ++state_.deletions_.calls;
+    if (is_complete && *is_complete) state_.deletions_.complete_below = bound;
+    return is_complete;
   }
 
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
@@ -130,7 +134,20 @@ std::string DurableState::take_difference() {
   return std::exchange(difference_, {});
 }
 
+// A member that has not taken over the marks from its disk overwrites them with fewer.
+void DurableState::check_marks(const Metadata& next) {
+  const Metadata& now = contents_->metadata;
+  if (!now.list || !next.list || now.list->version != next.list->version ||
+      now.status != Status::kVoting || next.status != Status::kVoting)
+    return;
+  for (const auto& [member, mark] : now.marks) {
+    if (now.list->find(member) != nullptr && !next.marks.contains(member))
+      difference_ = "it has dropped its mark of member " + std::to_string(int{member.value});
+  }
+}
+
 void DurableState::on_opened(const Restored& restored, std::size_t key_positions) {
+  deletions_ = {};
   std::string difference = contents_ ? contents_->difference_from(restored) : "";
   for (const WriteBatch& batch : std::exchange(unsure_, {})) {
     if (difference.empty()) break;

@@ -26,8 +26,22 @@ class DurableState {
   // start finds is then taken as given.
   void forget();
 
-  // Returns how the last start differs from what was durable, or "" if it does not.
+  // Returns what the member has lost of its durable state at its last start, or "".
   std::string take_difference();
+
+  // Returns null unless the metadata on the disk is known for sure.
+  const Metadata* metadata() const {
+    return contents_ && unsure_.empty() ? &contents_->metadata : nullptr;
+  }
+
+  // What the store of the present boot was asked to delete.
+  struct Deletions {
+    std::uint64_t calls = 0;
+    // The store has reported that it holds no record below this position.
+    Position complete_below;
+  };
+
+  const Deletions& deletions() const { return deletions_; }
 
  private:
   class Store;
@@ -49,6 +63,7 @@ class DurableState {
     LastStamp last_stamp;
   };
 
+  void check_marks(const Metadata& next);
   void on_opened(const Restored& restored, std::size_t key_positions);
 
   std::optional<Contents> contents_;
@@ -56,6 +71,7 @@ class DurableState {
   // whole, if those before it are.
   std::vector<WriteBatch> unsure_;
   std::string difference_;
+  Deletions deletions_;
 };
 
 }  // namespace holdfast::scenarios

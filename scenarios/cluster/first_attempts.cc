@@ -24,10 +24,12 @@ using ReadLevel = Application::ReadLevel;
 // A *turn* is a round trip, with a write and a read of a disk that each wait for an earlier one.
 constexpr std::int64_t kTurnsOfAnAppend = 2;
 constexpr std::int64_t kTurnsOfARead = 4;
+// Beside its catch-up, a recovery asks for the status, registers and confirms, and writes after
+// each.
+constexpr std::int64_t kTurnsOfARecovery = 8;
 
-// Three things can still happen in a healed cluster, and excuse a call: a disk job is slow by
-// chance, a frame from before arrives late and raises a promise, or a change of the members goes
-// on.
+// A disk job that is slow by chance excuses a call.  In a run that changes the members, so do a
+// change that goes on, and an election: there the run itself has asked every machine to append.
 struct Disturbances {
   std::uint64_t slow_disk_jobs = 0;
   Ballot promised;
@@ -46,12 +48,25 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
         options_(options),
         key_(sim::KeyedRandom(world_.options().seed).at("first attempts")) {}
 
-  void judge(const RunUntil& run) {
-    const auto are_over = [&] { return calls_.empty(); };
-    if (!run([&] { return is_at_rest(); })) return;
+  std::optional<NodeId> judge(const RunUntil& run) {
+    if (!run([&] { return !restless(); })) return restless();
+    make_calls(run);
+    return std::nullopt;
+  }
+
+ private:
+  void make_calls(const RunUntil& run) {
+    const auto are_over = [&] {
+      end_duties();
+      return calls_.empty();
+    };
     disturbances_ = disturbances();
+    for_each_machine([&](NodeId id, const Node& node) { await_deletion(id, node); });
+    if (!run(are_over)) return;
     const std::optional<NodeId> absent = draw_absent();
+    const bool is_lost = absent && sim::chance(key_.at("lost").draw(), 300'000);
     if (absent) world_.crash(*absent, {});
+    if (is_lost) world_.wipe(*absent);
     for_each_machine([&](NodeId id, const Node& node) {
       // An append would have to wait for an open position, whose write may have been lost.
       const bool has_open = node.image().first_missing(Position{}) <= node.image().voting_end();
@@ -67,36 +82,45 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     };
     if (!run(is_back) || !has_appended) return;
     Node& back = *cluster_.node(*absent);
-    read(*absent, back, time_after_restart(back));
+    is_lost ? await_recovery(*absent, back) : read(*absent, back, time_after_restart(back));
     run(are_over);
   }
 
- private:
   struct Call {
     std::string name;
     Duration limit;
+    // Only a duty has this.  A *duty* is work that a machine does without being called.
+    std::function<bool(const Node&)> is_done = nullptr;
+    // For a duty in several steps: returns a number that changes with each step.  `limit` is then
+    // the time for one step.
+    std::function<std::uint64_t()> steps = [] { return 0; };
   };
 
+  // Leaves out a member that was removed while it was away, because nobody tells it.
   void for_each_machine(const std::function<void(NodeId, Node&)>& visit) {
+    const sim::NodeSet members = cluster_.lists_in_use().front().members;
     for_each_node(sim::NodeSet::first(cluster_.members()), [&](NodeId id) {
-      if (Node* const node = cluster_.node(id); node != nullptr && node->is_ready())
-        visit(id, *node);
+      Node* const node = cluster_.node(id);
+      if (node == nullptr || !node->is_ready()) return;
+      if (members.contains(id) || node->listener().listens()) visit(id, *node);
     });
   }
 
-  // True if no member still recovers, no append is in flight, and all have learned the same.
-  bool is_at_rest() {
-    bool rests = true;
+  // Returns a machine that still recovers, has an append or a read in flight, or has learned less
+  // or more than the others.
+  std::optional<NodeId> restless() {
+    std::optional<NodeId> found;
     std::optional<Position> common_end;
-    for_each_machine([&](NodeId, Node& node) {
+    for_each_machine([&](NodeId id, Node& node) {
       const LogImage& image = node.image();
       const Position end = image.first_missing(Position{});
       const bool votes = image.metadata().status == Status::kVoting;
-      rests = rests && end == common_end.value_or(end) && node.window_bytes() == 0 &&
-              (votes || node.listener().listens());
+      if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
+          node.reads_in_flight() != 0 || !(votes || node.listener().listens()))
+        found = id;
       common_end = end;
     });
-    return rests;
+    return found;
   }
 
   // In half of the runs, returns a member that is to be down during the append, so that its read
@@ -136,10 +160,12 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   // fetch each position that it lacks by itself.
   Duration time_after_restart(Node& node) const {
     Duration time = time_of_read(node) + options_.resend_min;
-    for (Duration timeout = options_.resend_min; timeout < turn(); timeout = timeout * 2)
+    for (Duration timeout = node.options().resend_min; timeout < turn(); timeout = timeout * 2)
       time = time + time_of_read(node) + options_.backoff * 2;
+    const Position first = std::max(node.image().first_missing(Position{}),
+                                    cluster_.judge_set().facts().chosen().truncated());
     const std::uint64_t lacking =
-        appended_->next().value - node.image().first_missing(Position{}).value;
+        appended_->next().value - std::max(first.value, options_.first_position);
     return time + (turn() + options_.fetch_pause) * static_cast<std::int64_t>(lacking);
   }
 
@@ -147,6 +173,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     Disturbances all;
     all.slow_disk_jobs =
         world_.counters().disk_faults.at(static_cast<std::size_t>(sim::DiskFault::kTailLatency));
+    if (options_.newcomers == 0) return all;
     for_each_machine([&](NodeId, const Node& node) {
       all.promised = std::max(all.promised, node.image().metadata().promised);
       all.list_version = std::max(all.list_version, node.members().version());
@@ -161,12 +188,48 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       application.append_once([self = shared_from_this(), id](const WriteResult& result) {
         if (result.ok()) self->appended_ = result.position;
         // A promise that ends the term is not in the member's state before it is durable.
-        self->end(id, result.ok() || result.failure == Failure::kHigherPromise ? "" : "fails");
+        const bool is_deposed =
+            result.failure == Failure::kHigherPromise && self->options_.newcomers != 0;
+        self->end(id, result.ok() || is_deposed ? "" : "fails");
       });
     });
   }
 
+  // Deleted records are collected for `free_interval`, and each slice of them is a job of the disk.
+  void await_deletion(NodeId id, const Node& node) {
+    const DurableState& disk = cluster_.durable(id);
+    if (disk.metadata() == nullptr) return;
+    const Position bound = garbage_bound(node.image().begin());
+    begin(id,
+          {"the deletion of the truncated records",
+           options_.free_interval + turn() * kTurnsOfARead,
+           [&disk, bound](const Node&) { return disk.deletions().complete_below >= bound; },
+           [&disk] { return disk.deletions().calls; }});
+  }
+
+  void await_recovery(NodeId id, Node& node) {
+    begin(id,
+          {"the recovery of a lost disk",
+           time_after_restart(node) + turn() * kTurnsOfARecovery,
+           [](const Node& now) { return now.image().metadata().status == Status::kVoting; }});
+  }
+
+  void end_duties() {
+    std::erase_if(calls_, [&](const auto& each) {
+      const Node* const node = cluster_.node(each.first);
+      return each.second.is_done && node != nullptr && each.second.is_done(*node);
+    });
+  }
+
   void read(NodeId id, Node& node, Duration limit) {
+    if (sim::chance(key_.at("no call").draw(id.value), 250'000)) {
+      const Position last = *appended_;
+      return begin(
+          id,
+          {fmt::format("the catch-up to position {}", last.value), limit, [last](const Node& now) {
+             return now.image().first_missing(Position{}) > last;
+           }});
+    }
     constexpr std::array<std::pair<ReadLevel, const char*>, 3> kLevels{
         {{ReadLevel::kAwait, "await()"},
          {ReadLevel::kBarrier, "barrier()"},
@@ -185,9 +248,12 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
 
   void begin(NodeId id, Call call) {
     const std::string late = "has no result after " + sim::format_duration(call.limit);
-    world_.at(world_.now() + call.limit, [self = shared_from_this(), id, late, name = call.name] {
-      if (self->calls_.contains(id) && self->calls_.at(id).name == name) self->end(id, late);
-    });
+    world_.at(world_.now() + call.limit,
+              [self = shared_from_this(), id, late, call, steps = call.steps()] {
+                const auto open = self->calls_.find(id);
+                if (open == self->calls_.end() || open->second.name != call.name) return;
+                call.steps() == steps ? self->end(id, late) : self->begin(id, call);
+              });
     calls_.emplace(id, std::move(call));
   }
 
@@ -214,10 +280,12 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
 
 }  // namespace
 
-void judge_first_attempts(Cluster& cluster, const ClusterOptions& options, const RunUntil& run) {
+std::optional<NodeId> judge_first_attempts(Cluster& cluster,
+                                           const ClusterOptions& options,
+                                           const RunUntil& run) {
   // On links that keep the order, a frame from before the healing may delay all later ones.
-  if (cluster.world().options().network.in_order != 0) return;
-  std::make_shared<FirstAttempts>(cluster, options)->judge(run);
+  if (cluster.world().options().network.in_order != 0) return std::nullopt;
+  return std::make_shared<FirstAttempts>(cluster, options)->judge(run);
 }
 
 }  // namespace holdfast::scenarios

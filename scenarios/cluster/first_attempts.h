@@ -4,6 +4,7 @@
 // would hide a call that always fails when it has work to do, or that is needlessly slow.
 
 #include <functional>
+#include <optional>
 
 #include "scenarios/cluster/cluster.h"
 
@@ -16,6 +17,9 @@ using RunUntil = std::function<bool(const std::function<bool()>&)>;
 // acknowledgement, when the other machines do not know yet that the entry is chosen, each machine
 // reads once at a drawn level.  One member may be down meanwhile, and reads after its restart.
 // Requires: all machines are healed.
-void judge_first_attempts(Cluster& cluster, const ClusterOptions& options, const RunUntil& run);
+// Returns a machine that has not come to rest, if `run` has given up waiting for that.
+std::optional<NodeId> judge_first_attempts(Cluster& cluster,
+                                           const ClusterOptions& options,
+                                           const RunUntil& run);
 
 }  // namespace holdfast::scenarios

@@ -1,7 +1,7 @@
 #include "scenarios/cluster/last_commands.h"
 
 #include <algorithm>
-#include <array>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -9,6 +9,7 @@
 #include "protocol/client/successor.h"
 #include "protocol/client/survey.h"
 
+#include "properties/liveness/first_attempt.h"
 #include "scenarios/cluster/bad_requests.h"
 
 namespace holdfast::scenarios {
@@ -57,28 +58,45 @@ std::string wrong_in_row(const Survey::Row& row,
 }  // namespace
 
 LastFailure LastCommands::run(NodeId newcomer) {
-  constexpr std::array kSteps{&LastCommands::change_settings,
-                              &LastCommands::write_natively,
-                              &LastCommands::write_by_seed,
-                              &LastCommands::repeat_old_append,
-                              &LastCommands::use_rpc,
-                              &LastCommands::send_bad_request,
-                              &LastCommands::hand_over,
-                              &LastCommands::ask_without_retries,
-                              &LastCommands::compare_status,
-                              &LastCommands::compare_retention,
-                              &LastCommands::contest_hold,
-                              &LastCommands::release_holds,
-                              &LastCommands::limit_size,
-                              &LastCommands::back_up_slowly,
-                              &LastCommands::limit_age,
-                              &LastCommands::renumber_all,
-                              &LastCommands::exchange_addresses};
+  struct Step {
+    LastFailure (LastCommands::*run)();
+    bool may_repeat = false;
+  };
+
+  // A step may be repeated only if it waits for machines to start, compares with a log that other
+  // clients still change, moves more bytes than one call may have time for, or depends on a choice
+  // of the operator.  A slow backup loses its pin when a preferred member takes over again.
+  constexpr bool kRepeats = true;
+  constexpr Step kSteps[] = {{&LastCommands::change_settings, kRepeats},
+                             {&LastCommands::write_natively},
+                             {&LastCommands::write_by_seed},
+                             {&LastCommands::repeat_old_append},
+                             {&LastCommands::use_rpc},
+                             {&LastCommands::read_by_rpc, kRepeats},
+                             {&LastCommands::send_bad_request},
+                             {&LastCommands::hand_over},
+                             {&LastCommands::ask_without_retries},
+                             {&LastCommands::compare_status, kRepeats},
+                             {&LastCommands::compare_retention, kRepeats},
+                             {&LastCommands::contest_hold, kRepeats},
+                             {&LastCommands::fill_holds},
+                             {&LastCommands::release_holds},
+                             {&LastCommands::limit_size, kRepeats},
+                             {&LastCommands::back_up_slowly, kRepeats},
+                             {&LastCommands::limit_age, kRepeats},
+                             {&LastCommands::renumber_all, kRepeats},
+                             {&LastCommands::exchange_addresses, kRepeats}};
   newcomer_ = newcomer;
   if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
-  for (; step_ < kSteps.size(); ++step_)
-    if (LastFailure failure = (this->*kSteps[step_])(); !failure.text.empty()) return failure;
+  for (; step_ < std::size(kSteps); ++step_) {
+    LastFailure failure = (this->*kSteps[step_].run)();
+    if (failure.text.empty()) continue;
+    failure.is_final = !kSteps[step_].may_repeat;
+    if (failure.is_final && failure.property == &properties::kProgress)
+      failure.property = &properties::kFirstAttempt;
+    return failure;
+  }
   return {};
 }
 
@@ -86,6 +104,14 @@ NodeId LastCommands::any_of(sim::NodeSet machines) {
   std::vector<NodeId> ids;
   for_each_node(machines, [&](NodeId id) { ids.push_back(id); });
   return ids[calls_.below(ids.size())];
+}
+
+NodeId LastCommands::coordinator() const {
+  NodeId found;
+  for_each_node(calls_.host().listed(), [&](NodeId id) {
+    if (calls_.host().judges.facts().replica(id).elected) found = id;
+  });
+  return found;
 }
 
 sim::NodeSet LastCommands::current_machines() const {
@@ -171,7 +197,6 @@ LastFailure LastCommands::use_rpc() {
   };
   if (!rpc_.append(at)) return fails("Append");
   if (!rpc_.stream(at, 8)) return fails("AppendStream");
-  if (!rpc_.read_everything(at)) return fails("Read");
   if (!rpc_.ask<MemberStatus>("Status", at, Certificate::kWriter, protocol_client::StatusRequest{}))
     return fails("Status");
   const auto list = rpc_.ask<ListOfMembers>(
@@ -182,21 +207,27 @@ LastFailure LastCommands::use_rpc() {
     members = members | sim::NodeSet::of(member.id);
   if (members != calls_.host().listed())
     return wrong_report("gRPC Members returns " + sim::to_string(members) + " at " + node_text(at));
+  return {};
+}
+
+LastFailure LastCommands::read_by_rpc() {
+  const NodeId at = any_of(current_machines());
+  if (!rpc_.read_everything(at)) return {"gRPC Read fails at " + node_text(at)};
   // A tail must deliver an entry that is appended while it waits.
   Scheduler& scheduler = calls_.machine().scheduler;
   scheduler.spawn([this, &scheduler, at] {
     scheduler.sleep_for(calls_.timeout() / 4);
     rpc_.append(at);
   });
-  return rpc_.tail(at, 1) ? LastFailure{} : fails("Tail");
+  return {rpc_.tail(at, 1) ? "" : "gRPC Tail fails at " + node_text(at)};
 }
 
 // Sends a forbidden or invalid request after the faults have ended, and expects its proper error.
 // During faults a temporary error is accepted too, so a member could pass by always giving one.
 LastFailure LastCommands::send_bad_request() {
-  if (!bad_request_) bad_request_ = static_cast<std::uint32_t>(calls_.below(1 << 16));
-  return {scenarios::send_bad_request(calls_, rpc_, any_of(calls_.host().listed()), *bad_request_),
-          &properties::kAccess};
+  const auto which = static_cast<std::uint32_t>(calls_.below(1 << 16));
+  if (coordinator() == NodeId{}) return {"no member coordinates"};
+  return {scenarios::send_bad_request(calls_, rpc_, coordinator(), which), &properties::kAccess};
 }
 
 LastFailure LastCommands::hand_over() {
@@ -216,14 +247,11 @@ LastFailure LastCommands::hand_over() {
 }
 
 // The library's retries hide a member whose first answer is always wrong.  So each request here
-// must succeed at once, and after a failure all of them are repeated.
+// is sent only once.
 LastFailure LastCommands::ask_without_retries() {
   using protocol_client::ChangeMembersRequest;
   const sim::NodeSet members = calls_.host().listed();
-  NodeId old;
-  for_each_node(members, [&](NodeId id) {
-    if (calls_.host().judges.facts().replica(id).elected) old = id;
-  });
+  const NodeId old = coordinator();
   if (old == NodeId{}) return {"no member coordinates"};
   if (const sim::NodeSet listeners = current_machines() - members; !listeners.empty()) {
     const auto failed = calls_.ask_once(
@@ -321,13 +349,30 @@ LastFailure LastCommands::contest_hold() {
   return {};
 }
 
+// The log refuses a hold only when it has as many as its limit allows, and then at once.
+LastFailure LastCommands::fill_holds() {
+  const std::uint64_t limit = LoweredLimits::of(Limit::kHolds);
+  if (choice_ != 5 || limit == 0) return {};
+  const Position end = calls_.host().judges.facts().chosen().frontier();
+  std::uint64_t added = 0;
+  while (added <= limit && operator_.hold("filler" + std::to_string(added), end))
+    ++added;
+  const auto report = operator_.show_retention(calls_.any_machine());
+  if (!report) return failed_command();
+  if (report->retention.holds.size() == limit) return {};
+  return {"the log takes " + std::to_string(report->retention.holds.size()) +
+              " holds, but its limit is " + std::to_string(limit),
+          &properties::kSettings};
+}
+
 LastFailure LastCommands::release_holds() {
   calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
   if (!operator_.set_age(0)) return failed_command();
   const auto report = operator_.show_retention(calls_.any_machine());
   if (!report) return failed_command();
   for (const Retention::Hold& hold : report->retention.holds)
-    if (!operator_.release(hold.name)) return failed_command();
+    if (!operator_.hold_as(Certificate::kOperator, hold.name, std::nullopt))
+      return failed_command();
   return {};
 }
 

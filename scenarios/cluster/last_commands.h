@@ -19,6 +19,8 @@ namespace holdfast::scenarios {
 struct LastFailure {
   std::string text;
   const properties::PropertyInfo* property = &properties::kProgress;
+  // If true, the step had only this attempt.
+  bool is_final = false;
 };
 
 class LastCommands {
@@ -36,6 +38,7 @@ class LastCommands {
   LastFailure change_settings();
   LastFailure write_natively();
   LastFailure use_rpc();
+  LastFailure read_by_rpc();
   LastFailure send_bad_request();
   LastFailure hand_over();
   LastFailure ask_without_retries();
@@ -50,12 +53,15 @@ class LastCommands {
   LastFailure write_by_seed();
   LastFailure repeat_old_append();
   LastFailure contest_hold();
+  LastFailure fill_holds();
   void let_retention_work(Duration time);
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
   LastFailure failed_command() const { return {operator_.last_failure()}; }
 
   NodeId any_of(sim::NodeSet machines);
+  // Returns 0 if no member coordinates.
+  NodeId coordinator() const;
   // The members and listeners that have adopted the latest list.
   sim::NodeSet current_machines() const;
 
@@ -69,7 +75,6 @@ class LastCommands {
   bool has_renumbered_ = false;
   sim::NodeSet exchanged_;
   // The request of send_bad_request(), which is the same in each attempt.
-  std::optional<std::uint32_t> bad_request_;
   // The bytes that limit_size() has appended.
   std::uint64_t appended_bytes_ = 0;
 };

@@ -6,10 +6,7 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <vector>
-
-#include "protocol/model/member_list.h"
 
 #include "sim/observer.h"
 #include "sim/plan/topology.h"
@@ -23,15 +20,6 @@ class MembershipTracker {
     sim::NodeSet members;
     int quorum = 0;
   };
-
-  // The machines that a change of the members is to add and to remove.
-  struct Change {
-    sim::NodeSet joining{};
-    sim::NodeSet leaving{};
-  };
-
-  // A request for a change counts as open while a copy of this pointer exists.
-  using OpenChange = std::shared_ptr<const Change>;
 
   // Initially the only member list is `founders`, and no member may vote.
   explicit MembershipTracker(List founders) : lists_{{0, founders}} {}
@@ -49,8 +37,8 @@ class MembershipTracker {
   std::vector<List> lists_in_use() const;
 
   // True if the other members can recover `id` after it loses its disk.  That needs a quorum of
-  // other voting members in every list in use that contains `id`, and in each list that a change
-  // under way may write before its coordinator can know of the loss.
+  // other voting members in every list in use that contains `id`.  A change that is under way may
+  // still lead to a list without a quorum.
   bool survives_disk_loss(NodeId id) const;
 
   // True if the machines in `healed` contain a quorum of every list in use, not counting those that
@@ -64,22 +52,10 @@ class MembershipTracker {
 
   void on_disk_lost(NodeId id);
 
-  // Call when a member is asked for a change, and keep the result until it has answered.
-  [[nodiscard]] OpenChange on_change_asked(Change change);
-
-  // The same for a request that names all wanted members.
-  [[nodiscard]] OpenChange on_goal_asked(const std::vector<ListedMember>& goal);
-
-  // Call after the event of a chosen list, which does not name the list's goal.
-  void on_list(const MemberList& list);
-
   // Takes note of trace events about member lists, and ignores all other events.
   void on_event(const sim::TraceEvent& event);
 
  private:
-  Change changes_under_way() const;
-  bool next_list_survives(NodeId id) const;
-
   sim::NodeSet voting_;
   // The machines that lost a disk while the log existed, and have not voted since.
   sim::NodeSet lost_;
@@ -87,17 +63,6 @@ class MembershipTracker {
   std::map<std::uint64_t, List> lists_;
   // For each member, the version of the list on its disk.  A missing entry means version 0.
   std::map<NodeId, std::uint64_t> stored_versions_;
-  // The log positions at which a member list was proposed, and for which no member knows the chosen
-  // value yet, each with the changes that were under way then.
-  std::map<std::uint64_t, OpenChange> lists_proposed_;
-  std::vector<std::weak_ptr<const Change>> changes_;
-  // The goal of the newest list.
-  OpenChange goal_;
-  // The members that have confirmed the log for a next list, each with the last position that it
-  // has confirmed, until a later position is learned.
-  std::map<NodeId, std::uint64_t> confirmed_;
-  // The machines that lost a disk while they were to join the newest list.
-  sim::NodeSet lost_while_joining_;
 };
 
 }  // namespace holdfast::scenarios

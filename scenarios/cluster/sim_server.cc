@@ -287,6 +287,9 @@ void SimServer::start() {
 
 void SimServer::accept(protocol_link::ConnectionPtr connection) {
   const std::uint8_t port = sim::Streams::port_of(*connection);
+  const bool is_of_machine =
+      port == kMembersStreamPort || Certificate{port} == Certificate::kMember;
+  if (is_of_machine && host_.is_mute()) return unanswered_.push_back(std::move(connection));
   if (port == kMembersStreamPort) return mesh_.accept(std::move(connection));
   sim::Streams::certify(*connection, peer_of(Certificate{port}));
   takes_clients_ ? client_connections_.accept(std::move(connection)) : connection->close();

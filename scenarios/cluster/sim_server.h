@@ -124,6 +124,8 @@ class SimServer final : private protocol_link::Journal,
     sim::Streams::Tuning tuning = {};
     // If set, this function sees each frame that the node gets from another member.
     std::function<void(const Frame&)> delivered = {};
+    // Returns true while new connections of other machines must get no answer.
+    std::function<bool()> is_mute = [] { return false; };
   };
 
   // The references must outlive the server.  The server's destructor ends the node's fibers.
@@ -169,6 +171,8 @@ class SimServer final : private protocol_link::Journal,
   void stop();
   void block_log(Duration time);
 
+  bool is_stopping() const { return is_stopping_; }
+
   // Replaces the roles, as SIGHUP does in holdfastd.
   void set_roles(protocol_client::Roles roles) { server_.set_roles(std::move(roles)); }
 
@@ -211,6 +215,8 @@ class SimServer final : private protocol_link::Journal,
   sim::Streams streams_;
   // The calling ends of the connections from this machine to its own ports.
   sim::Streams loopback_;
+  // These stay open and unread for as long as the process runs.
+  std::vector<protocol_link::ConnectionPtr> unanswered_;
   protocol_link::Mesh mesh_;
   std::optional<protocol_link::Mesh> mesh_of_copy_;
   protocol_service::BallastKeeper ballast_;

@@ -109,6 +109,20 @@ void visit_clients(Options& o, Visit& visit) {
              o.backlog_max);
 }
 
+struct LimitRow {
+  std::string_view setting;
+  std::int64_t from;
+  std::int64_t to;
+  std::string_view help;
+};
+
+constexpr LimitRow kLimitRows[] = {
+#define HOLDFAST_LIMIT_ROW(enumerator, name, from, to, text) \
+  {"limit." name, from, to, text "; 0: as in production"},
+    HOLDFAST_LIMITS(HOLDFAST_LIMIT_ROW)
+#undef HOLDFAST_LIMIT_ROW
+};
+
 // Visits the settings of members, which protocol/replica/options.cc lists.
 template <typename Options, typename Visit>
 void visit_members(Options& o, Visit& visit) {
@@ -188,6 +202,12 @@ void visit_options(Options& o, Visit&& visit) {
         o.usual_entry_bytes);
   visit(count("judge.links", 0, 1, "1: check the bytes and times of appends and failovers"),
         o.judges_links);
+  visit(count("class.on", 0, 1, "1: the members run the simulator's own service"),
+        o.clients.has_class);
+  visit(count("settings_vary", 0, 1, "1: each boot of a machine has its own lower settings"),
+        o.settings_vary);
+  for (std::size_t i = 0; i < o.limits.size(); ++i)
+    visit(count(kLimitRows[i].setting, 0, 1 << 30, kLimitRows[i].help), o.limits[i]);
 }
 
 std::vector<std::int64_t> values_of(const ClusterOptions& options) {
@@ -302,6 +322,40 @@ void draw_long_log_options(std::uint64_t seed, ClusterOptions& o) {
     o.scrub_interval = draw("scrub_interval", Duration::milliseconds(500), Duration::seconds(30));
     o.scrub_bytes = draw("scrub_bytes", 8 << 10, 1 << 20);
   }
+  if (sim::chance(key.at("reads").draw(), 300'000)) o.reads_in_flight_max = draw("reads_max", 2, 8);
+  for (std::size_t i = 0; i < o.limits.size(); ++i) {
+    const LimitRow& row = kLimitRows[i];
+    if (sim::chance(key.at(row.setting).draw(1), 300'000))
+      o.limits[i] = static_cast<std::uint64_t>(draw(row.setting, row.from, row.to));
+  }
+}
+
+ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key) {
+  ClusterOptions o = options;
+  if (options.settings_vary == 0) return o;
+  // The judges compute their bounds from the settings of the plan, so no value exceeds those.
+  const sim::KeyedRandom random(key);
+  std::uint64_t draws = 0;
+  const auto shift = [&] { return sim::below(random.draw(draws++), 3); };
+  for (std::size_t* const count : {&o.window,
+                                   &o.fetch_positions_max,
+                                   &o.fetch_bytes_max,
+                                   &o.fetches_in_flight,
+                                   &o.fills_in_flight,
+                                   &o.erase_records_max,
+                                   &o.rounds_per_reservation})
+    *count = std::max<std::size_t>(*count >> shift(), 1);
+  for (std::int64_t* const bytes : {&o.run_bytes, &o.summary_bytes})
+    *bytes = std::max<std::int64_t>(*bytes >> shift(), 1);
+  // With 0, these three turn their feature off.
+  for (std::size_t* const bytes : {&o.fetched_apart_bytes, &o.catch_up_bytes, &o.free_bytes})
+    *bytes = shift() == 0 ? 0 : *bytes;
+  for (Duration* const time : {&o.resend_min, &o.backoff, &o.fetch_delay, &o.close_deadline})
+    *time = shift() == 0 ? std::max(*time / 2, Duration::nanoseconds(1)) : *time;
+  if (shift() == 0) o.scrub_interval = Duration();
+  // Real connections refuse frames by this limit, and an entry above it then stops all appends.
+  if (o.clients.on == 0 && o.entry_bytes_max >= 128) o.entry_bytes_max >>= shift();
+  return o;
 }
 
 NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self) {

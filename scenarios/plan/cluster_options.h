@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/lowered_limits.h"
 #include "protocol/env/time.h"
 
 #include "protocol/replica/options.h"
@@ -55,6 +56,8 @@ struct ClientSettings {
   // timeouts are fractions of this time.
   Duration bound = Duration::seconds(3);
 
+  // If 1, the members run holdfast-sim's own service (catalog/swarm.h).
+  std::int64_t has_class = 0;
   // For the test of a user's service: the fields of ReplicatorSettings
   // (protocol/service/replicator.h).  0 leaves the value of production.
   std::int64_t snapshot_after_bytes = 0;
@@ -145,6 +148,11 @@ struct ClusterOptions : NodeOptions {
   // commands are left out.  Only runs with clients use this setting.
   std::int64_t judges_links = 0;
 
+  // If 1, each boot of each machine has its own, lower values of some settings (options_of_boot()).
+  std::int64_t settings_vary = 0;
+
+  LimitValues limits{};
+
   // Returns the size up to which ordinary appends are drawn.
   std::size_t drawn_bytes_max() const {
     return usual_entry_bytes == 0 ? entry_bytes_max : static_cast<std::size_t>(usual_entry_bytes);
@@ -158,7 +166,8 @@ struct ClusterOptions : NodeOptions {
 // magnitude.
 ClusterOptions draw_cluster_options(std::uint64_t seed);
 
-// Chooses the settings for long logs: runs, summaries, the scrub, freeing and the catch-up window.
+// Chooses the settings for long logs: runs, summaries, the scrub, freeing, the catch-up window and
+// the lowered limits.
 void draw_long_log_options(std::uint64_t seed, ClusterOptions& options);
 
 // Returns the number of nodes that are members or may become members.  These are the nodes with the
@@ -169,6 +178,10 @@ inline int members_in(const sim::WorldOptions& world, const ClusterOptions& clus
 
 // Returns the options of the member `self`.  Requires: 1 <= nodes.
 NodeOptions member_options(const ClusterOptions& options, int nodes, NodeId self);
+
+// Returns the settings of the boot that `key` stands for.  They differ as on machines whose
+// configuration files are edited one after the other.
+ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key);
 
 // Returns an empty string if the options are valid, otherwise the first problem and how to fix it.
 std::string validate(const ClusterOptions& options);

@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 56> kKindNames{{
+constexpr std::array<KindName, 57> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -75,6 +75,7 @@ constexpr std::array<KindName, 56> kKindNames{{
     {OperationKind::kCallLarge, "call_large"},
     {OperationKind::kAppendLarge, "append_large"},
     {OperationKind::kBurst, "burst"},
+    {OperationKind::kMute, "mute"},
 }};
 
 std::string_view name_of(OperationKind kind) {

@@ -109,10 +109,15 @@ enum class OperationKind : std::uint8_t {
   // These two need no clients.  The coordinator's application performs them.
   kAppendLarge = 55,  // Appends one entry of `arg` KiB.
   kBurst = 56,        // Appends `arg` entries of a few bytes in one call.
+
+  // Needs clients.  For `arg` ms, `node` accepts new connections from other machines of the log and
+  // never reads them, as a proxy without its server does.  Connections that exist go on working.
+  kMute = 57,
 };
 
 // True for the kinds that a run with clients performs on the clients' machine or on a server.
 constexpr bool is_for_clients(OperationKind kind) {
+  if (kind == OperationKind::kMute) return true;
   return kind >= OperationKind::kCall && kind < OperationKind::kAppendLarge &&
          (kind < OperationKind::kAppendKeyless || kind > OperationKind::kRescue);
 }

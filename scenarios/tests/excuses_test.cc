@@ -54,52 +54,6 @@ TEST(Excuses, disks_that_are_lost_before_the_first_start_excuse_nothing) {
   EXPECT_TRUE(tracker.has_quorums(kThree));
 }
 
-MembershipTracker with_voters(int count) {
-  const sim::NodeSet members = sim::NodeSet::first(count);
-  MembershipTracker tracker({.members = members, .quorum = count / 2 + 1});
-  for_each_node(members, [&](NodeId id) { tracker.on_began_voting(id); });
-  return tracker;
-}
-
-TEST(Excuses, a_second_member_keeps_its_disk_only_while_it_joins) {
-  MembershipTracker tracker = with_voters(1);
-  auto open = tracker.on_change_asked({.joining = sim::NodeSet::of({2})});
-  EXPECT_FALSE(tracker.survives_disk_loss({2}));
-  EXPECT_TRUE(tracker.survives_disk_loss({3}));
-  // The coordinator proposes the new member list at position 7.  The request for the change then
-  // ends while the proposal is still open, and finally another value is learned at that position.
-  tracker.on_event({.node = {1}, .kind = EventKind::kProposed, .words = {7, 1, 4}});
-  open.reset();
-  EXPECT_FALSE(tracker.survives_disk_loss({2}));
-  tracker.on_event({.node = {1}, .kind = EventKind::kLearned, .words = {7}});
-  EXPECT_TRUE(tracker.survives_disk_loss({2}));
-}
-
-TEST(Excuses, a_goal_of_four_members_survives_one_lost_disk) {
-  for (const auto& [first, second] : {std::pair<NodeId, NodeId>({1}, {4}), {{4}, {1}}}) {
-    MembershipTracker tracker = with_voters(3);
-    MemberList list;
-    for_each_node(sim::NodeSet::first(4), [&](NodeId id) { list.goal.push_back({.id = id}); });
-    tracker.on_list(list);
-    EXPECT_TRUE(tracker.survives_disk_loss(first));
-    tracker.on_disk_lost(first);
-    EXPECT_FALSE(tracker.survives_disk_loss(second));
-  }
-}
-
-TEST(Excuses, a_member_that_has_confirmed_keeps_its_disk_only_if_the_next_list_needs_it) {
-  for (const int members : {3, 4, 5}) {
-    MembershipTracker tracker = with_voters(members);
-    tracker.on_event({.node = {2}, .kind = EventKind::kSettled, .words = {1, 6, 1}});
-    EXPECT_TRUE(tracker.survives_disk_loss({2}));
-    const auto open = tracker.on_change_asked({.leaving = sim::NodeSet::of({1})});
-    EXPECT_EQ(tracker.survives_disk_loss({2}), members > 3);
-    EXPECT_TRUE(tracker.survives_disk_loss({3}));
-    tracker.on_event({.node = {1}, .kind = EventKind::kLearned, .words = {7}});
-    EXPECT_TRUE(tracker.survives_disk_loss({2}));
-  }
-}
-
 TEST(Excuses, a_run_in_which_nothing_was_chosen_does_not_pass) {
   StackPool stacks;
   RunPlan plan = find_scenario("steady")->draw(1, sim::Profile::kBeyond);

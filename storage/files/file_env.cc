@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "protocol/env/check.h"
+#include "protocol/env/lowered_limits.h"
 
 #include "storage/files/log_sectors.h"
 #include "storage/files/null_logger.h"
@@ -23,7 +24,10 @@ using leveldb::Status;
 namespace {
 
 // A file's buffer is written out when it reaches this size, without waiting for the next sync.
-constexpr std::size_t kBufferBytes = PacedWrites::kPieceBytes;
+std::size_t buffer_bytes() {
+  return lowered(Limit::kFileBuffer, PacedWrites::kPieceBytes);
+}
+
 // A write-ahead log is normally extended with zeros ahead of its writes.  That is skipped while the
 // average write batch is larger than this, because the zeros would cost more than they save.
 constexpr std::size_t kPaddedBatchMax = 100 << 10;
@@ -48,7 +52,7 @@ class Writer final : public leveldb::WritableFile {
 
   Status Append(const Slice& bytes) override {
     contents_.add({bytes.data(), bytes.size()});
-    return contents_.waiting() < kBufferBytes ? Status::OK() : write(Part::kWholePieces);
+    return contents_.waiting() < buffer_bytes() ? Status::OK() : write(Part::kWholePieces);
   }
 
   Status Flush() override { return Status::OK(); }
@@ -69,7 +73,8 @@ class Writer final : public leveldb::WritableFile {
     if (contents_.waiting() == 0) return Status::OK();
     // After a large write, `paced_` starts flushing the bytes to the disk, so that they do not pile
     // up before the sync.  A small write is about to be synced anyway.
-    const bool is_much = contents_.waiting() >= PacedWrites::kPieceBytes;
+    const bool is_much =
+        contents_.waiting() >= lowered(Limit::kFilePiece, PacedWrites::kPieceBytes);
     int error = file_ ? contents_.write(*file_, part) : EBADF;
     if (error == 0 && is_much) error = paced_.wrote(*file_, contents_.end());
     return status_of(error, path_);
@@ -92,10 +97,10 @@ class PlainContents {
   // Returns the offset up to which the file has been written.
   std::uint64_t end() const { return at_; }
 
-  // Unless `part` is kAll, only a multiple of kBufferBytes is written, because a write that begins
-  // or ends within a page takes twice the processor time.
+  // Unless `part` is kAll, only a multiple of buffer_bytes() is written, because a write that
+  // begins or ends within a page takes twice the processor time.
   int write(OpenFile& file, Part part) {
-    const std::size_t rest = part == Part::kAll ? 0 : buffer_.size() % kBufferBytes;
+    const std::size_t rest = part == Part::kAll ? 0 : buffer_.size() % buffer_bytes();
     const std::size_t bytes = buffer_.size() - rest;
     const int error = file.write(at_, std::string_view(buffer_).substr(0, bytes));
     at_ += bytes;
@@ -130,7 +135,7 @@ class LogContents {
     if (const int error = sectors_.write(file); error != 0) return error;
     if (sectors_.end() <= size_) return 0;
     size_ = sectors_.end();
-    if (zeros_.empty() || usual_ > kPaddedBatchMax) return 0;
+    if (zeros_.empty() || usual_ > lowered(Limit::kPaddedBatch, kPaddedBatchMax)) return 0;
     const int error = file.write(size_, zeros_);
     if (error == 0) {
       size_ += zeros_.size();

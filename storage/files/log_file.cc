@@ -17,19 +17,24 @@ static_assert(kLogBlockBytes - kHeaderBytes <= 0xffff);
 
 enum class RecordType : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
-constexpr std::array<std::uint32_t, 256> crc_table() {
-  std::array<std::uint32_t, 256> table{};
+// Table k has the checksum of one byte that k zeros follow, so that eight bytes take one step.
+using CrcTables = std::array<std::array<std::uint32_t, 256>, 8>;
+
+constexpr CrcTables crc_tables() {
+  CrcTables tables{};
   for (std::uint32_t i = 0; i < 256; ++i) {
     std::uint32_t crc = i;
-    for (int bit = 0; bit < 8; ++bit)
-      crc = crc & 1 ? crc >> 1 ^ 0x82f63b78u : crc >> 1;
-    table[i] = crc;
+    for (auto& table : tables) {
+      for (int bit = 0; bit < 8; ++bit)
+        crc = crc & 1 ? crc >> 1 ^ 0x82f63b78u : crc >> 1;
+      table[i] = crc;
+    }
   }
-  return table;
+  return tables;
 }
 
-constexpr std::array<std::uint32_t, 256> kCrcTable = crc_table();
-static_assert(kCrcTable[1] == 0xf26b8303u);
+constexpr CrcTables kCrcTables = crc_tables();
+static_assert(kCrcTables[0][1] == 0xf26b8303u);
 
 struct Header {
   std::uint32_t crc = 0;
@@ -224,8 +229,15 @@ bool lengths_add_up(std::string_view last_block) {
 
 std::uint32_t masked_crc(std::string_view bytes) {
   std::uint32_t crc = 0xffffffffu;
+  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+    const auto part = [bytes](std::size_t i, std::uint32_t carried) {
+      return kCrcTables[7 - i][(static_cast<std::uint8_t>(bytes[i]) ^ carried) & 0xff];
+    };
+    crc = part(0, crc) ^ part(1, crc >> 8) ^ part(2, crc >> 16) ^ part(3, crc >> 24) ^ part(4, 0) ^
+          part(5, 0) ^ part(6, 0) ^ part(7, 0);
+  }
   for (const char c : bytes)
-    crc = kCrcTable[(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
+    crc = kCrcTables[0][(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
   crc ^= 0xffffffffu;
   return (crc >> 15 | crc << 17) + 0xa282ead8u;
 }

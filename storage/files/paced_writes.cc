@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr std::uint64_t kPageBytes = 4096;
 
 int PacedWrites::wrote(OpenFile& file, std::uint64_t end) {
   end -= end % kPageBytes;
-  if (end < begun_ + kPieceBytes) return 0;
+  if (end < begun_ + lowered(Limit::kFilePiece, kPieceBytes)) return 0;
   const bool is_first = before_ == begun_;
   const int error = is_first ? 0 : file.write_back(before_, begun_, WriteBack::kFinish);
   before_ = std::exchange(begun_, end);

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/env/lowered_limits.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -19,7 +21,8 @@ bool SpareLogs::keep(const std::string& log) {
   }
   Spare spare;
   Generation before = 0;
-  const bool fits = files_.size(log, &spare.bytes) == 0 && spare.bytes <= kBytesMax &&
+  const bool fits = files_.size(log, &spare.bytes) == 0 &&
+                    spare.bytes <= lowered(Limit::kSpareLog, kBytesMax) &&
                     files_.open(log, Opening::kKeep, &spare.file) == 0;
   // A file can be reused only if each of its sectors is tagged with the log that wrote it
   // (log_sectors.h).  Otherwise its old bytes could not be told from those of the next log.

@@ -4,6 +4,8 @@
 #include "storage/leveldb_store.h"
 
 #include <atomic>
+#include <functional>
+#include <utility>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -65,6 +67,62 @@ const std::string kHelloAt1 =
 const std::string kPromiseAt5 = from_hex("08021a0408051007");
 const std::string kTruncateTo7At11 = from_hex("08021a0e080b100118012001280342020807");
 const std::string kTombstoneAt3 = from_hex("08021a0e0803100418042001280132020801");
+
+// Calls `before_read` once, before the next read of a table.
+class InterruptingEnv final : public leveldb::EnvWrapper {
+ public:
+  using EnvWrapper::EnvWrapper;
+
+  leveldb::Status NewRandomAccessFile(const std::string& name,
+                                      leveldb::RandomAccessFile** out) override {
+    const leveldb::Status status = target()->NewRandomAccessFile(name, out);
+    if (status.ok()) *out = new Table(*this, *out);
+    return status;
+  }
+
+  std::function<void()> before_read;
+
+ private:
+  struct Table final : leveldb::RandomAccessFile {
+    Table(InterruptingEnv& of, RandomAccessFile* opened) : env(of), file(opened) {}
+
+    leveldb::Status Read(std::uint64_t at,
+                         std::size_t size,
+                         leveldb::Slice* out,
+                         char* room) const override {
+      if (env.before_read) std::exchange(env.before_read, nullptr)();
+      return file->Read(at, size, out, room);
+    }
+
+    InterruptingEnv& env;
+    std::unique_ptr<RandomAccessFile> file;
+  };
+};
+
+// In production, reads and commits run on different threads.  The simulator runs each as a whole.
+TEST(LevelDbStore, AReadIgnoresWhatIsLearnedWhileItRuns) {
+  OverlayEnv files;
+  InterruptingEnv env(&files);
+  {
+    LevelDbStore store(env, "log");
+    ASSERT_TRUE(store.open().has_value());
+    WriteBatch batch = batch_of({written({0}, {1}, text("never chosen"))});
+    batch.metadata.emplace().status = Status::kVoting;
+    ASSERT_TRUE(store.write(batch).has_value());
+  }
+  LevelDbStore store(env, "log");
+  ASSERT_TRUE(store.open().has_value());
+  Action chosen = written({0}, {2}, text("chosen"));
+  env.before_read = [&] {
+    EXPECT_TRUE(store.write(batch_of({chosen})).has_value());
+    chosen.learned = true;
+    EXPECT_TRUE(store.write(batch_of({chosen, written({1}, {2}, text("next"))})).has_value());
+  };
+  const auto read = store.read({0}, {0}, 1 << 10);
+  ASSERT_TRUE(read.has_value() && chosen.learned);
+  EXPECT_EQ(*read->at(0).value->bytes, "never chosen");
+  EXPECT_FALSE(read->at(0).learned);
+}
 
 TEST(MesosDirectory, OpensUnchanged) {
   for (const auto compression : {leveldb::kNoCompression, leveldb::kSnappyCompression}) {

@@ -121,6 +121,8 @@ Directory settled(Directory directory, Ballot ballot, Position upto) {
 
 std::vector<Case> cases() {
   const Action a = learned({0}, text("a"));
+  Action promised_again = written({1}, {4}, text("old"));
+  promised_again.promised = {9};
   return {
       {"what was learned wins, whatever the ballots",
        {directory_of(1, 5, {a, learned({1}, text("b"))}),
@@ -128,6 +130,10 @@ std::vector<Case> cases() {
        "0 a, 1 b; certain to 1"},
       {"of votes the highest ballot",
        {directory_of(1, 5, {a, written({1}, {4}, text("old"))}),
+        directory_of(2, 5, {a, written({1}, {7}, text("new"))})},
+       "0 a, 1 new?; certain to 0; 1..1 voted"},
+      {"a later promise does not make a vote newer",
+       {directory_of(1, 5, {a, promised_again}),
         directory_of(2, 5, {a, written({1}, {7}, text("new"))})},
        "0 a, 1 new?; certain to 0; 1..1 voted"},
       {"a void vote is none",

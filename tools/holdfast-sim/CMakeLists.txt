@@ -25,14 +25,7 @@ holdfast_layer(sim_commands PARSED tool
   SOURCES cli_explore.cc cli_farm.cc commands.cc
   DEPS sim_cli sim_explore sim_farm sim_recorded)
 
-add_executable(holdfast-sim main.cc)
-target_link_libraries(holdfast-sim PRIVATE holdfast::sim_commands holdfast_warnings)
-
-# What `./dev sim` builds, because it compiles much faster than holdfast-sim; not installed.
-if(PROJECT_IS_TOP_LEVEL)
-  add_executable(holdfast-run run_main.cc)
-  target_link_libraries(holdfast-run PRIVATE holdfast::sim_cli holdfast_warnings)
-endif()
+add_subdirectory(programs)
 
 holdfast_rest_is_for_developers()
 

@@ -5,9 +5,6 @@ namespace {
 
 constexpr std::string_view kNoBackups = "seeds keep backups in memory, not in files";
 constexpr std::string_view kNoCommands = "seeds do not run this command";
-constexpr std::string_view kOwnSeeds = "services have seeds of their own, which the test plays";
-constexpr std::string_view kServiceSeeds =
-    "classes_test ServiceLibrary.KeepsItsPromisesUnderAllFaults";
 constexpr std::string_view kNoTls = "seeds do not run TLS";
 
 // The test sim_guarantees checks that all names in this table exist.
@@ -554,44 +551,36 @@ constexpr Guarantee kGuarantees[] = {
     // The following guarantees concern services, which are state machines replicated by the log.
     {.statement = "A service applies a command once, however often it is repeated.",
      .page = "docs/program/services.md#clients",
-     .mutant = "service_snapshot_without_ids",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "exactly_once",
+     .mutant = "service_snapshot_without_ids"},
     {.statement = "A repeat whose session has expired is not applied.",
      .page = "docs/program/services.md#clients",
-     .mutant = "service_expired_session_is_new",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "exactly_once",
+     .mutant = "service_expired_session_is_new"},
     {.statement = "A client gets the answer of its own command.",
      .page = "docs/program/services.md#clients",
-     .mutant = "service_acknowledges_early",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "linearizable",
+     .mutant = "service_acknowledges_early"},
     {.statement = "A query includes every command that was answered before it.",
      .page = "docs/program/services.md#clients",
-     .mutant = "service_read_without_barrier",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "linearizable",
+     .mutant = "service_read_without_barrier"},
     {.statement = "A machine that has missed truncated commands gets the same state.",
      .page = "docs/program/services.md#snapshots",
-     .mutant = "service_truncation_ignored",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "standbys_agree",
+     .mutant = "service_truncation_ignored"},
     {.statement = "A service writes snapshots, and truncates its log.",
      .page = "docs/program/services.md#snapshots",
-     .mutant = "service_never_compacts",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "compacts",
+     .mutant = "service_never_compacts"},
     {.statement = "No truncation removes what the latest snapshot needs.",
      .page = "docs/program/services.md#limits",
-     .mutant = "service_operator_truncates_snapshot",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "keeps_running",
+     .mutant = "service_operator_truncates_snapshot"},
     {.statement = "A service truncates nothing that a hold keeps.",
      .page = "docs/operate/services.md",
-     .mutant = "service_ignores_holds",
-     .test = kServiceSeeds,
-     .why_no_seed = kOwnSeeds},
+     .judge = "settings",
+     .mutant = "service_ignores_holds"},
 };
 
 }  // namespace

@@ -74,6 +74,7 @@ PROGRAMS = {
 PROGRAMS["tools/holdfast-sim"] = list(PROGRAMS)
 PROGRAMS["tools/holdfast-sim/upgrades"] = list(PROGRAMS)
 PROGRAMS["tools/testing"] = list(PROGRAMS)
+PROGRAMS["tools/holdfast-sim/programs"] = list(PROGRAMS)
 ALLOWED |= {room: [*ALLOWED, *theirs] for room, theirs in PROGRAMS.items()}
 # Benchmarks, tests, examples.
 ALLOWED["tools"] = list(ALLOWED)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/node.h"
 #include "protocol/server/wanted_retention.h"
 
@@ -90,7 +92,9 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
                             .learned = true,
                             .value = std::move(value)});
   next_ = position.next();
-  if (bytes_ < kRestoredBatchBytes && batch_.actions.size() < kRestoredBatchRecords) return {};
+  if (bytes_ < lowered(Limit::kRestoredBytes, kRestoredBatchBytes) &&
+      batch_.actions.size() < lowered(Limit::kRestoredRecords, kRestoredBatchRecords))
+    return {};
   return flush();
 }
 

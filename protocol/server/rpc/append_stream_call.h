@@ -9,6 +9,8 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/server/rpc/call.h"
 
 namespace holdfast::protocol_service {
@@ -39,7 +41,9 @@ struct RpcStreamLoad {
 
   // A stream reads no further request while this is true of its unfinished requests.
   bool is_full() const {
-    return requests >= kRequestsMax || entries >= kEntriesMax || bytes >= kBytesMax;
+    return requests >= lowered(Limit::kStreamRequests, kRequestsMax) ||
+           entries >= lowered(Limit::kStreamEntries, kEntriesMax) ||
+           bytes >= lowered(Limit::kStreamBytes, kBytesMax);
   }
 };
 
@@ -83,7 +87,9 @@ class RpcAppendStreamCall : public RpcCall {
 
   bool owes_outcome() const override { return !batches_.empty(); }
 
-  bool may_hand_on() const { return unsent_ > 0 && unanswered_ < kUnansweredMax; }
+  bool may_hand_on() const {
+    return unsent_ > 0 && unanswered_ < lowered(Limit::kStreamEntries, kUnansweredMax);
+  }
 
   Batch& seek(Place& place);
   void hand_on();

@@ -4,7 +4,10 @@
 
 namespace holdfast::scenarios {
 
-void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::MemoryImage& image) {
+void OlderCopies::take(std::uint64_t copy,
+                       const Node* node,
+                       const storage::MemoryImage& image,
+                       const DurableState& durable) {
   Copy& taken = copies_[copy];
   taken.image.copy_from(image);
   if (node == nullptr || !node->is_ready() || !node->watermark()) return;
@@ -13,6 +16,7 @@ void OlderCopies::take(std::uint64_t copy, const Node* node, const storage::Memo
   const Metadata& metadata = node->image().metadata();
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
+  if (const Metadata* const stored = durable.metadata()) taken.count = stored->count;
   taken.members = node->members().now().members;
   taken.proposals = heard_.on_copy(node->options().self, node->image());
   if (node->members().format() >= kFormat3) taken.version = node->members().version();
@@ -23,7 +27,7 @@ std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
                                                        const std::vector<Other>& others) const {
   const Copy& taken = copies_.at(copy);
   std::map<NodeId, std::uint64_t> found;
-  for (const auto& [node, life] : others) {
+  for (const auto& [node, life, durable] : others) {
     const NodeId other = node->options().self;
     const auto known = node->watermarks().find(id);
     const bool is_asked =
@@ -56,15 +60,23 @@ void OlderCopies::gave_up_waiting(NodeId id) {
 }
 
 // Returns true if member `id` may vote from an older copy of its disk without being detected.  A
-// witness is a member that knows of a vote which the copy lacks; it no longer counts once it has
-// restarted.  If the copy has stopped waiting for witnesses, detection is required only in format 3
-// and only if all other members are witnesses, because they then all refuse the copy.
+// witness is a member that knows of a vote which the copy lacks; after a restart it counts if its
+// disk has that knowledge.  If the copy has stopped waiting for witnesses, detection is required
+// only in format 3 and only if all other members are witnesses, because they then all refuse the
+// copy.
 bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
   const Suspect& suspect = suspects_.at(id);
   const Copy& copy = copies_.at(suspect.copy);
   const auto is_witness = [&](const Other& other) {
     const auto witness = suspect.witnesses.find(other.node->options().self);
-    return witness != suspect.witnesses.end() && witness->second == other.life;
+    if (witness == suspect.witnesses.end()) return false;
+    if (witness->second == other.life) return true;
+    const Metadata* const stored = other.durable;
+    if (stored == nullptr || stored->status != Status::kVoting || !stored->marks.contains(id))
+      return false;
+    const VoterMark& mark = stored->marks.at(id);
+    return copy.version == other.node->members().version() && copy.count &&
+           mark.life == copy.watermark.incarnation && mark.count > *copy.count;
   };
   if (!suspect.gave_up_waiting) return std::ranges::none_of(up, is_witness);
   const auto refuses = [&](const Other& other) {

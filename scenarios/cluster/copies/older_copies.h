@@ -15,6 +15,7 @@
 #include "storage/memory_store.h"
 
 #include "scenarios/cluster/copies/heard_votes.h"
+#include "scenarios/cluster/durable_state.h"
 
 namespace holdfast::scenarios {
 
@@ -24,6 +25,8 @@ class OlderCopies {
   struct Other {
     const Node* node;
     std::uint64_t life;
+    // DurableState::metadata() of its disk.
+    const Metadata* durable;
   };
 
   // Must get the events of members whose lists have format 3.
@@ -31,7 +34,10 @@ class OlderCopies {
 
   // Stores a copy of a disk under the id `copy`.  `node` is the member that uses the disk, or null
   // while that member is down.
-  void take(std::uint64_t copy, const Node* node, const storage::MemoryImage& image);
+  void take(std::uint64_t copy,
+            const Node* node,
+            const storage::MemoryImage& image,
+            const DurableState& durable);
 
   // True if one of `others` remembers a later state of the disk of member `id` than the copy holds.
   bool would_be_noticed(NodeId id, std::uint64_t copy, const std::vector<Other>& others) const;
@@ -68,6 +74,8 @@ class OlderCopies {
     // grow, such as the highest promised ballot and the last log position
     // (protocol/model/watermark.h).
     Watermark watermark;
+    // The count of its synced batches (protocol/model/lineage.h), if that is known.
+    std::optional<std::uint64_t> count;
     // The members that the copy's owner, after a restart, would ask about the last state of its
     // disk that they remember.  Empty if the owner was down or not allowed to vote when the copy
     // was taken.

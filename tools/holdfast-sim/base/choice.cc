@@ -56,9 +56,13 @@ bool suits(const Choice& choice, const RunPlan& drawn) {
 }
 
 RunPlan draw(const Choice& choice, std::uint64_t seed) {
+  RunPlan usual = choice.subject->draw(*choice.scenario, seed, choice.profile);
   if (choice.scenario->draw != scenarios::draw_swarm ||
       (choice.settings.empty() && !choice.sim_time))
-    return choice.subject->draw(*choice.scenario, seed, choice.profile);
+    return usual;
+  if (RunPlan changed = usual; usual.cluster.clients.has_class != 0 && suits(choice, usual) &&
+                               apply_all(choice, changed).empty() && validate(changed).empty())
+    return usual;
   const auto apply_if_valid = [&](RunPlan& plan) {
     if (RunPlan changed = plan; apply_all(choice, changed).empty()) plan = std::move(changed);
   };

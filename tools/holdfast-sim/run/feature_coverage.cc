@@ -15,6 +15,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/service_text.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/run/refusals.h"
 
 namespace holdfast::tools {
 namespace {
@@ -116,6 +117,10 @@ std::string call_name(std::string_view call, bool at_listener) {
   return fmt::format("{}{}", call, at_listener ? " at a listener" : "");
 }
 
+std::string refusal_name(std::string_view words) {
+  return fmt::format("the refusal \"{}\"", words);
+}
+
 std::vector<std::string> pair_names(const std::set<std::string_view>& features) {
   std::vector<std::string> names;
   for (auto first = features.begin(); first != features.end(); ++first) {
@@ -131,6 +136,8 @@ std::vector<std::string> demanded_names() {
     if (call.at != CalledAt::kListener) names.push_back(call_name(call.name, false));
     if (call.at != CalledAt::kMember) names.push_back(call_name(call.name, true));
   }
+  for (const GatedRefusal& refusal : gated_refusals())
+    if (!refusal.is_rare) names.push_back(refusal_name(refusal.words));
   for (std::string& name : pair_names({std::begin(kGatedFeatures), std::end(kGatedFeatures)}))
     names.push_back(std::move(name));
   return names;
@@ -260,6 +267,11 @@ void FeatureObserver::note_feature(std::string_view name) {
   if (!run_.is_healed) features_.insert(name);
 }
 
+void FeatureObserver::note_refusal(std::string_view message) {
+  for (const GatedRefusal& refusal : gated_refusals())
+    if (message.find(refusal.words) != std::string_view::npos) refusals_.insert(refusal.words);
+}
+
 void FeatureObserver::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kAsked || event.kind == EventKind::kAnswered)
     return note_command(event);
@@ -287,6 +299,7 @@ void FeatureObserver::note_command(const sim::TraceEvent& event) {
     run_.commands[words[0]] = std::string(event.bytes) + " ";
     return;
   }
+  note_refusal(event.bytes);
   const auto command = run_.commands.extract(words[0]);
   if (!command || words[1] != static_cast<std::uint64_t>(Outcome::kOk)) return;
   const std::string& text = command.mapped();
@@ -357,6 +370,7 @@ void FeatureObserver::on_frame(const sim::FrameNote& note) {
   if (note.moment != sim::FrameMoment::kSent) return;
   const auto message = decode_service_message(*note.frame);
   if (!message) return;
+  if (message->kind == Kind::kError) note_refusal(message->text);
   if (message->kind == Kind::kRequest || message->kind == Kind::kForwarded)
     note_request(*message, *sim::Streams::payload_of(*note.frame));
   if (message->kind == Kind::kAnswer || message->kind == Kind::kError) note_answer(*message, note);
@@ -423,6 +437,8 @@ std::string FeatureObserver::take() {
   std::string text;
   for (const auto& [call, at_listener] : std::exchange(calls_, {}))
     text += call_name(call, at_listener) + "\n";
+  for (const std::string_view words : std::exchange(refusals_, {}))
+    text += refusal_name(words) + "\n";
   for (const std::string& name : pair_names(std::exchange(features_, {})))
     text += name + "\n";
   return text;

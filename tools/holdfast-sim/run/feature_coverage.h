@@ -1,7 +1,8 @@
 #pragma once
 
-// Checks that the workload makes every public call, and combines every two features
-// (`--gate-features`).  Code coverage cannot show this: a bug may need two features in one run,
+// Checks that the workload makes every public call, meets every refusal, and combines every two
+// features (`--gate-features`).
+//  Code coverage cannot show this: a bug may need two features in one run,
 // although each line of both features is reached in some run.
 
 #include <cstdint>
@@ -39,7 +40,7 @@ class FeatureObserver final : public sim::Observer {
 
   void on_frame(const sim::FrameNote& note) override;
 
-  // Returns the names of the calls and of the pairs of features, one per line, and clears them.
+  // Returns the names of the calls, refusals and pairs of features, one per line, and clears them.
   std::string take();
 
  private:
@@ -71,6 +72,7 @@ class FeatureObserver final : public sim::Observer {
 
   void note_call(std::string_view name, NodeId at);
   void note_feature(std::string_view name);
+  void note_refusal(std::string_view message);
   void note_command(const sim::TraceEvent& event);
   void note_log_call(const sim::TraceEvent& event);
   void note_request(const ServiceMessage& message, std::string_view payload);
@@ -80,6 +82,7 @@ class FeatureObserver final : public sim::Observer {
   // Each call, and whether it was made at a listener.
   std::set<std::pair<std::string_view, bool>> calls_;
   std::set<std::string_view> features_;
+  std::set<std::string_view> refusals_;
 };
 
 // Adds up the observations of many seeds.

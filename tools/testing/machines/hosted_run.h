@@ -75,6 +75,8 @@ class HostedRun : public scenarios::StateMachines {
   // Returns null unless the member is ready.
   StateMachine* machine_of(NodeId id) const;
 
+  std::uint64_t disk_errors(NodeId id) const;
+
   // Reports a violation, but only the first of each property.
   void object(std::string_view name, NodeId member, std::string text, Site site);
 
@@ -111,7 +113,6 @@ class HostedRun : public scenarios::StateMachines {
     std::uint64_t errors_at_boot = 0;
   };
 
-  std::uint64_t disk_errors(NodeId id) const;
   void on_stop(const sim::TraceEvent& event);
   void strike(NodeId id, std::string_view moment);
 

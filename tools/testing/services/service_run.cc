@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -114,7 +116,9 @@ class ServiceRun final : public HostedRun {
   void start_client(const std::string& kind,
                     const scenarios::Operation& operation,
                     std::function<void(ClientSession&)> body);
+  void check_spool();
   void compact();
+  void append_plain();
   void truncate(ClientCalls& calls, const scenarios::Operation& operation);
   void back_up(ClientCalls& calls, NodeId first);
   void look();
@@ -137,6 +141,10 @@ class ServiceRun final : public HostedRun {
   bool has_probed_ = false;
   bool is_over_ = false;
   std::string why_undecided_;
+  // The acknowledged entries that are no commands; an empty set if none of them was acknowledged.
+  std::optional<std::set<Position>> plain_;
+  // The highest position to which the operator has asked to truncate.
+  Position truncated_;
 };
 
 void ServiceRun::begin(scenarios::Cluster& cluster) {
@@ -162,6 +170,7 @@ NodeId ServiceRun::coordinator() const {
 void ServiceRun::on_applied(const AppliedCommands& commands) {
   AppliedCommands& all = records_->commands;
   const AppliedCommand& last = commands.back();
+  check_spool();
   if (commands.size() == all.size() + 1) {
     all.push_back(last);
     if (last.client != 0) return;
@@ -188,6 +197,7 @@ void ServiceRun::perform(const scenarios::Operation& operation) {
   if (operation.kind == OperationKind::kStrike) return aim(operation);
   if (operation.kind == OperationKind::kCallTruncate)
     return clients.start([=, this](ClientCalls& calls) { truncate(calls, operation); });
+  if (operation.kind == OperationKind::kAppend) return append_plain();
   if (operation.kind == OperationKind::kBackup)
     return clients.start([=, this](ClientCalls& calls) { back_up(calls, operation.node); });
   if (operation.kind == OperationKind::kStop)
@@ -229,6 +239,15 @@ void ServiceRun::start_client(const std::string& kind,
   });
 }
 
+// A later snapshot would hide that one has failed without a reason.
+void ServiceRun::check_spool() {
+  const NodeId id = coordinator();
+  if (id == NodeId{} || disk_errors(id) != 0) return;
+  const std::string trouble = static_cast<Replicator*>(machine_of(id))->trouble();
+  if (trouble.find("temporary file") != std::string::npos)
+    object(kCompacts, id, "its disk has reported no error, but " + trouble, Site::here());
+}
+
 void ServiceRun::compact() {
   const NodeId id = coordinator();
   if (id == NodeId{}) return;
@@ -239,10 +258,23 @@ void ServiceRun::compact() {
   });
 }
 
+// A log has such entries from the time before it had a service.  Only an operator may delete them.
+void ServiceRun::append_plain() {
+  const NodeId id = coordinator();
+  if (id == NodeId{}) return;
+  if (!plain_) plain_.emplace();
+  cluster_->with_application(id, [&](scenarios::Application& application) {
+    application.append_once([this](const WriteResult& result) {
+      if (result.ok()) plain_->insert(result.position);
+    });
+  });
+}
+
 // The members must refuse a truncation that removes the latest snapshot.  Otherwise a member that
 // starts later cannot restore, and the run fails.
 void ServiceRun::truncate(ClientCalls& calls, const scenarios::Operation& operation) {
   const Position to = calls.first_of_last(operation.arg);
+  truncated_ = std::max(truncated_, to);
   const std::uint64_t op = calls.asked(fmt::format("holdfast truncate {}", to.value));
   const auto done =
       calls.connect(operation.node, scenarios::Certificate::kCleaner).truncate(to, calls.timeout());
@@ -254,10 +286,16 @@ void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
   const std::uint64_t op = calls.asked("holdfast backup");
   Position begin;
   std::vector<protocol_client::ReadEntry> entries;
+  // The log goes on between the requests of a backup.
+  const auto catch_up = [&](const auto& at) {
+    auto upto = client.catchup(at, calls.timeout());
+    calls.machine().scheduler.sleep_for(kLook * static_cast<std::int64_t>(calls.below(8)));
+    return upto;
+  };
   const auto end =
       take_backup(client,
                   {.timeout = calls.timeout(),
-                   .catch_up = [&](const auto& at) { return client.catchup(at, calls.timeout()); },
+                   .catch_up = catch_up,
                    .lacks_retention = [](const auto&) {},
                    .begin =
                        [&](const protocol_client::BackupRange& range) {
@@ -285,6 +323,13 @@ void ServiceRun::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kNoted) {
     story_.add(event.at, fmt::format("member {} {}", event.node.value, event.bytes));
     records_->count(event.bytes.starts_with("wrote") ? kSnapshotCall : "restore", Outcome::kOk);
+  } else if (event.kind == EventKind::kBegin && plain_) {
+    const auto kept = plain_->lower_bound(truncated_);
+    if (kept == plain_->end() || kept->value >= *event.words.begin()) return;
+    object(kWholeBackups,
+           event.node,
+           fmt::format("the entry at position {} is deleted, but no snapshot has it", kept->value),
+           Site::here());
   } else if (event.kind == EventKind::kAsked && event.bytes.starts_with("holdfast ")) {
     commands_[*event.words.begin()] = story_.add(event.at, std::string(event.bytes));
   } else if (event.kind == EventKind::kAnswered && commands_.contains(*event.words.begin())) {
@@ -333,13 +378,14 @@ std::string ServiceRun::lack_of_compaction() const {
   const Retention kept = node.members().describe().retention;
   const Position wanted =
       std::min(status.snapshot, kept.holds.empty() ? Position::max() : kept.lowest_hold()->from);
-  if (node.image().begin().position >= wanted) return "";
+  if (plain_ || node.image().begin().position >= wanted) return "";
   return fmt::format("the log is not truncated to position {}", wanted.value);
 }
 
 void ServiceRun::give_up(std::string_view property, const std::string& why) {
   is_over_ = true;
   if (!cluster_->has_quorums(sim::NodeSet::first(cluster_->members()))) {
+    cluster_->demand_complete_rescue();
     why_undecided_ = "more disks were lost than a quorum can tolerate";
     return;
   }

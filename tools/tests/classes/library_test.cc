@@ -1,5 +1,5 @@
-// Tests the library's own code for services under all faults.  The mutants service_* of
-// properties/mutants must fail here.
+// Tests the simulation of a service at its edges.  The default run of holdfast-sim tests the
+// library's own code for services under all faults.
 
 #include <gtest/gtest.h>
 
@@ -30,17 +30,6 @@ struct Chain {
 
   void restore(Source& in) { in.read(digest, since_tick); }
 };
-
-TEST(ServiceLibrary, KeepsItsPromisesUnderAllFaults) {
-  Simulation<Chain> chain("chain");
-  chain.client("write", [](Session& s) {
-    for (std::uint64_t left = 1 + s.draw(3); left > 0; --left)
-      s.submit("write " + std::to_string(s.number()));
-    s.query("");
-  });
-  chain.client("read", [](Session& s) { s.draw(3) == 0 ? s.stale_query("") : s.query(""); });
-  EXPECT_TRUE(holds(chain, 400));
-}
 
 TEST(ServiceLibrary, PassesACorrectServiceWithLargeCommands) {
   Simulation<Chain> chain("chain");

@@ -1,0 +1,91 @@
+#include "tools/holdfast-sim/run/refusals.h"
+
+namespace holdfast::tools {
+namespace {
+
+constexpr bool kRare = true;
+
+constexpr GatedRefusal kRefusals[] = {
+    {"coordinates, as far as this member knows"},
+    {"this member knows of no coordinator"},
+    {"too many changes of the members wait", kRare},
+    {"which roles in the log need", kRare},
+    {"larger than the coordinator's entry_bytes_max", kRare},
+    {"too many readers at this member"},
+    {"this member is shutting down; ask another one"},
+    {"stalled readers hold all of", kRare},
+    {"go on at the same position at another machine"},
+    {"this member is starting, and waits for the others"},
+    {"this member is still opening its directory"},
+    {"it is down, cut off or does not vote"},
+    {"too many requests in progress"},
+    {"did not reach the coordinator in time"},
+    {"the coordinator changed; retry", kRare},
+    {"was passed on to member"},
+    {"too many reads in progress", kRare},
+    {"no quorum has confirmed the present settings"},
+    {"which is beyond the end of the log"},
+    {"the append is too old to tell"},
+    {"it is behind the coordinator", kRare},
+    {"began an election, and did not win it", kRare},
+    {"is free on its disk"},
+    {"has only just been elected"},
+    {"is not in this cluster"},
+    {"stopped coordinating before it could hand over", kRare},
+    {"has not heard of a new coordinator yet", kRare},
+    {"the members may have changed"},
+    {"does not learn from this machine"},
+    {"only those without a vote learn from others"},
+    {"is this machine itself", kRare},
+    {"the change is made, but its report failed", kRare},
+    {"the limits have just changed", kRare},
+    {"a backup has just begun", kRare},
+    {"too many backups are running"},
+    {"the settings would exceed entry_bytes_max", kRare},
+    {"no retention or roles"},
+    {"nothing was changed; repeat it"},
+    {"the change is not confirmed"},
+    {"the hold is not confirmed", kRare},
+    {"the hold is set, and keeps the rest"},
+    {"repeat it at another one"},
+    {"runs no service"},
+    {"the key belongs to another command", kRare},
+    {"nothing was applied: `after` is beyond", kRare},
+    {"this log belongs to a"},
+    {"this log takes no limits"},
+    {"nothing written: the command"},
+    {"the service is far behind its log", kRare},
+    {"this member has no answer to it yet", kRare},
+    {"ask for less", kRare},
+    {"too many reads are waiting"},
+    {"was not learned in time"},
+    {"use another name, or the certificate"},
+    {"cannot confirm that it is current"},
+    {"has not applied position", kRare},
+    {"is busy with earlier calls", kRare},
+    {"there is no member"},
+    {"members and clients need a port each"},
+    {"is an address of member", kRare},
+    {"needs no change of the members", kRare},
+    {"the members have changed since you looked"},
+    {"which knows no changes", kRare},
+    {"another change is under way", kRare},
+    {"a log needs at least one member"},
+    {"two members survive no loss"},
+    {"the age must be between"},
+    {"the size must be at least"},
+    {"roles in the log need format 3"},
+    {"the roles are read, append"},
+    {"the name of a client has"},
+    {"the names of all roles exceed", kRare},
+    {"the name of a hold has"},
+    {"holds, which is the limit"},
+};
+
+}  // namespace
+
+std::span<const GatedRefusal> gated_refusals() {
+  return kRefusals;
+}
+
+}  // namespace holdfast::tools
