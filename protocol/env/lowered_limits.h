@@ -66,7 +66,7 @@ class LoweredLimits {
 
   static std::uint64_t of(Limit limit) { return values_[static_cast<std::size_t>(limit)]; }
 
- private:
+ private:  // NOLINTNEXTLINE(readability-identifier-naming): named like the other member
   static inline thread_local constinit LimitValues values_{};  // lint: allow(thread_local) ADR 0028
   const LimitValues before_;
 };

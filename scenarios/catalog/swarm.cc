@@ -107,7 +107,7 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   std::ranges::stable_sort(plan.faults, {}, &Fault::at);
 }
 
-// The shares are set by the processor time until each mutant is found (./dev mutants --cost).
+// Judge a change of the shares by the time until the mutants are found (./dev mutants --cost).
 constexpr std::int64_t kServicePpm = 60'000;
 constexpr std::int64_t kLinksPpm = 50'000;
 constexpr std::int64_t kClientsPpm = 200'000;

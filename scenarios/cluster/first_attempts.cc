@@ -27,6 +27,8 @@ constexpr std::int64_t kTurnsOfARead = 4;
 // Beside its catch-up, a recovery asks for the status, registers and confirms, and writes after
 // each.
 constexpr std::int64_t kTurnsOfARecovery = 8;
+// A member serves the barriers of this many listeners at a time, and the others must ask again.
+constexpr std::size_t kCallsMax = 16;
 
 // A disk job that is slow by chance excuses a call.  In a run that changes the members, so do a
 // change that goes on, and an election: there the run itself has asked every machine to append.
@@ -106,8 +108,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
-  // Returns a machine that still recovers, has an append or a read in flight, or has learned less
-  // or more than the others.
+  // Returns a machine that still recovers, has an append or a read in flight, has too much queued
+  // for its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
     std::optional<NodeId> found;
     std::optional<Position> common_end;
@@ -116,7 +118,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       const Position end = image.first_missing(Position{});
       const bool votes = image.metadata().status == Status::kVoting;
       if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
-          node.reads_in_flight() != 0 || !(votes || node.listener().listens()))
+          node.reads_in_flight() != 0 || node.unwritten_bytes() > options_.unwritten_bytes_max ||
+          !(votes || node.listener().listens()))
         found = id;
       common_end = end;
     });
@@ -222,6 +225,9 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   void read(NodeId id, Node& node, Duration limit) {
+    // A lone member serves listeners only as a last resort, so they keep changing their upstreams.
+    if (node.listener().listens() && cluster_.lists_in_use().front().members.size() == 1) return;
+    if (calls_.size() >= kCallsMax) return;
     if (sim::chance(key_.at("no call").draw(id.value), 250'000)) {
       const Position last = *appended_;
       return begin(

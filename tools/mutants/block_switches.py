@@ -49,7 +49,7 @@ def _blocks(path: str, text: str) -> list[range]:
     return sorted(found, key=lambda block: (-len(block), block.start))
 
 
-def _changed_blocks(path: str, text: str, mutated: str) -> dict[range, str] | None:
+def _changed_blocks(path: str, text: str, mutated: str) -> list[tuple[range, str]] | None:
     """The new text of one block in each changed function, and for an empty range the declarations
     that are added there.  None if anything else has changed."""
     blocks = _blocks(path, text)
@@ -57,19 +57,19 @@ def _changed_blocks(path: str, text: str, mutated: str) -> dict[range, str] | No
     def around(start: int, end: int) -> list[range]:
         return [block for block in blocks if block.start <= start and end <= block.stop]
 
-    by_function, changed = defaultdict(list), {}
+    by_function, changed = defaultdict(list), []
     for edit in _edits(text, mutated):
         if outer := around(edit.start, edit.end):
             by_function[outer[0]].append(edit)
         elif edit.adds_lines and _DECLARATIONS.fullmatch(edit.text):
-            changed[range(edit.start, edit.start)] = edit.text
+            changed.append((range(edit.start, edit.start), edit.text))
         else:
             return None
     for edits in by_function.values():
         block, body = around(edits[0].start, edits[-1].end)[-1], text
         for edit in reversed(edits):
             body = body[:edit.start] + edit.text + body[edit.end:]
-        changed[block] = body[block.start:block.stop + len(body) - len(text)]
+        changed.append((block, body[block.start:block.stop + len(body) - len(text)]))
     return changed
 
 
@@ -83,7 +83,7 @@ def with_blocks(path: str, text: str, mutated: Mapping[int, str]) -> str:
     choices: dict[range, list[str]] = defaultdict(list)
     insertions = []
     for number, other in sorted(mutated.items()):
-        for block, body in (_changed_blocks(path, text, other) or {}).items():
+        for block, body in _changed_blocks(path, text, other) or []:
             if block:
                 choices[block].append(f" if (::drawn::is_on({number})) {{{body}}} else")
             else:

@@ -24,7 +24,7 @@ from draw_build import DrawBuild
 from measured_sources import copy_of, positive
 from mutant_bench import ROOT, choose, mutant_files, run
 from source_copy import Failed
-from switched_runs import Ended, SwitchedRuns, seeds_command
+from switched_runs import EXIT_UNDECIDED, Ended, SwitchedRuns, seeds_command
 
 WORK = ROOT / "build" / "cost"
 RECORDED = ROOT / "tools" / "mutants" / "cost.tsv"
@@ -93,8 +93,13 @@ def hunt(runs: SwitchedRuns, program: str, number: int, mutant: mutant_files.Mut
     if ended.exit_code == 0 or ended.stopped.startswith("hang"):
         return Cost(ended.seconds, None, "not found", "")
     how, seed = ended.failure()
-    return Cost(ended.seconds, seed, "no_abort" if how == "crash" else how,
-                kind_of(mutant, ended, runs.folder / str(number)))
+    kind = kind_of(mutant, ended, runs.folder / str(number))
+    if seed is not None:
+        control = seeds_command(program, range(seed, seed + 1), 1, mutant.scenario, *mutant.flags)
+        # No mutant has a negative number.
+        if runs.run(-number, control, SECONDS_MAX).exit_code not in (0, EXIT_UNDECIDED):
+            raise Failed(f"seed {seed} of {mutant.scenario} fails also without mutants; fix that")
+    return Cost(ended.seconds, seed, "no_abort" if how == "crash" else how, kind)
 
 
 def hunt_all(arguments: argparse.Namespace,

@@ -1,9 +1,8 @@
 #pragma once
 
 // Checks that the workload makes every public call, meets every refusal, and combines every two
-// features (`--gate-features`).
-//  Code coverage cannot show this: a bug may need two features in one run,
-// although each line of both features is reached in some run.
+// features (`--gate-features`).  Code coverage cannot show this: a bug may need two features in one
+// run, although each line of both features is reached in some run.
 
 #include <cstdint>
 #include <map>

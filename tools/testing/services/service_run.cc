@@ -141,7 +141,7 @@ class ServiceRun final : public HostedRun {
   bool has_probed_ = false;
   bool is_over_ = false;
   std::string why_undecided_;
-  // The acknowledged entries that are no commands; an empty set if none of them was acknowledged.
+  // The acknowledged entries that are no commands.  Absent if no such entry was attempted.
   std::optional<std::set<Position>> plain_;
   // The highest position to which the operator has asked to truncate.
   Position truncated_;
