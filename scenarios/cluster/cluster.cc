@@ -489,7 +489,7 @@ bool Cluster::may_wipe(NodeId id) {
 }
 
 void Cluster::copied(NodeId id, std::uint64_t copy) {
-  copies_.take(copy, node(id), machine(id).image, machine(id).durable);
+  copies_.take(copy, node(id), machine(id).image, machine(id).durable.metadata());
   if (options_.copies_run == 0) return;
   world_->at(world_->now(), [this, id, copy] {
     if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;

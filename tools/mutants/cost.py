@@ -15,6 +15,7 @@ import pathlib
 import signal
 from collections import defaultdict
 from collections.abc import Sequence
+from typing import Protocol
 
 import cost_table
 import first_seed
@@ -22,7 +23,7 @@ from block_switches import fits, with_blocks
 from cost_table import Cost
 from draw_build import DrawBuild
 from measured_sources import copy_of, positive
-from mutant_bench import ROOT, choose, mutant_files, run
+from mutant_bench import ROOT, changed_files, choose, mutants_in, run
 from source_copy import Failed
 from switched_runs import EXIT_UNDECIDED, Ended, SwitchedRuns, seeds_command
 
@@ -31,6 +32,16 @@ RECORDED = ROOT / "tools" / "mutants" / "cost.tsv"
 SECONDS_MAX = 120
 # A line of a plan file that tells the kind of a run; the first match counts.
 _KINDS = (("class.on 1", "service"), ("judge.links 1", "links"), ("service.on 1", "clients"))
+
+
+class Mutant(Protocol):
+    """What this script reads of a mutant's file (tools/lint/mutants.py)."""
+
+    name: str
+    path: str
+    scenario: str
+    flags: tuple[str, ...]
+    caught_by: tuple[str, ...]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -53,20 +64,17 @@ def parse_arguments() -> argparse.Namespace:
     return arguments
 
 
-def mutants_of(arguments: argparse.Namespace) -> list[mutant_files.Mutant]:
-    if not arguments.folder:
-        return [m for m in choose([]) if m.caught_by and not m.is_incompatibility]
-    files = sorted(arguments.folder.glob(f"*{mutant_files.SUFFIX}"))
-    if not files:
-        raise Failed(f"--from: {arguments.folder} has no file NAME{mutant_files.SUFFIX}")
-    return [mutant_files.parse(str(file), file.read_text(encoding="utf-8")) for file in files]
+def mutants_of(arguments: argparse.Namespace) -> list[Mutant]:
+    if arguments.folder:
+        return list(mutants_in(arguments.folder))
+    return [m for m in choose([]) if m.caught_by and not m.is_incompatibility]
 
 
-def build(mutants: Sequence[mutant_files.Mutant], jobs: int) -> str:
+def build(mutants: Sequence[Mutant], jobs: int) -> str:
     """The simulator, in which mutant K of the list has the number K + 1."""
     mutated: dict[str, dict[int, str]] = defaultdict(dict)
     for number, mutant in enumerate(mutants, 1):
-        for path, text in mutant_files.changed_files(ROOT, mutant).items():
+        for path, text in changed_files(mutant).items():
             if not fits(path, (ROOT / path).read_text(encoding="utf-8"), text):
                 raise Failed(f"{mutant.path} changes {path} outside a function; there it may only "
                              "add declarations")
@@ -77,7 +85,7 @@ def build(mutants: Sequence[mutant_files.Mutant], jobs: int) -> str:
     return str(DrawBuild(copy_of("", WORK)[1], jobs).build_texts(texts))
 
 
-def kind_of(mutant: mutant_files.Mutant, ended: Ended, folder: pathlib.Path) -> str:
+def kind_of(mutant: Mutant, ended: Ended, folder: pathlib.Path) -> str:
     if mutant.scenario != "swarm":
         return "other scenarios"
     plans = [failure["file"] for failure in ended.report["failures"]] if ended.report else []
@@ -85,7 +93,7 @@ def kind_of(mutant: mutant_files.Mutant, ended: Ended, folder: pathlib.Path) -> 
     return next((kind for line, kind in _KINDS if f" {line}\n" in plan), "members")
 
 
-def hunt(runs: SwitchedRuns, program: str, number: int, mutant: mutant_files.Mutant,
+def hunt(runs: SwitchedRuns, program: str, number: int, mutant: Mutant,
          seeds: int | None) -> Cost:
     command = seeds_command(program, range(1, (seeds or 10**9) + 1), 1, mutant.scenario,
                             *mutant.flags)
@@ -103,7 +111,7 @@ def hunt(runs: SwitchedRuns, program: str, number: int, mutant: mutant_files.Mut
 
 
 def hunt_all(arguments: argparse.Namespace,
-             mutants: Sequence[mutant_files.Mutant]) -> dict[str, Cost]:
+             mutants: Sequence[Mutant]) -> dict[str, Cost]:
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         raise Failed(f"seeds hunt no mutant {', '.join(sorted(unknown))}; see ./dev mutants --list")
     program, runs = build(mutants, arguments.jobs), SwitchedRuns(WORK / "runs")

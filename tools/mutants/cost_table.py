@@ -59,7 +59,8 @@ def rises(recorded: Mapping[str, Cost], now: Mapping[str, Cost]) -> list[str]:
     names = sorted(recorded.keys() & now.keys())
     found = [f"{name} is not found in {now[name].seconds:.0f} s, but was in "
              f"{recorded[name].seconds:.1f} s" for name in names
-             if not now[name].is_found and now[name].seconds > recorded[name].seconds * OWN_RISE_MAX]
+             if not now[name].is_found
+             and now[name].seconds > recorded[name].seconds * OWN_RISE_MAX]
     before, after = (sum(costs[name].seconds for name in names) for costs in (recorded, now))
     # The sum of a few mutants says nothing.
     if len(names) > len(recorded) // 2 and after > before * TOTAL_RISE_MAX:

@@ -39,7 +39,8 @@ MUTANTS = {
     2: (SAMPLE.replace("      if (i == 3) break;\n", ""), "5 37"),
     3: (SAMPLE.replace("total += i", "total *= 2").replace("add(1)", "add(2)"), "4 8"),
     4: (SAMPLE.replace("<cstdio>\n", "<cstdio>\n#include <cstdlib>\n")
-        .replace("= 1;\n", "= 1;\n  int more = -7;\n").replace("n total", "n std::abs(more)"), "5 7"),
+        .replace("= 1;\n", "= 1;\n  int more = -7;\n").replace("n total", "n std::abs(more)"),
+        "5 7"),
 }
 
 

@@ -66,3 +66,16 @@ def choose(names):
     if unknown := [n for n in names if n not in known]:
         raise Failed(f"there is no mutant {', '.join(unknown)}; ./dev mutants --list shows them")
     return [known[n] for n in sorted(set(names))] if names else every
+
+
+def mutants_in(folder):
+    """The mutants of a folder outside the tree; their headers are not checked."""
+    files = sorted(folder.glob(f"*{mutant_files.SUFFIX}"))
+    if not files:
+        raise Failed(f"{folder} has no file NAME{mutant_files.SUFFIX}")
+    return [mutant_files.parse(str(file), file.read_text(encoding="utf-8")) for file in files]
+
+
+def changed_files(mutant):
+    """{path: text with the bug}"""
+    return mutant_files.changed_files(ROOT, mutant)

@@ -15,6 +15,7 @@ def owning_tests(build: pathlib.Path) -> list[str]:
     for test in listed["tests"]:
         properties = {each["name"]: each["value"] for each in test["properties"]}
         folder = pathlib.Path(properties["WORKING_DIRECTORY"])
-        if test["name"].endswith("_test") and any(folder.is_relative_to(build / f) for f in _FOLDERS):
+        is_owner = any(folder.is_relative_to(build / each) for each in _FOLDERS)
+        if is_owner and test["name"].endswith("_test"):
             names.append(test["name"])
     return names

@@ -117,7 +117,7 @@ class SwitchedRuns:
             report = json.loads((folder / "run.json").read_bytes())
         except (FileNotFoundError, ValueError):
             report = None
-        return Ended(process.returncode, report, stopped, used)
+        return Ended(process.wait(), report, stopped, used)
 
     def places(self) -> list[tuple[int, int, str]]:
         """Number, seed and "reached" or "differs", from the last run with all mutants off."""

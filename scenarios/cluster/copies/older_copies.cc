@@ -7,7 +7,7 @@ namespace holdfast::scenarios {
 void OlderCopies::take(std::uint64_t copy,
                        const Node* node,
                        const storage::MemoryImage& image,
-                       const DurableState& durable) {
+                       const Metadata* durable) {
   Copy& taken = copies_[copy];
   taken.image.copy_from(image);
   if (node == nullptr || !node->is_ready() || !node->watermark()) return;
@@ -16,7 +16,7 @@ void OlderCopies::take(std::uint64_t copy,
   const Metadata& metadata = node->image().metadata();
   if (metadata.status != Status::kVoting) return;
   taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
-  if (const Metadata* const stored = durable.metadata()) taken.count = stored->count;
+  if (durable != nullptr) taken.count = durable->count;
   taken.members = node->members().now().members;
   taken.proposals = heard_.on_copy(node->options().self, node->image());
   if (node->members().format() >= kFormat3) taken.version = node->members().version();

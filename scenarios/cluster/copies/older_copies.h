@@ -15,7 +15,6 @@
 #include "storage/memory_store.h"
 
 #include "scenarios/cluster/copies/heard_votes.h"
-#include "scenarios/cluster/durable_state.h"
 
 namespace holdfast::scenarios {
 
@@ -33,11 +32,11 @@ class OlderCopies {
   HeardVotes& heard_votes() { return heard_; }
 
   // Stores a copy of a disk under the id `copy`.  `node` is the member that uses the disk, or null
-  // while that member is down.
+  // while that member is down.  `durable` is the metadata on the disk, or null if that is unknown.
   void take(std::uint64_t copy,
             const Node* node,
             const storage::MemoryImage& image,
-            const DurableState& durable);
+            const Metadata* durable);
 
   // True if one of `others` remembers a later state of the disk of member `id` than the copy holds.
   bool would_be_noticed(NodeId id, std::uint64_t copy, const std::vector<Other>& others) const;
