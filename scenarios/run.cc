@@ -446,8 +446,6 @@ class Run {
       return met() || needs_others();
     };
     std::uint64_t left = plan_.liveness_events_max;
-    // Without a quorum the goal is out of reach, unless a change of the members is nearly done.
-    if (!cluster_.has_quorums(all_members())) left /= 20;
     while (!met()) {
       const std::uint64_t before = world_.events();
       if (!run_until(done, left)) break;
