@@ -65,6 +65,12 @@ void Replica::add_state(StateHash& hash) const {
   commits_.add_state(hash);
   hash.add(begin_pending_);
   hash.add(reads_in_flight_);
+  for (const auto& [asker, request] : waiting_fetches_) {
+    hash.add(asker.node);
+    hash.add(asker.request);
+    hash.add(request.from);
+    hash.add(request.to);
+  }
   hash.add(rounds_staged_in_ - std::min(rounds_staged_in_, commits_.durable()));
   eraser_.add_state(hash);
   hash.add(count_);

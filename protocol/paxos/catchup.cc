@@ -173,7 +173,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       continue;
     }
     const Instant began = w_.scheduler.now();
-    const Fetched fetched = fetch_round(gaps, means);
+    const Fetched fetched = fetch_round(gaps, means, deadline);
     if (fetched == Fetched::kLearned) {
       if (window_.on_round(w_.scheduler.now() - began, pace.has_paused()))
         w_.ports.tracer.reach(Point::kCopyWindowGrows);
@@ -231,7 +231,9 @@ bool CatchUp::await_begin(Instant deadline) {
                                            [this] { return !w_.replica.begin_pending(); });
 }
 
-CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means means) {
+CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
+                                      Means means,
+                                      Instant deadline) {
   HOLDFAST_REQUIRE(!gaps.empty());
   const Round counted(*this);
   bool learned = false;
@@ -247,14 +249,13 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means m
     for (Position first = gap.first; first <= gap.last;) {
       if (questions++ >= round.requests) break;
       const Position last = std::min(gap.last, first + (round.positions - 1));
-      scope.spawn(
-          [this, &learned, &silence, means, request = FetchRequest{first, last, round.bytes_max}] {
-            // fetch_range() waits, and other fibers change `learned` meanwhile, so the call must
-            // not be part of the expressions below.
-            const Fetched fetched = fetch_range(request, means);
-            learned = learned || fetched == Fetched::kLearned;
-            silence = silence || fetched == Fetched::kSilence;
-          });
+      scope.spawn([&, request = FetchRequest{first, last, round.bytes_max}] {
+        // fetch_range() waits, and other fibers change `learned` meanwhile, so the call must
+        // not be part of the expressions below.
+        const Fetched fetched = fetch_range(request, means, deadline);
+        learned = learned || fetched == Fetched::kLearned;
+        silence = silence || fetched == Fetched::kSilence;
+      });
       first = last.next();
     }
   }
@@ -264,7 +265,7 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps, Means m
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
-CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) {
+CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
   const Configuration& configuration = w_.members.now();
@@ -315,14 +316,16 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means) 
     add_frame(hash);
     if (kind.is_much) hash.add(std::uint64_t{1});
   });
+  const Instant until = asked + std::max(answer_time_, timeout);
+  // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any other
+  // fetch waits for all members, because the slowest may be the only one with entries.  But a wait
+  // for a member that is down must leave time for the ballots.
+  const bool decide = means == Means::kFetchFill && (!kind.is_long || until >= deadline);
   proposer_.fetch(
       request,
-      asked + std::max(answer_time_, timeout),
+      until,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any
-        // other fetch waits for all members, because the slowest may be the only one with entries.
-        const bool decide = means == Means::kFetchFill && !kind.is_long;
         enough = sink(reply) || (kind.is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;

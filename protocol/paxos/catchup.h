@@ -64,8 +64,8 @@ class CatchUp {
 
   bool learn_up_to(Position to, Means means, const RetryLimit& patience);
   // Sends one round of parallel fetch requests for `gaps`, and waits for the results.
-  Fetched fetch_round(const std::vector<Interval>& gaps, Means means);
-  Fetched fetch_range(const FetchRequest& request, Means means);
+  Fetched fetch_round(const std::vector<Interval>& gaps, Means means, Instant deadline);
+  Fetched fetch_range(const FetchRequest& request, Means means, Instant deadline);
   void await_other_rounds(Instant deadline);
   Position fetchable_upto(Position to) const;
   NodeId choose_source();

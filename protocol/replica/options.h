@@ -146,7 +146,7 @@ struct NodeOptions {
   std::uint64_t rounds_per_reservation = 16;
 
   // The maximum number of requests for which a replica reads from its disk at the same time.
-  // Further requests are dropped, and their senders ask again.
+  // Further fetches wait, up to 64 in all.  Other requests are dropped, and are sent again.
   std::size_t reads_in_flight_max = 64;
 
   Elections elections = Elections::kByApplication;

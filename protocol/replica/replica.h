@@ -26,6 +26,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/env/process.h"
@@ -289,6 +290,7 @@ class Replica {
   void say(const Asker& asker, Votes& votes);
   void answer_write(const Asker& asker, WriteStep step, const WriteRequest& request);
   void with_record(Position p, std::function<void(std::optional<Action>)> serve);
+  void serve_waiting_fetches();
   void serve_fetch(const Asker& asker, const FetchRequest& request);
   bool about_to_truncate(Position p) const;
   void learn(const Action& action);
@@ -314,6 +316,8 @@ class Replica {
   Event progress_;
   std::optional<Position> begin_pending_;
   std::size_t reads_in_flight_ = 0;
+  // Has entries only while `reads_in_flight_max` reads are in flight.
+  std::vector<std::pair<Asker, FetchRequest>> waiting_fetches_;
   // The batch that contains the latest reservation of ballot rounds.
   CommitQueue::Sequence rounds_staged_in_ = 0;
 

@@ -7,16 +7,32 @@
 #include "protocol/replica/replica.h"
 
 namespace holdfast {
+namespace {
+
+// The most fetches that one round of a catch-up can have.  A replica holds this many, because a
+// round waits for its whole timeout if one of its fetches is dropped.
+constexpr std::size_t kFetchesOfARound = 64;
+
+}  // namespace
 
 void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
   if (image_.metadata().status == Status::kEmpty || request.to < request.from) return;
-  if (reads_in_flight_ >= options_.reads_in_flight_max) return;
+  const std::size_t held = reads_in_flight_ + waiting_fetches_.size();
+  if (held >= std::max(options_.reads_in_flight_max, kFetchesOfARound)) return;
+  waiting_fetches_.emplace_back(asker, request);
+  serve_waiting_fetches();
+}
+
+void Replica::serve_waiting_fetches() {
+  if (waiting_fetches_.empty() || reads_in_flight_ >= options_.reads_in_flight_max) return;
   ++reads_in_flight_;
-  scheduler_.spawn([this, asker, request] {
-    serve_fetch(asker, request);
+  scheduler_.spawn([this, fetch = waiting_fetches_.front()] {
+    serve_fetch(fetch.first, fetch.second);
     HOLDFAST_CHECK(reads_in_flight_ > 0);
     --reads_in_flight_;
+    serve_waiting_fetches();
   });
+  waiting_fetches_.erase(waiting_fetches_.begin());
 }
 
 void Replica::serve_fetch(const Asker& asker, const FetchRequest& request) {
@@ -153,6 +169,7 @@ void Replica::with_record(Position p, std::function<void(std::optional<Action>)>
   scheduler_.spawn([this, p, serve = std::move(serve)] {
     LearnedRange range = read_learned(p, p, 1);
     --reads_in_flight_;
+    serve_waiting_fetches();
     // A truncation that is not durable yet would move `begin` past `p` before the reply could
     // leave, so the request is dropped.
     if (about_to_truncate(p)) return;

@@ -281,6 +281,45 @@ TEST_F(CatchUpTest, PaxosRunsWhereNobodyHasLearned) {
   agree(cluster);
 }
 
+TEST_F(CatchUpTest, AnElectionFillsALongRangeAlthoughAMemberIsDown) {
+  Cluster cluster({.change = [](NodeOptions& options) {
+    options.window = options.self.value == 1 ? 64 : 2;
+    options.recovery_deadline = options.election_deadline * 2;
+  }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.run_for(Duration::milliseconds(20));
+  // Members 2 and 3 vote for 40 entries, and nobody learns one.
+  cluster.rule = [](const SentMessage& m) {
+    return m.to.value == 1 ? Fate::kDrop : Fate::kDeliver;
+  };
+  std::vector<test::Later<WriteResult>> appends;
+  for (int i = 0; i < 40; ++i)
+    appends.push_back(cluster.start_append(1, "a"));
+  cluster.run_for(Duration::milliseconds(20));
+  cluster.crash(1);
+  ASSERT_TRUE(cluster.elect(2).ok() || cluster.elect(2).ok());
+  EXPECT_THAT(cluster.texts(2, 0, 40), SizeIs(40));
+  agree(cluster);
+}
+
+TEST_F(CatchUpTest, FetchesWaitForAMemberThatReadsOneAtATime) {
+  Cluster cluster({.change = [](NodeOptions& options) {
+    options.reads_in_flight_max = 1;
+    options.fetch_positions_max = 8;
+    options.fetches_in_flight = 8;
+  }});
+  write_without_three(cluster, 400);
+  int unanswered = 0;
+  cluster.rule = [&](const SentMessage& m) {
+    unanswered += (m.as<FetchRequest>() != nullptr) - (m.as<FetchReply>() != nullptr);
+    return Fate::kDeliver;
+  };
+  cluster.boot(3);
+  idle(cluster);
+  EXPECT_EQ(cluster.image(3).first_missing({}), Position{401});
+  EXPECT_EQ(unanswered, 0);
+}
+
 TEST_F(CatchUpTest, AFillIsToldTheOutcomeByOneMember) {
   Cluster cluster;
   write_without_three(cluster, 2);

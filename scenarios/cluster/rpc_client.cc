@@ -1,8 +1,11 @@
 #include "scenarios/cluster/rpc_client.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <vector>
+
+#include "protocol/env/lowered_limits.h"
 
 namespace holdfast::scenarios {
 
@@ -18,6 +21,13 @@ std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
   request.has_deadline = calls_.below(4) != 0;
   // The delay ranges from that of a fast network to that of a client that reads slowly.
   request.delay = Duration::microseconds(std::int64_t{100} << calls_.below(9));
+  // A member with a lowered limit may read only one request of a stream in each round trip.
+  const auto* const stream = std::get_if<RpcExchange::Stream>(&request.request);
+  if (stream != nullptr &&
+      std::ranges::any_of(
+          std::array{Limit::kStreamRequests, Limit::kStreamEntries, Limit::kStreamBytes},
+          [](Limit limit) { return LoweredLimits::of(limit) != 0; }))
+    request.lifetime = request.lifetime + request.delay * 2 * std::ssize(*stream);
   const auto exchange = std::make_shared<RpcExchange>(std::move(request));
   if (!calls_.host().start_rpc(at, exchange))
     exchange->end = {protocol_client::Failed{ErrorKind::kUnreachable, "no connection"}};

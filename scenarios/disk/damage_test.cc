@@ -232,6 +232,16 @@ TEST_F(DamagedStore, AScrubFindsEachKindOfDamageAndAStartKnowsIt) {
   }
 }
 
+TEST_F(DamagedStore, AScrubFindsAFooterWhoseLastNumberTakesInAZero) {
+  fill();
+  std::string& bytes = files_.find(named(".ldb").back())->bytes;
+  constexpr std::size_t kMagicBytes = 8;
+  bytes[bytes.find_last_not_of('\0', bytes.size() - kMagicBytes - 1)] ^= '\x80';
+  const auto found = scrub_round();
+  ASSERT_FALSE(found);
+  EXPECT_THAT(found.error().text, testing::HasSubstr("the footer of the table is damaged"));
+}
+
 TEST_F(DamagedStore, AMissingTableIsDamage) {
   fill();
   ASSERT_TRUE(scrub_round());

@@ -74,7 +74,9 @@ std::optional<std::array<std::uint64_t, 3>> parse_footer(std::string_view footer
     starts.at(i) = *offset;
     starts.at(i + 1) = *offset + *size + kBlockTrailerBytes;
   }
-  if (starts.back() != at || !all_zeros(places)) return std::nullopt;
+  // A set high bit in the last number makes a zero of the padding a part of that number.
+  const bool is_shortest = *(places.data() - 1) != 0;
+  if (starts.back() != at || !is_shortest || !all_zeros(places)) return std::nullopt;
   return starts;
 }
 
