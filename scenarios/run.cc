@@ -13,6 +13,7 @@
 #include "properties/facts/progress_report.h"
 #include "properties/liveness/first_attempt.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/cluster/disk_room.h"
 #include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
@@ -238,7 +239,7 @@ class Run {
   // out, or if the run has to end.
   template <typename Done>
   bool run_until(Done reached, std::uint64_t events) {
-    const auto violated = [&] { return is_beyond() || (objected() && hooks_.until_violation); };
+    const auto violated = [&] { return is_beyond() || ends_at_violation(); };
     // done() is called after every event.  It skips most calls of `reached` in a large world,
     // because `reached` looks at every node.
     const std::uint64_t every = plan_.world.nodes > kNodesAtOnce ? kEventsPerRound : 1;
@@ -269,9 +270,17 @@ class Run {
   bool objected() {
     const properties::Verdict& verdict = cluster_.judge_set().verdict();
     if (verdict.clean()) return false;
-    if (!told_ && hooks_.at_violation) hooks_.at_violation(verdict.violations());
-    told_ = true;
+    if (boots_at_violation_) return true;
+    boots_at_violation_ = world_.counters().boots;
+    if (hooks_.at_violation) hooks_.at_violation(verdict.violations());
     return true;
+  }
+
+  // A run goes on after a violation, to show its effects, unless a member keeps restarting.
+  bool ends_at_violation() {
+    constexpr std::uint64_t kBootsMax = 200;
+    return objected() &&
+           (hooks_.until_violation || world_.counters().boots > *boots_at_violation_ + kBootsMax);
   }
 
   bool is_beyond() {
@@ -287,7 +296,7 @@ class Run {
 
   // Returns true if the run is ending early, without a verdict or at a violation.  A wait that has
   // failed in such a run proves nothing.
-  bool is_cut_short() { return undecided_ || (objected() && hooks_.until_violation); }
+  bool is_cut_short() { return undecided_ || ends_at_violation(); }
 
   // Marks the run as undecided, instead of failed, if too many disks were lost for a quorum.  Call
   // this only after the run has missed a goal.
@@ -696,19 +705,6 @@ class Run {
       is_open(id) ? judge.check_stored(id) : judge.object(id, "this listener cannot open its disk");
   }
 
-  // Returns the disk space that a member may use if every entry has the largest size.  The sum
-  // covers its log, the erased records that the store may keep, and LevelDB's logs and tables.
-  // Some of those files wait to be replaced, and each may end with a whole window of entries.
-  std::uint64_t room_for(const Node& node) const {
-    const ClusterOptions& options = plan_.cluster;
-    const LogImage& image = node.image();
-    const std::uint64_t positions =
-        image.first_missing(Position{}).value - image.begin().position.value + 1;
-    const std::int64_t buffers = options.write_buffer_bytes + plan_.world.disk.log_padding;
-    return (positions + 4 * options.window) * (options.entry_bytes_max + 100) +
-           static_cast<std::uint64_t>(2 * options.compact_after_bytes + 8 * buffers);
-  }
-
   // After a truncation, the disks must free their space without waiting for further writes.
   void check_room() {
     if (plan_.cluster.judges_disks == 0) return;
@@ -720,10 +716,11 @@ class Run {
         const Node* const node = cluster_.node(id);
         if (node == nullptr || !node->is_ready()) return;
         const std::uint64_t used = world_.disk(id).used_bytes();
-        if (used <= room_for(*node)) return;
+        const std::uint64_t room = room_for(node->image(), plan_.cluster, plan_.world.disk);
+        if (used <= room) return;
         who = id;
         too_much = std::to_string(used) + " bytes are on the disk; the log needs " +
-                   std::to_string(room_for(*node)) + " at most";
+                   std::to_string(room) + " at most";
       });
       return too_much.empty();
     };
@@ -774,7 +771,7 @@ class Run {
   bool is_load_over_ = false;
   bool is_stopped_early_ = false;
   bool liveness_failed_ = false;
-  bool told_ = false;
+  std::optional<std::uint64_t> boots_at_violation_;
   std::optional<std::string> undecided_;
 };
 

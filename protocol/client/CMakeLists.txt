@@ -22,7 +22,8 @@ target_include_directories(holdfast_calls SYSTEM PRIVATE ${generated})
 holdfast_rest_is_for_developers()
 
 holdfast_test(calls_test PROGRAM encoding_tests
-  SOURCES tests/append_queue_test.cc tests/change_progress_test.cc tests/codec_test.cc tests/health_summary_test.cc tests/route_test.cc
+  SOURCES tests/append_many_test.cc tests/append_queue_test.cc
+          tests/change_progress_test.cc tests/codec_test.cc tests/health_summary_test.cc tests/route_test.cc
           tests/query_call_test.cc tests/request_traits_test.cc tests/survey_test.cc
   DEPS calls
   LIBS rapidcheck rapidcheck_gtest protobuf::libprotobuf-lite)

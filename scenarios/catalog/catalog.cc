@@ -358,7 +358,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 55> kScenarios{{
+constexpr std::array<Scenario, 57> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -431,6 +431,10 @@ constexpr std::array<Scenario, 55> kScenarios{{
      draw_stand_in},
     {"late_run", "a late run of entries meets a newer vote in its middle", draw_late_run},
     {"truncated_run", "a truncation ends inside a run that was fetched", draw_truncated_run},
+    {"run_over_votes", "a fetched run covers a gap and older votes", draw_run_over_votes},
+    {"interrupted_starts",
+     "members lose power or meet disk errors while they start",
+     draw_interrupted_starts},
     {"repeat_after_failover",
      "an append is repeated at a new coordinator, and the old one returns with its first attempt",
      draw_repeat_after_failover},

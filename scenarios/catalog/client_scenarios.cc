@@ -9,6 +9,7 @@
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/schedule.h"
 
+#include "scenarios/catalog/client_aims.h"
 #include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/shares.h"
 
@@ -20,54 +21,68 @@ using sim::KeyedRandom;
 // The first phase of most runs lasts at most this long.
 constexpr Duration kUsualLengthMax = ms(8000);
 
+KeyedRandom clients_key(std::uint64_t seed) {
+  return KeyedRandom(seed).at("clients");
+}
+
 // In half of the runs there are one or two non-voting machines, which the operator may turn into
 // members.
 std::int64_t draw_newcomers(const KeyedRandom& key) {
   const KeyedRandom one = key.at("newcomers");
-  return sim::chance(one.draw(0), 500'000) ? sim::uniform(one.draw(1), 1, 2) : 0;
+  if (aim_of(key) == Aim::kSilentMove) return 0;
+  return sim::chance(one.draw(0), aim_of(key) == Aim::kMinority ? 800'000 : 500'000)
+             ? sim::uniform(one.draw(1), 1, 2)
+             : 0;
 }
 
-// Some judges apply only when no fault has begun or ended for twice ClientSettings::bound.  So some
-// runs have the greatest usual length, and only the faults that last.
-bool is_calm(const KeyedRandom& key) {
-  return sim::chance(key.at("calm").draw(), 80'000);
+// Some judges apply only when no fault has begun or ended for twice ClientSettings::bound.
+Duration draw_length(const KeyedRandom& key, std::uint64_t seed) {
+  using enum Aim;
+  const Aim aim = aim_of(key);
+  if (aim == kMinority || aim == kRivalCopies || aim == kLowDisks || aim == kRush ||
+      aim == kSilentMove)
+    return kUsualLengthMax;
+  if (aim != kNone) return kUsualLengthMax / 2;
+  return sim::uniform(key.at("length").draw(), kUsualLengthMax / 2, kUsualLengthMax) *
+         length_factor(seed);
 }
 
 // In these runs old entries are read from a slow disk, so that much happens while a request reads.
 bool reads_slowly(const KeyedRandom& key) {
-  return sim::chance(key.at("slow reads").draw(), 150'000) && !is_calm(key);
+  return meets(key, Aim::kSlowReads, 15);
 }
 
 // In these runs the members cannot read each other's clocks, and the coordinator's is far ahead.
 bool hides_clocks(const KeyedRandom& key) {
-  return sim::chance(key.at("hidden clocks").draw(), 40'000);
+  return meets(key, Aim::kHiddenClocks, 2);
 }
 
 sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const KeyedRandom& key) {
   sim::WorldOptions world;
   world.seed = seed;
   world.profile = profile;
-  const std::int64_t members =
-      (sim::chance(key.at("five").draw(), 250'000) ? 5 : 3) + draw_newcomers(key);
+  const bool has_five = sim::chance(key.at("five").draw(), 250'000);
+  const std::int64_t members = (has_five ? 5 : 3) + draw_newcomers(key);
   world.nodes = members + 1;
   world.quorum = world.nodes / 2 + 1;
   world.broken_disks_max = members;
-  world.length = sim::uniform(key.at("length").draw(), kUsualLengthMax / 2, kUsualLengthMax);
-  if (is_calm(key)) world.length = kUsualLengthMax;
+  world.length = draw_length(key, seed);
+  const bool is_aimed = aim_of(key) != Aim::kNone;
   world.restart_max = ms(300);
   world.network.delay_base =
       sim::log_uniform(key.at("delay").draw(), Duration::microseconds(20), ms(2));
   world.network.delay_spread =
       sim::log_uniform(key.at("spread").draw(), Duration::microseconds(20), ms(3));
-  if (sim::chance(key.at("lossy").draw(), 300'000) && !is_calm(key)) {
+  if (sim::chance(key.at("lossy").draw(), 300'000) && !is_aimed) {
     world.network.loss_ppm = world.network.duplicate_ppm = world.network.corrupt_ppm = 3000;
   }
   if (sim::chance(key.at("bandwidth").draw(0), 500'000))
     world.network.bandwidth_kbit =
         sim::log_uniform(key.at("bandwidth").draw(1), 200'000, 10'000'000);
+  const Duration usual_length = world.length / length_factor(seed);
   const auto every = [&](std::string_view name, std::int64_t percent) {
-    if (is_calm(key) || !sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
-    return sim::log_uniform(key.at(name).draw(1), world.length / 6, world.length);
+    if (is_aimed || !sim::chance(key.at(name).draw(0), percent * 10'000)) return Duration();
+    return sim::log_uniform(key.at(name).draw(1), usual_length / 6, usual_length);
   };
   sim::ScheduleOptions& schedule = world.schedule;
   schedule.cuts_every = every("cuts", 25);
@@ -81,8 +96,7 @@ sim::WorldOptions draw_world(std::uint64_t seed, sim::Profile profile, const Key
   schedule.wipes_every = every("wipes", 25);
   schedule.copies_every = every("copies", 25);
   schedule.fault_length_min = ms(200);
-  schedule.fault_length_max = world.length * 4;
-  world.length = world.length * length_factor(seed);
+  schedule.fault_length_max = usual_length * 4;
   return world;
 }
 
@@ -105,7 +119,7 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   o.entry_bytes_max = number("entry_bytes_max", 32, 1 << 10);
   if (sim::chance(key.at("preferred").draw(0), 200'000))
     o.preferred = sim::uniform(key.at("preferred").draw(1), 1, 3);
-  if (hides_clocks(key)) o.preferred = 1;
+  if (hides_clocks(key) || aim_of(key) == Aim::kOutage) o.preferred = 1;
   if (reads_slowly(key)) o.unwritten_bytes_max = number("unwritten_bytes_max", 4 << 10, 16 << 10);
   o.newcomers = draw_newcomers(key);
   if (o.newcomers != 0) o.recovery_pause = ms(100);
@@ -211,12 +225,13 @@ struct Outage {
 std::optional<Outage> draw_outage(const RunPlan& plan, const KeyedRandom& clients) {
   const KeyedRandom key = clients.at("outage");
   const Duration length = plan.cluster.clients.bound / 2;
-  if (plan.world.length < length * 2 || is_calm(clients) || !sim::chance(key.draw(0), 150'000))
-    return std::nullopt;
+  if (plan.world.length < length * 2 || !meets(clients, Aim::kOutage, 15)) return std::nullopt;
   const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
+  // In an aimed run, member 1 coordinates.
+  const auto reached = aim_of(clients) == Aim::kOutage ? 0 : sim::below(key.draw(2), founders);
   return Outage{.at = sim::uniform(key.draw(1), length / 2, plan.world.length - length),
                 .length = length,
-                .reached = sim::node_at(static_cast<unsigned>(sim::below(key.draw(2), founders))),
+                .reached = sim::node_at(static_cast<unsigned>(reached)),
                 .hides_others = sim::chance(key.draw(3), 700'000)};
 }
 
@@ -238,10 +253,11 @@ void add_outage(std::vector<sim::Fault>& faults, const RunPlan& plan, const Outa
 // for this long.  For a moment after the pause it does not know that it has a successor.
 constexpr Duration kDeposedPause = ms(700);
 
-std::optional<Duration> draw_deposition(const RunPlan& plan, const KeyedRandom& key) {
-  if (plan.world.length < kDeposedPause * 4 || !sim::chance(key.draw(0), 150'000))
+std::optional<Duration> draw_deposition(const RunPlan& plan, const KeyedRandom& run) {
+  if (plan.world.length < kDeposedPause * 4 || !meets(run, Aim::kDeposition, 15))
     return std::nullopt;
-  return sim::uniform(key.draw(1), kDeposedPause, plan.world.length - kDeposedPause * 2);
+  return sim::uniform(
+      run.at("deposition").draw(1), kDeposedPause, plan.world.length - kDeposedPause * 2);
 }
 
 void add_deposition(std::vector<sim::Fault>& faults, const RunPlan& plan, Duration at) {
@@ -260,16 +276,23 @@ void add_deposition(std::vector<sim::Fault>& faults, const RunPlan& plan, Durati
 
 // In some runs up to two machines are cut off from the others for good, while their readers can
 // still reach them.
-bool has_minority(const RunPlan& plan, const KeyedRandom& key) {
-  return plan.world.length > ms(2000) && sim::chance(key.draw(0), 150'000);
+bool has_minority(const RunPlan& plan, const KeyedRandom& run) {
+  return plan.world.length > ms(2000) && meets(run, Aim::kMinority, 15);
+}
+
+// The second machine of the minority is a listener, if the run has one.
+sim::NodeSet draw_minority(const RunPlan& plan, const KeyedRandom& key) {
+  const int machines = members_in(plan.world, plan.cluster);
+  const std::int64_t founders = machines - plan.cluster.newcomers;
+  const auto one =
+      sim::NodeSet::of(sim::node_at(static_cast<unsigned>(sim::below(key.draw(1), founders))));
+  return machines > 3 ? one | sim::NodeSet::of(sim::node_at(static_cast<unsigned>(machines - 1)))
+                      : one;
 }
 
 void add_minority(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
   const int machines = members_in(plan.world, plan.cluster);
-  sim::NodeSet minority =
-      sim::NodeSet::of(sim::node_at(static_cast<unsigned>(sim::below(key.draw(1), machines))));
-  if (machines > 3)
-    minority = minority | sim::NodeSet::of(sim::node_at(static_cast<unsigned>(machines - 1)));
+  const sim::NodeSet minority = draw_minority(plan, key);
   for_each_node(minority, [&](NodeId id) {
     faults.push_back({.kind = sim::FaultKind::kCut,
                       .at = sim::uniform(key.draw(2), ms(1000), ms(2000)),
@@ -382,7 +405,10 @@ void add_common_operations(std::vector<Operation>& operations,
                            const KeyedRandom& key) {
   const std::int64_t repeats =
       std::max<std::int64_t>(1, plan.world.length.ns() / kUsualLengthMax.ns());
-  if (const KeyedRandom few = key.at("few"); sim::chance(few.draw(), 200'000)) {
+  const KeyedRandom few = key.at("few");
+  if (aim_of(clients_key(plan.world.seed)) != Aim::kNone) {
+    add_shares(operations, few_of(kShares, 4, few.at("kinds")), plan, key);
+  } else if (sim::chance(few.draw(), 200'000)) {
     add_shares(operations, few_of(kShares, 5, few.at("kinds")), plan, key, repeats * 6);
   } else {
     add_shares(operations, kShares, plan, key, repeats);
@@ -456,7 +482,7 @@ void add_mutes_and_limits(std::vector<Operation>& operations,
   using enum OperationKind;
   const KeyedRandom key = run.at("mutes");
   const int members = members_in(plan.world, plan.cluster);
-  if (hides_clocks(run) || (reads_slowly(run) && sim::chance(key.draw(0), 500'000))) {
+  if (hides_clocks(run) || (reads_slowly(run) && sim::chance(key.draw(0), 700'000))) {
     constexpr Share kLimits[] = {{kRetain, 100, 30, 4}};
     add_shares(operations, kLimits, plan, key);
   }
@@ -467,7 +493,7 @@ void add_mutes_and_limits(std::vector<Operation>& operations,
   if (hides_clocks(run)) {
     for_each_node(sim::NodeSet::first(members),
                   [&](NodeId id) { mute(ms(60), id, plan.world.length); });
-  } else if (!is_calm(run) && sim::chance(key.draw(1), 150'000)) {
+  } else if (aim_of(run) == Aim::kNone && sim::chance(key.draw(1), 150'000)) {
     const Duration at = sim::uniform(key.draw(2), Duration(), plan.world.length / 2);
     const NodeId id = sim::node_at(static_cast<unsigned>(sim::below(key.draw(3), members)));
     mute(at, id, sim::uniform(key.draw(4), ms(300), ms(1500)));
@@ -475,46 +501,38 @@ void add_mutes_and_limits(std::vector<Operation>& operations,
   }
 }
 
-KeyedRandom clients_key(std::uint64_t seed) {
-  return KeyedRandom(seed).at("clients");
-}
-
 }  // namespace
 
 std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
+  const KeyedRandom run = clients_key(plan.world.seed);
   std::vector<sim::Fault> faults = sim::draw_faults(plan.world);
+  const bool is_aimed = aim_of(run) != Aim::kNone;
   // In some runs with wrong wall clocks, member 3, whose clock is correct, is down for the first
   // half of the run, so that the other members cannot tell which of their clocks is wrong.
-  if (plan.cluster.clients.wrong_clocks != 0 &&
-      sim::chance(clients_key(plan.world.seed).at("unread").draw(), 150'000)) {
+  if (plan.cluster.clients.wrong_clocks != 0 && !is_aimed &&
+      sim::chance(run.at("unread").draw(), 300'000)) {
     faults.insert(faults.begin(),
                   {.kind = sim::FaultKind::kCrashLost,
                    .at = {},
                    .duration = plan.world.length / 2,
                    .target = NodeId{3}});
   }
-  add_poor_disks(faults, plan, clients_key(plan.world.seed).at("poor_disks"));
-  if (const KeyedRandom key = clients_key(plan.world.seed); reads_slowly(key))
-    add_slow_disks(faults, plan, key);
-  if (const auto outage = draw_outage(plan, clients_key(plan.world.seed)))
-    add_outage(faults, plan, *outage);
-  if (const KeyedRandom key = clients_key(plan.world.seed);
-      is_calm(key) && plan.world.length > ms(600) &&
-      sim::chance(key.at("low_disks").draw(), 350'000))
-    add_low_disks(faults, plan);
-  if (const auto at = draw_deposition(plan, clients_key(plan.world.seed).at("deposition")))
-    add_deposition(faults, plan, *at);
-  if (const KeyedRandom key = clients_key(plan.world.seed).at("minority"); has_minority(plan, key))
-    add_minority(faults, plan, key);
+  if (!is_aimed) add_poor_disks(faults, plan, run.at("poor_disks"));
+  if (reads_slowly(run)) add_slow_disks(faults, plan, run);
+  if (const auto outage = draw_outage(plan, run)) add_outage(faults, plan, *outage);
+  if (plan.world.length > ms(600) && meets(run, Aim::kLowDisks, 0)) add_low_disks(faults, plan);
+  if (const auto at = draw_deposition(plan, run)) add_deposition(faults, plan, *at);
+  if (has_minority(plan, run)) add_minority(faults, plan, run.at("minority"));
   if (plan.cluster.copies_run != 0 && plan.cluster.first_format >= kFormat3 &&
-      plan.world.length > ms(4500) &&
-      sim::chance(clients_key(plan.world.seed).at("rival_copies").draw(), 300'000))
+      plan.world.length > ms(4500) && meets(run, Aim::kRivalCopies, 30))
     add_rival_copies(faults, plan);
+  add_faults_of_aim(faults, plan, aim_of(run));
   return faults;
 }
 
 std::vector<Operation> draw_client_operations(const RunPlan& plan) {
-  const KeyedRandom key = clients_key(plan.world.seed).at("operations");
+  const KeyedRandom run = clients_key(plan.world.seed);
+  const KeyedRandom key = run.at("operations");
   const std::int64_t members = members_in(plan.world, plan.cluster);
   std::vector<Operation> operations;
   if (plan.world.length < ms(2)) return operations;
@@ -535,31 +553,43 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   // More readers arrive than a member has connections for.  They come early enough that they could
   // keep the writers out for the whole time within which appends must succeed
   // (ClientSettings::bound).
-  if (const KeyedRandom rush = key.at("rush"); sim::chance(rush.draw(0), 50'000)) {
+  if (const KeyedRandom rush = key.at("rush"); meets(run, Aim::kRush, 5)) {
     operations.push_back(
         {.at = sim::uniform(rush.draw(1), ms(1), std::max(ms(1), plan.world.length / 8)),
          .node = sim::node_at(static_cast<unsigned>(sim::below(rush.draw(2), members))),
          .kind = OperationKind::kTailAt,
          .arg = static_cast<std::uint32_t>(plan.cluster.clients.connections_max * 5 / 4)});
   }
-  if (plan.cluster.newcomers != 0) add_member_commands(operations, plan, key.at("members"));
-  if (has_minority(plan, clients_key(plan.world.seed).at("minority")))
+  const bool is_aimed = aim_of(run) != Aim::kNone;
+  if (plan.cluster.newcomers != 0 && !is_aimed)
+    add_member_commands(operations, plan, key.at("members"));
+  if (has_minority(plan, run)) {
     operations.push_back(
         {.at = ms(400), .node = NodeId{1}, .kind = OperationKind::kTail, .arg = 6});
-  add_mutes_and_limits(operations, plan, clients_key(plan.world.seed));
+    for_each_node(draw_minority(plan, run.at("minority")), [&](NodeId id) {
+      operations.push_back({.at = ms(400), .node = id, .kind = OperationKind::kTailAt, .arg = 1});
+      for (std::int64_t i = 0; i < 6; ++i) {
+        const Duration at = plan.world.length * 2 / 3 + ms(i);
+        operations.push_back({.at = at, .node = id, .kind = OperationKind::kRpcRead, .arg = 1});
+      }
+    });
+  }
+  add_mutes_and_limits(operations, plan, run);
+  add_operations_of_aim(operations, plan, run);
   add_streams_at_stops(operations, key.at("stops"));
   add_streams_at_changes(operations, plan, key.at("changes"));
-  if (const auto outage = draw_outage(plan, clients_key(plan.world.seed))) {
+  if (const auto outage = draw_outage(plan, run)) {
     // The stream is longer than the window, so only its first appends are written.
+    const bool is_native = sim::chance(run.at("outage").draw(4), 400'000);
     operations.push_back({.at = outage->at + ms(1),
                           .node = outage->reached,
-                          .kind = OperationKind::kStream,
-                          .arg = static_cast<std::uint32_t>(plan.cluster.window + 4)});
+                          .kind = is_native ? OperationKind::kStream : OperationKind::kRpcStream,
+                          .arg = static_cast<std::uint32_t>(
+                              std::max(plan.cluster.window, plan.cluster.window_max) + 4)});
   }
-  add_renumbering(operations, plan, key.at("renumbering"));
-  const KeyedRandom deposition = clients_key(plan.world.seed).at("deposition");
-  if (const auto at = draw_deposition(plan, deposition))
-    add_reversal(operations, plan, *at, deposition);
+  if (!is_aimed) add_renumbering(operations, plan, key.at("renumbering"));
+  if (const auto at = draw_deposition(plan, run))
+    add_reversal(operations, plan, *at, run.at("deposition"));
   std::ranges::stable_sort(operations, {}, &Operation::at);
   return operations;
 }
@@ -568,6 +598,7 @@ RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
   const KeyedRandom key = clients_key(seed);
   RunPlan plan{
       .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
+  adapt_to_aim(plan.cluster, aim_of(key));
   draw_clocks(plan, key);
   plan.faults = draw_client_faults(plan);
   plan.operations = draw_client_operations(plan);

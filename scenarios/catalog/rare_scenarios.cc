@@ -1,6 +1,7 @@
 #include "scenarios/catalog/rare_scenarios.h"
 
 #include <algorithm>
+#include <array>
 
 #include "sim/plan/keyed_random.h"
 
@@ -220,6 +221,72 @@ RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile) {
   add_rare_operation(plan, ms(1000), 1, OperationKind::kAppend);
   add_rare_operation(plan, ms(1200), 1, OperationKind::kTruncate, kept);
   add_rare_operation(plan, ms(1501), 3, OperationKind::kAppend);
+  return plan;
+}
+
+// n1 and n5 are cut off from the majority.  n5 misses the first entries of n1, and votes for a run
+// of later ones.  n2 decides other entries for all these positions, which n5 then fetches.
+RunPlan draw_run_over_votes(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("run_over_votes", seed, profile, 5);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  const auto count = [&](std::uint64_t i, std::int64_t most) {
+    return static_cast<std::uint32_t>(sim::uniform(key.draw(i), 2, most));
+  };
+  plan.world.length = Duration::seconds(2);
+  plan.cluster.store = StoreKind::kLevelDb;
+  plan.cluster.first_format = kFormat3;
+  plan.cluster.entry_bytes_max = 32;
+  plan.cluster.window = 40;
+  plan.cluster.resend_min = plan.cluster.resend_max = ms(700);
+  plan.cluster.chosen_interval = plan.cluster.fetch_delay = Duration::seconds(2);
+  plan.faults.push_back({.kind = FaultKind::kSplit,
+                         .at = ms(300),
+                         .duration = ms(900),
+                         .group = {.nodes = node(1) | node(5)}});
+  suffer(plan, ms(300), ms(500), FaultKind::kIsolate, 5);
+  suffer(plan, ms(700), ms(1600), FaultKind::kIsolate, 1);
+  suffer(plan, ms(1700), ms(1800), FaultKind::kCrashLost, 5);
+  add_rare_operation(plan, ms(10), 1, OperationKind::kAppend, 2);
+  add_rare_operation(plan, ms(350), 1, OperationKind::kAppend, count(0, 6));
+  add_rare_operation(plan, ms(600), 1, OperationKind::kAppend, count(1, 30));
+  add_rare_operation(plan, ms(800), 2, OperationKind::kAppend, count(2, 40));
+  add_rare_operation(plan, ms(1300), 5, OperationKind::kCatchUp);
+  add_rare_operation(plan, ms(1500), 2, OperationKind::kAppend);
+  return plan;
+}
+
+RunPlan draw_interrupted_starts(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = rare_plan("interrupted_starts", seed, profile, 3);
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
+  constexpr std::array kCrashes{FaultKind::kCrashPrefix,
+                                FaultKind::kCrashPrefix,
+                                FaultKind::kCrashTorn,
+                                FaultKind::kCrashSectors,
+                                FaultKind::kCrashStretched,
+                                FaultKind::kRestart};
+  constexpr std::uint64_t kTurns = 24;
+  constexpr std::uint64_t kStarts = 8;
+  const Duration turn = ms(200);
+  plan.world.length = turn * (kTurns + 1);
+  plan.world.disk.commit.base = plan.world.disk.bulk.base = ms(2);
+  plan.world.restart_min = plan.world.restart_max = ms(1);
+  plan.cluster.store = StoreKind::kLevelDb;
+  if (sim::chance(key.draw(), 700'000)) plan.cluster.first_format = kFormat3;
+  for (std::uint64_t i = 0; i < kTurns; ++i) {
+    const Duration begin = turn * static_cast<std::int64_t>(i);
+    add_rare_operation(plan, begin + ms(10), 1, OperationKind::kAppend, 2);
+    const auto member = static_cast<std::uint8_t>(2 + i % 2);
+    // The writes of the last starts may also fail, half done.
+    suffer(plan, begin + ms(110), begin + ms(160), FaultKind::kWriteError, member);
+    plan.faults.back().arg = 300'000;
+    // Each crash but the first comes 1 ms after a boot, when the disk's first job is in flight.
+    for (std::uint64_t k = 0; k < kStarts; ++k) {
+      const Duration at = begin + ms(100) + ms(2) * static_cast<std::int64_t>(k);
+      const FaultKind kind = kCrashes.at(sim::below(key.draw(i * kStarts + k), kCrashes.size()));
+      suffer(plan, at, at + ms(1), kind, member);
+    }
+  }
+  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
   return plan;
 }
 

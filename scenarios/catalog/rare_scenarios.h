@@ -41,6 +41,12 @@ RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile);
 // A member learns in its election that the log now begins inside a run that it has fetched.
 RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile);
 
+// A member fetches a run that covers both a gap and its own votes of an earlier ballot.
+RunPlan draw_run_over_votes(std::uint64_t seed, sim::Profile profile);
+
+// Members lose power, or meet errors of their disks, again and again while they start.
+RunPlan draw_interrupted_starts(std::uint64_t seed, sim::Profile profile);
+
 // A client repeats an append after a failover, while the deposed coordinator still has its vote for
 // the first attempt.
 RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile);

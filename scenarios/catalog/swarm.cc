@@ -108,28 +108,30 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
 }
 
 // Judge a change of the shares by the time until the mutants are found (./dev mutants --cost).
-constexpr std::int64_t kServicePpm = 60'000;
-constexpr std::int64_t kLinksPpm = 50'000;
-constexpr std::int64_t kClientsPpm = 200'000;
+constexpr std::int64_t kServicePpm = 100'000;
+constexpr std::int64_t kLinksPpm = 60'000;
+constexpr std::int64_t kClientsPpm = 250'000;
 constexpr std::int64_t kWipesPpm = 150'000;
 
-// Scenarios for situations that random faults hardly ever produce.
+// Scenarios for situations that random faults hardly ever produce.  Their runs are short.
 struct Scripted {
   std::string_view name;
   std::int64_t ppm;
   RunPlan (*draw)(std::uint64_t seed, sim::Profile profile);
 };
 
-constexpr Scripted kScripted[] = {{"recent", 10'000, draw_recent_copy},
-                                  {"stand_in", 5'000, draw_stand_in},
-                                  {"late_run", 5'000, draw_late_run},
-                                  {"truncated_run", 5'000, draw_truncated_run},
-                                  {"repeat", 8'000, draw_repeat_after_failover},
-                                  {"replaced", 12'000, draw_members_replaced},
+constexpr Scripted kScripted[] = {{"recent", 20'000, draw_recent_copy},
+                                  {"stand_in", 20'000, draw_stand_in},
+                                  {"late_run", 10'000, draw_late_run},
+                                  {"truncated_run", 10'000, draw_truncated_run},
+                                  {"run_over_votes", 15'000, draw_run_over_votes},
+                                  {"starts", 25'000, draw_interrupted_starts},
+                                  {"repeat", 20'000, draw_repeat_after_failover},
+                                  {"replaced", 20'000, draw_members_replaced},
                                   {"differing_votes", 10'000, draw_differing_votes},
-                                  {"last_witness", 25'000, draw_last_witness},
-                                  {"late_fill", 7'000, draw_late_fill},
-                                  {"first_start", 7'000, draw_first_start_lost_disk}};
+                                  {"last_witness", 35'000, draw_last_witness},
+                                  {"late_fill", 15'000, draw_late_fill},
+                                  {"first_start", 12'000, draw_first_start_lost_disk}};
 
 std::optional<RunPlan> draw_with_clients_or_scripted(std::uint64_t seed, sim::Profile profile) {
   if (sim::chance(swarm_key(seed, "clients").draw(), kClientsPpm))

@@ -74,9 +74,11 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
   RpcExchange::Stream requests;
   std::vector<ClientCalls::Append> appends;
   const std::uint64_t batch_max = 1 + calls_.below(16);
+  // Responses keep their order, so one request with the long default timeout delays all later ones.
+  const bool has_timeouts = calls_.below(3) != 0;
   while (appends.size() < count) {
     protocol_service::RpcAppends& request = requests.emplace_back();
-    if (calls_.below(2) == 0) request.timeout = calls_.timeout() / 2;
+    if (has_timeouts || calls_.below(2) == 0) request.timeout = calls_.timeout() / 2;
     for (auto left = calls_.below(batch_max + 1); left > 0 && appends.size() < count; --left) {
       appends.push_back(calls_.called(calls_.new_entry(bytes)));
       calls_.leave_unprotected(appends.back().key);

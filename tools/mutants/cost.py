@@ -2,7 +2,8 @@
 """Measures the processor time until the simulator finds each named mutant.
 
 All mutants with `Caught-by` are built into one simulator, each behind a switch, and are hunted from
-seed 1 on.  The times are compared with those in tools/mutants/cost.tsv.
+seed 1 on.  The times are compared with those in tools/mutants/cost.tsv.  A hunt of all mutants goes
+on where the last one ended, as long as that simulator is unchanged.
 
 exit codes: 0 done; 1 the time has risen much, or a judge that the header does not name has found a
 mutant; 2 bad usage, or a mutant does not apply or build; 130 interrupted
@@ -10,6 +11,7 @@ mutant; 2 bad usage, or a mutant does not apply or build; 130 interrupted
 
 import argparse
 import concurrent.futures
+import hashlib
 import os
 import pathlib
 import signal
@@ -115,15 +117,24 @@ def hunt_all(arguments: argparse.Namespace,
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         raise Failed(f"seeds hunt no mutant {', '.join(sorted(unknown))}; see ./dev mutants --list")
     program, runs = build(mutants, arguments.jobs), SwitchedRuns(WORK / "runs")
-    costs = {}
+    searches = repr([(mutant.name, mutant.scenario, mutant.flags) for mutant in mutants])
+    digest = hashlib.sha256(pathlib.Path(program).read_bytes() + searches.encode()).hexdigest()
+    is_whole = not (arguments.names or arguments.folder or arguments.seeds)
+    finished = WORK / f"hunted-{digest[:16]}.tsv"
+    costs = cost_table.read(finished) if is_whole else {}
+    if costs:
+        print(f"{len(costs)} hunts are taken from {finished}; delete it to repeat them", flush=True)
     with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
         try:
             hunts = {pool.submit(hunt, runs, program, number, mutant, arguments.seeds): mutant.name
                      for number, mutant in enumerate(mutants, 1)
-                     if mutant.name in (arguments.names or [mutant.name])}
+                     if mutant.name in (arguments.names or [mutant.name])
+                     and mutant.name not in costs}
             for done in concurrent.futures.as_completed(hunts):
                 costs[hunts[done]] = done.result()
                 print(f"{hunts[done]}: {done.result()}", flush=True)
+                if is_whole:
+                    cost_table.write(finished, costs)
         finally:
             runs.interrupted.set()
             pool.shutdown(cancel_futures=True)

@@ -23,7 +23,7 @@ constexpr std::pair<scenarios::OperationKind, std::int64_t> kOperatorCommands[] 
     {scenarios::OperationKind::kStop, 25},
     {scenarios::OperationKind::kHold, 20},
     {scenarios::OperationKind::kRelease, 20},
-    {scenarios::OperationKind::kCallTruncate, 25},
+    {scenarios::OperationKind::kCallTruncate, 50},
     {scenarios::OperationKind::kBackup, 30},
 };
 
