@@ -159,6 +159,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // carrying out such a change and has to wait.
   const std::string& change_waits_for() const { return changer_.waits_for(); }
 
+  bool is_changing_settings() const { return changer_.is_changing_settings(); }
+
   // The listeners (machines without a vote) that receive the log from this machine.
   const Feeds& feeds() const { return feeds_; }
 
@@ -213,6 +215,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   const std::optional<Watermark>& watermark() const { return replica_.watermark(); }
 
   const Watermarks& watermarks() const { return witness_.remembered(); }
+
+  // Returns true if a frame waits until the boot of its sender is checked.
+  bool holds_frames() const { return witness_.holds_frames(); }
 
   bool is_ready() const { return state_ == State::kReady; }
 

@@ -84,6 +84,9 @@ class Changer {
   // it is not waiting.
   const std::string& waits_for() const { return waits_for_; }
 
+  // Returns true while change_settings() writes a list.
+  bool is_changing_settings() const { return changes_retention_; }
+
  private:
   class Stepping;
 

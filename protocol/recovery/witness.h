@@ -52,6 +52,8 @@ class Witness {
   // Returns the frame that waited for the check which `envelope` has just completed, or null.
   Frame take_held(const Envelope& envelope);
 
+  bool holds_frames() const { return !held_.empty(); }
+
   // Replaces the mark of `member`, and stages it.  Returns false, and changes nothing, if `lineage`
   // does not descend from the present mark.
   bool mark(NodeId member, const Lineage& lineage);

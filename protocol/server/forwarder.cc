@@ -304,6 +304,11 @@ bool Forwarder::is_reached() {
         ClientConnection::Events{.up =
                                      [this] {
                                        calling_since_.reset();
+                                       const auto is_large = [](const auto& each) {
+                                         return has_large_entry(each.second.request);
+                                       };
+                                       if (std::ranges::any_of(writes_, is_large))
+                                         restart_timeouts();
                                        advance();
                                      },
                                  .answered =
@@ -348,12 +353,17 @@ void Forwarder::on_guess_answered(const Response& response) {
   const bool is_wrong = failed != nullptr && is_worth_another_try(failed->kind, false);
   guess_state_ = is_wrong ? Guess::kUnchecked : Guess::kConfirmed;
   if (is_wrong) return guess_again(failed->coordinator);
-  // On a distant link, the search for the coordinator has taken most of the time of the writes.
-  // They would expire as soon as they are sent, and their clients would send the entries again.
-  moved_at_ = heard_at_;
-  for (auto& [number, write] : writes_)
-    if (write.request.waits_while_moving) write.deadline = deadline_of(write.request, heard_at_);
+  restart_timeouts();
   advance();
+}
+
+// On a distant or busy link, finding and calling the coordinator takes most of the time of the
+// writes. They would expire as soon as they are sent, and their clients would send the entries
+// again.
+void Forwarder::restart_timeouts() {
+  moved_at_ = context_.loop.now();
+  for (auto& [number, write] : writes_)
+    if (write.request.waits_while_moving) write.deadline = deadline_of(write.request, *moved_at_);
 }
 
 // Returns false if the connection's send queue is full.

@@ -91,6 +91,7 @@ class Forwarder {
   void schedule_check(Instant then);
   void expire();
   void on_moved();
+  void restart_timeouts();
   void advance();
   void resend_refused();
   bool is_reached();

@@ -462,7 +462,13 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (auto failed = refusal_by_list(node_.members().list(), starting.request))
     return std::move(*failed);
   const MemberList now = present_list();
-  if (progress_of(request, members()) == ChangeProgress::kUnderWay) return members();
+  // Every goal lacks an id that never was a member, so a mistyped removal would seem under way.
+  const auto was_member = [&](NodeId id) {
+    return now.find(id) || now.known.of(id) != Incarnation{};
+  };
+  if (progress_of(request, members()) == ChangeProgress::kUnderWay &&
+      std::ranges::all_of(request.remove, was_member))
+    return members();
   auto goal = wanted_members(now, request, host_.founders);
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
@@ -688,6 +694,9 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
+  // The truncation would wait for a change that is being written, and then follow it in the log.
+  if (node_.is_changing_settings())
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "the settings are just changing"};
   if (pinned() && *pinned() < report->keep_from)
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "a backup has just begun"};
   // Readers' claims on positions (holds) are checked here first.  Otherwise the truncation would

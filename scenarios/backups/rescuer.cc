@@ -163,7 +163,9 @@ RescueCheck Rescuer::merge() const {
   if (check.wrong.empty()) check.wrong = check_retention(survivors, *backup.range.retention);
   if (check.wrong.empty() && lost && (check.has_quorum || check.is_complete))
     check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
-  if (check.wrong.empty() && rescue.end() >= rescue.begin()) {
+  // A disk that recovers may not know the beginning yet.  Its rescue then begins at 0, and a
+  // restore would fill the billions of positions below the simulated log's first one.
+  if (check.wrong.empty() && rescue.end() >= rescue.begin() && rescue.begin() >= first_) {
     backup.range.end = *rescue.end();
     check.wrong = check_restore(backup, founder_);
   }
@@ -194,12 +196,13 @@ std::string Rescuer::check_certain(const Rescue& rescue, const Merged& merged) c
     return "it begins at " + position_text(rescue.begin()) + ", which no truncation has reached";
   const storage::RescueReport& report = rescue.report();
   std::optional<Position> certain_upto;
-  bool is_all_certain = true;
+  bool is_all_certain = rescue.begin() >= first_;
   auto uncertain = report.uncertain.begin();
-  for (Position p = rescue.begin(); p <= rescue.end(); p = p.next()) {
+  for (Position p = std::max(rescue.begin(), first_); p <= rescue.end(); p = p.next()) {
     const auto at = merged.find(p);
     const Certainty is = at == merged.end() ? Certainty::kUnknown : at->second.certainty;
-    if (uncertain != report.uncertain.end() && uncertain->positions.last < p) ++uncertain;
+    while (uncertain != report.uncertain.end() && uncertain->positions.last < p)
+      ++uncertain;
     const bool is_listed = uncertain != report.uncertain.end() && uncertain->positions.first <= p;
     if (is != (is_listed ? uncertain->why : Certainty::kLearned))
       return "its list of uncertain positions is wrong at " + position_text(p);

@@ -501,6 +501,11 @@ bool ClusterClients::are_all_running() const {
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     all = all && host_.server(id) != nullptr && !host_.server(id)->is_stopping();
   });
+  // A member that could not call the coordinator redirects its clients, until its last call has
+  // ended and three election timeouts have passed.
+  const Duration memory = host_.options.clients.bound / 10 + host_.options.election_timeout * 3;
+  for (const auto& [id, until] : mute_until_)
+    all = all && world_.now() > std::min(until, Instant() + world_.options().length) + memory;
   return all;
 }
 

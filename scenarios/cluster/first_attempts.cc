@@ -108,8 +108,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
-  // Returns a machine that still recovers, has an append or a read in flight, has too much queued
-  // for its disk, or has learned less or more than the others.
+  // Returns a machine that still recovers, has an append, a read or the check of a boot in flight,
+  // has too much queued for its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
     std::optional<NodeId> found;
     std::optional<Position> common_end;
@@ -117,7 +117,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       const LogImage& image = node.image();
       const Position end = image.first_missing(Position{});
       const bool votes = image.metadata().status == Status::kVoting;
-      if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
+      if (end != common_end.value_or(end) || node.window_bytes() != 0 || node.holds_frames() ||
           node.reads_in_flight() != 0 || node.unwritten_bytes() > options_.unwritten_bytes_max ||
           !(votes || node.listener().listens()))
         found = id;

@@ -191,6 +191,8 @@ LastFailure LastCommands::repeat_old_append() {
 LastFailure LastCommands::use_rpc() {
   using protocol_client::ListOfMembers;
   using protocol_client::MemberStatus;
+  // A change of the members that began during the faults may end only now.
+  const sim::NodeSet before = calls_.host().listed();
   const NodeId at = any_of(current_machines());
   const auto fails = [&](const char* method) {
     return LastFailure{"gRPC " + std::string(method) + " fails at " + node_text(at)};
@@ -205,7 +207,7 @@ LastFailure LastCommands::use_rpc() {
   sim::NodeSet members;
   for (const protocol_client::ListedClient& member : list->members)
     members = members | sim::NodeSet::of(member.id);
-  if (members != calls_.host().listed())
+  if (members != before && members != calls_.host().listed())
     return wrong_report("gRPC Members returns " + sim::to_string(members) + " at " + node_text(at));
   return {};
 }
@@ -234,9 +236,10 @@ LastFailure LastCommands::hand_over() {
   if (calls_.host().listed().size() == 1) return {};
   SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kOperator);
   maybe(client.members(calls_.timeout()).has_value());
+  const NodeId before = coordinator();
   const std::optional<NodeId> to = choose_successor(client, {});
   if (!to) return {"`holdfast hand-over` finds no successor"};
-  if (calls_.host().judges.facts().replica(*to).elected)
+  if (*to == before && *to == coordinator())
     return wrong_report("`holdfast hand-over` chooses the coordinator as its successor");
   const std::optional<NodeId> coordinator = operator_.hand_over(*to);
   if (!coordinator) return failed_command();
