@@ -213,9 +213,13 @@ void ClientPool::probe() {
     const NodeId first = calls_.any_machine();
     const bool acknowledged = append(first, calls_.new_entry(), forward);
     std::vector<ClientResult<protocol_client::MemberStatus>> all;
+    // If readers compete for the connections, a status gets as much time to get in as the append.
+    const bool is_crowded = std::cmp_greater(readers_ - std::min(readers_, readers_gone_),
+                                             options_.clients.connections_max);
+    const Duration patience = is_crowded ? calls_.timeout() : pause;
     for_each_node(calls_.host().listed(), [&](NodeId id) {
       SimClient client = calls_.connect(id, Certificate::kWriter);
-      all.push_back(protocol_client::status_with_retries(client, id, pause));
+      all.push_back(protocol_client::status_with_retries(client, id, patience));
     });
     host_.probed(acknowledged, protocol_client::health_of(all).appends_work());
     scheduler_.sleep_for(pause);
