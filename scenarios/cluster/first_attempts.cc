@@ -69,7 +69,13 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     const bool is_lost = absent && sim::chance(key_.at("lost").draw(), 300'000);
     if (absent) world_.crash(*absent, {});
     if (is_lost) world_.wipe(*absent);
+    Ballot highest;
+    for_each_machine([&](NodeId, const Node& node) {
+      highest = std::max(highest, node.image().metadata().promised);
+    });
     for_each_machine([&](NodeId id, const Node& node) {
+      // Without heartbeats, only a write tells a coordinator of a later election that has failed.
+      if (node.image().metadata().promised < highest) return;
       // An append would have to wait for an open position, whose write may have been lost.
       const bool has_open = node.image().first_missing(Position{}) <= node.image().voting_end();
       if (node.coordinating() && !has_open && calls_.empty()) append(id);

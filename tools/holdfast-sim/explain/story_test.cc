@@ -63,6 +63,8 @@ class StoryOfTheService : public testing::Test {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
       scenarios::RunPlan plan = *plan_of(choice, seed);
       plan.faults.clear();
+      // Without operations only the probe appends, with native requests, and never twice.
+      plan.operations.clear();
       ForwardedAppend found;
       scenarios::RunHooks hooks;
       hooks.watcher = &found;
