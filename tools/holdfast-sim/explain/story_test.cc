@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/explain/story.h"
 
 #include <optional>
+#include <set>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -22,7 +23,8 @@ using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::Not;
 
-// Finds the first append that is forwarded, the first vote of member 2, and the run's last event.
+// Finds the first native append that is forwarded, the first vote of member 2, and the run's last
+// event.
 class ForwardedAppend final : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent& event) override {
@@ -43,13 +45,18 @@ class ForwardedAppend final : public sim::Observer {
 
   void on_frame(const sim::FrameNote& note) override {
     const auto message = decode_service_message(*note.frame);
-    if (!digest && message && message->kind == ServiceMessage::Kind::kForwarded)
+    if (digest || !message) return;
+    if (message->kind == ServiceMessage::Kind::kRequest) requested_.insert(message->digest);
+    if (message->kind == ServiceMessage::Kind::kForwarded && requested_.contains(message->digest))
       digest = message->digest;
   }
 
   std::optional<std::uint64_t> digest;
   std::uint64_t last_event = 0;
   std::uint64_t first_vote_of_2 = 0;
+
+ private:
+  std::set<std::optional<std::uint64_t>> requested_;
 };
 
 // A long run with clients, and a violation at its end that names an early, forwarded append.
@@ -63,7 +70,7 @@ class StoryOfTheService : public testing::Test {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
       scenarios::RunPlan plan = *plan_of(choice, seed);
       plan.faults.clear();
-      // Without operations only the probe appends, with native requests, and never twice.
+      // Without operations no append is repeated.
       plan.operations.clear();
       ForwardedAppend found;
       scenarios::RunHooks hooks;
