@@ -114,7 +114,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
-  // Returns a machine that still recovers, has an append, a read or the check of a boot in flight,
+  // Returns a machine that still recovers, has an append or a read in flight,
   // has too much queued for its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
     std::optional<NodeId> found;
@@ -123,7 +123,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       const LogImage& image = node.image();
       const Position end = image.first_missing(Position{});
       const bool votes = image.metadata().status == Status::kVoting;
-      if (end != common_end.value_or(end) || node.window_bytes() != 0 || node.holds_frames() ||
+      if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
           node.reads_in_flight() != 0 || node.unwritten_bytes() > options_.unwritten_bytes_max ||
           !(votes || node.listener().listens()))
         found = id;
@@ -192,7 +192,12 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   void append(NodeId id) {
-    begin(id, {"an append", turn() * kTurnsOfAnAppend});
+    // A member that still checks the boot of another one answers only a repeated write.
+    Duration check;
+    for_each_machine([&](NodeId, const Node& node) {
+      if (node.holds_frames()) check = options_.resend_min + turn() * kTurnsOfAnAppend;
+    });
+    begin(id, {"an append", turn() * kTurnsOfAnAppend + check});
     cluster_.with_application(id, [&](Application& application) {
       application.append_once([self = shared_from_this(), id](const WriteResult& result) {
         if (result.ok()) self->appended_ = result.position;

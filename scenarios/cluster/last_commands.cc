@@ -228,8 +228,15 @@ LastFailure LastCommands::read_by_rpc() {
 // During faults a temporary error is accepted too, so a member could pass by always giving one.
 LastFailure LastCommands::send_bad_request() {
   const auto which = static_cast<std::uint32_t>(calls_.below(1 << 16));
-  if (coordinator() == NodeId{}) return {"no member coordinates"};
-  return {scenarios::send_bad_request(calls_, rpc_, coordinator(), which), &properties::kAccess};
+  const NodeId at = coordinator();
+  if (at == NodeId{}) return {"no member coordinates"};
+  std::string wrong = scenarios::send_bad_request(calls_, rpc_, at, which);
+  // A preferred member may have taken over meanwhile.
+  if (!wrong.empty() && calls_.host().options.preferred != 0 && coordinator() != at) {
+    calls_.machine().scheduler.sleep_for(calls_.timeout());
+    return send_bad_request();
+  }
+  return {std::move(wrong), &properties::kAccess};
 }
 
 LastFailure LastCommands::hand_over() {
