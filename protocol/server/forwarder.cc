@@ -323,6 +323,8 @@ bool Forwarder::is_reached() {
                                  .moved = [this] { on_moved(); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
+  // The earlier calls may have failed for a reason that is gone, so a new call gets a moment.
+  if (connection_ != nullptr && now < called_at_ + node_.options().heartbeat_interval) return false;
   const Failed refusal = not_coordinator(
       target_,
       "member " + std::to_string(int{target_.value}) +
