@@ -71,6 +71,14 @@ TEST_F(Members, grow_from_one_to_three) {
   EXPECT_THAT(cluster.trace.disagreements, ElementsAre());
 }
 
+TEST_F(Members, a_goal_names_no_machine_twice) {
+  Cluster cluster(with_newcomers(1, 2));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const ChangeResult result = change(cluster, 1, {1, 2, 2});
+  EXPECT_EQ(result.failure, Failure::kBadMembers);
+  EXPECT_EQ(result.why, "member 2 is named twice");
+}
+
 WriteResult append_at(Cluster& cluster, std::uint8_t by, std::uint64_t time_ms) {
   return cluster.wait(cluster.spawn(by, [time_ms](Node& node) {
     return node.log().current_writer().append_at(time_ms,

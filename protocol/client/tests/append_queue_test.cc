@@ -50,6 +50,14 @@ TEST_F(AppendQueueTest, AFirstAttemptThatIsTooOldTakesANewerAfter) {
   EXPECT_FALSE(result_.has_value());
 }
 
+TEST_F(AppendQueueTest, AnAppendThatAnOverloadedMemberRefusesIsSentAgainAfterAPause) {
+  connect(7);
+  answer({1, Failed{.kind = ErrorKind::kOverloaded}});
+  EXPECT_FALSE(queue_.has_frames(Instant()));
+  const auto frame = queue_.next_frame(queue_.wake_at(Instant()));
+  EXPECT_EQ(appends_in(decode_request(frame.value()).value()), 1u);
+}
+
 TEST_F(AppendQueueTest, AnAppendThatMayBeWrittenKeepsItsAfter) {
   EXPECT_EQ(connect(7), Position{7});
   queue_.disconnect({.kind = ErrorKind::kBroken}, Instant());
