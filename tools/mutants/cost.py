@@ -96,7 +96,8 @@ def kind_of(mutant: Mutant, ended: Ended, folder: pathlib.Path) -> str:
 
 
 def hunt(runs: SwitchedRuns, program: str, number: int, mutant: Mutant,
-         seeds: int | None) -> Cost:
+         seeds: int | None) -> Cost | None:
+    """None if the seed that has failed proves nothing."""
     command = seeds_command(program, range(1, (seeds or 10**9) + 1), 1, mutant.scenario,
                             *mutant.flags)
     ended = runs.run(number, command, SECONDS_MAX + (seeds or 0) / 4)
@@ -108,7 +109,8 @@ def hunt(runs: SwitchedRuns, program: str, number: int, mutant: Mutant,
         control = seeds_command(program, range(seed, seed + 1), 1, mutant.scenario, *mutant.flags)
         # No mutant has a negative number.
         if runs.run(-number, control, SECONDS_MAX).exit_code not in (0, EXIT_UNDECIDED):
-            raise Failed(f"seed {seed} of {mutant.scenario} fails also without mutants; fix that")
+            print(f"seed {seed} of {mutant.scenario} fails also without mutants; fix that")
+            return None
     return Cost(ended.seconds, seed, "no_abort" if how == "crash" else how, kind)
 
 
@@ -131,8 +133,10 @@ def hunt_all(arguments: argparse.Namespace,
                      if mutant.name in (arguments.names or [mutant.name])
                      and mutant.name not in costs}
             for done in concurrent.futures.as_completed(hunts):
-                costs[hunts[done]] = done.result()
-                print(f"{hunts[done]}: {done.result()}", flush=True)
+                if (cost := done.result()) is None:
+                    continue
+                costs[hunts[done]] = cost
+                print(f"{hunts[done]}: {cost}", flush=True)
                 if is_whole:
                     cost_table.write(finished, costs)
         finally:
@@ -153,7 +157,9 @@ def main() -> int:
     recorded, problems = cost_table.read(RECORDED), []
     for mutant in mutants:
         cost = costs.get(mutant.name)
-        if cost and cost.is_found and cost.how not in mutant.caught_by:
+        if not cost and mutant.name in (arguments.names or [mutant.name]):
+            problems.append(f"{mutant.name} is not measured; its seed fails also without mutants")
+        elif cost and cost.is_found and cost.how not in mutant.caught_by:
             problems.append(f"{mutant.name} is caught by {cost.how}, which its header lacks")
         elif cost and cost.seed and arguments.write:
             first_seed.write(ROOT / mutant.path, cost.seed)
