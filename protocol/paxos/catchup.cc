@@ -265,6 +265,9 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
+// If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any other
+// fetch waits for all members, because the slowest may be the only one with entries.  But a wait
+// for a member that is down must leave time for the ballots.
 CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
@@ -317,9 +320,6 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     if (kind.is_much) hash.add(std::uint64_t{1});
   });
   const Instant until = asked + std::max(answer_time_, timeout);
-  // If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any other
-  // fetch waits for all members, because the slowest may be the only one with entries.  But a wait
-  // for a member that is down must leave time for the ballots.
   const bool decide = means == Means::kFetchFill && (!kind.is_long || until >= deadline);
   proposer_.fetch(
       request,
