@@ -165,7 +165,9 @@ RescueCheck Rescuer::merge() const {
     check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
   // A disk that recovers may not know the beginning yet.  Its rescue then begins at 0, and a
   // restore would fill the billions of positions below the simulated log's first one.
-  if (check.wrong.empty() && rescue.end() >= rescue.begin() && rescue.begin() >= first_) {
+  const bool knows_begin = std::ranges::any_of(
+      survivors, [&](const storage::Survivor& each) { return each.begin.position >= first_; });
+  if (check.wrong.empty() && rescue.end() >= rescue.begin() && knows_begin) {
     backup.range.end = *rescue.end();
     check.wrong = check_restore(backup, founder_);
   }

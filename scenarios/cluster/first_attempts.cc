@@ -78,7 +78,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       if (node.image().metadata().promised < highest) return;
       // An append would have to wait for an open position, whose write may have been lost.
       const bool has_open = node.image().first_missing(Position{}) <= node.image().voting_end();
-      if (node.coordinating() && !has_open && calls_.empty()) append(id);
+      if (node.coordinating() && !has_open && calls_.empty()) append(id, absent.has_value());
     });
     const bool has_appended = run(are_over) && appended_;
     if (has_appended)
@@ -191,11 +191,13 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     return all;
   }
 
-  void append(NodeId id) {
-    // A member that still checks the boot of another one answers only a repeated write.
+  void append(NodeId id, bool is_one_down) {
+    // A member that still checks the boot of another one answers only a repeated write.  Its vote
+    // is needed if the run has stopped a member.
     Duration check;
     for_each_machine([&](NodeId, const Node& node) {
-      if (node.holds_frames()) check = options_.resend_min + turn() * kTurnsOfAnAppend;
+      if (is_one_down && node.holds_frames())
+        check = options_.resend_min + turn() * kTurnsOfAnAppend;
     });
     begin(id, {"an append", turn() * kTurnsOfAnAppend + check});
     cluster_.with_application(id, [&](Application& application) {

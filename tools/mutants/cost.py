@@ -151,15 +151,16 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     mutants = mutants_of(arguments)
     costs = hunt_all(arguments, mutants)
-    print(cost_table.summary(costs))
+    if costs:
+        print(cost_table.summary(costs))
+    problems = [f"{name} is not measured; its seed fails also without mutants"
+                for name in arguments.names or [m.name for m in mutants] if name not in costs]
     if arguments.folder or arguments.seeds:
-        return 0
-    recorded, problems = cost_table.read(RECORDED), []
+        return 1 if problems else 0
+    recorded = cost_table.read(RECORDED)
     for mutant in mutants:
         cost = costs.get(mutant.name)
-        if not cost and mutant.name in (arguments.names or [mutant.name]):
-            problems.append(f"{mutant.name} is not measured; its seed fails also without mutants")
-        elif cost and cost.is_found and cost.how not in mutant.caught_by:
+        if cost and cost.is_found and cost.how not in mutant.caught_by:
             problems.append(f"{mutant.name} is caught by {cost.how}, which its header lacks")
         elif cost and cost.seed and arguments.write:
             first_seed.write(ROOT / mutant.path, cost.seed)
