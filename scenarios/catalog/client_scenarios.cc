@@ -52,7 +52,7 @@ bool reads_slowly(const KeyedRandom& key) {
   return meets(key, Aim::kSlowReads, 15);
 }
 
-// In these runs the members cannot read each other's clocks, and the coordinator's is far ahead.
+// In these runs the members cannot read each other's clocks, and the coordinator's is far off.
 bool hides_clocks(const KeyedRandom& key) {
   return meets(key, Aim::kHiddenClocks, 2);
 }
@@ -154,7 +154,9 @@ void draw_clocks(RunPlan& plan, const KeyedRandom& run) {
   const KeyedRandom key = run.at("clocks");
   ClientSettings& clients = plan.cluster.clients;
   if (hides_clocks(run)) {
-    clients.wrong_clocks = clients.clocks_ahead = 1;
+    clients.wrong_clocks = 1;
+    clients.clocks_ahead = sim::chance(key.draw(2), 500'000) ? 1 : 0;
+    if (clients.clocks_ahead == 0) plan.cluster.first_format = kFormat3;
     clients.clock_error = Duration::seconds(3600);
     clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length / 2);
     return;
@@ -189,15 +191,21 @@ void add_poor_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const 
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
-// If all disks are low, no member can take over, and appends are refused.
-void add_low_disks(std::vector<sim::Fault>& faults, const RunPlan& plan) {
-  for_each_node(sim::NodeSet::first(members_in(plan.world, plan.cluster)), [&](NodeId id) {
+// A coordinator whose disk is low must hand over.  If all disks are low, no member can take over,
+// and appends are refused.
+void add_low_disks(std::vector<sim::Fault>& faults, const RunPlan& plan, const KeyedRandom& key) {
+  const auto add = [&](sim::Target target) {
     faults.push_back({.kind = sim::FaultKind::kDiskFull,
                       .at = ms(500),
                       .duration = plan.world.length,
-                      .target = id,
+                      .target = target,
                       .arg = 1'000'000});
-  });
+  };
+  if (sim::chance(key.draw(), 500'000)) {
+    add(sim::Role::kCoordinator);
+  } else {
+    for_each_node(sim::NodeSet::first(members_in(plan.world, plan.cluster)), add);
+  }
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
@@ -475,7 +483,7 @@ void add_member_commands(std::vector<Operation>& operations,
 }
 
 // Links are made again when a member restarts, so that is when a mute port matters.  Runs that hide
-// the clocks, or read slowly, change the limits of retention often.
+// the clocks, or read slowly, change the limits of retention and search by time often.
 void add_mutes_and_limits(std::vector<Operation>& operations,
                           const RunPlan& plan,
                           const KeyedRandom& run) {
@@ -483,7 +491,7 @@ void add_mutes_and_limits(std::vector<Operation>& operations,
   const KeyedRandom key = run.at("mutes");
   const int members = members_in(plan.world, plan.cluster);
   if (hides_clocks(run) || (reads_slowly(run) && sim::chance(key.draw(0), 700'000))) {
-    constexpr Share kLimits[] = {{kRetain, 100, 30, 4}};
+    constexpr Share kLimits[] = {{kRetain, 100, 30, 4}, {kFind, 100, 30, 20}};
     add_shares(operations, kLimits, plan, key);
   }
   const auto mute = [&](Duration at, NodeId id, Duration time) {
@@ -520,7 +528,8 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
   if (!is_aimed) add_poor_disks(faults, plan, run.at("poor_disks"));
   if (reads_slowly(run)) add_slow_disks(faults, plan, run);
   if (const auto outage = draw_outage(plan, run)) add_outage(faults, plan, *outage);
-  if (plan.world.length > ms(600) && meets(run, Aim::kLowDisks, 0)) add_low_disks(faults, plan);
+  if (plan.world.length > ms(600) && meets(run, Aim::kLowDisks, 0))
+    add_low_disks(faults, plan, run.at("low disks"));
   if (const auto at = draw_deposition(plan, run)) add_deposition(faults, plan, *at);
   if (has_minority(plan, run)) add_minority(faults, plan, run.at("minority"));
   if (plan.cluster.copies_run != 0 && plan.cluster.first_format >= kFormat3 &&

@@ -53,6 +53,29 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
   std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
 }
 
+// A stalled disk keeps the coordinator waiting for a confirmation of the log.  Meanwhile another
+// member, which has confirmed already, loses its disk and comes back.
+void add_losses_at_confirmations(RunPlan& plan, const sim::KeyedRandom& key) {
+  const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
+  for (const Operation& change : plan.operations) {
+    const sim::KeyedRandom one = key.at(static_cast<std::uint64_t>(change.at.ns()));
+    const Duration stall = plan.cluster.election_deadline / sim::uniform(one.draw(0), 1, 4);
+    if (change.kind != OperationKind::kChange || change.at + stall >= plan.world.length ||
+        !sim::chance(one.draw(1), 400'000))
+      continue;
+    const auto any = [&](std::uint64_t draw) {
+      return sim::node_at(static_cast<unsigned>(sim::below(one.draw(draw), nodes)));
+    };
+    plan.faults.push_back(
+        {.kind = sim::FaultKind::kDiskStall, .at = change.at, .duration = stall, .target = any(2)});
+    plan.faults.push_back({.kind = sim::FaultKind::kWipe,
+                           .at = change.at + stall / 2,
+                           .duration = stall / 16,
+                           .target = any(3)});
+  }
+  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
+}
+
 RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("change_members");
   RunPlan plan = draw_wipes(seed, profile);
@@ -77,6 +100,7 @@ RunPlan draw_change_members(std::uint64_t seed, sim::Profile profile) {
     cluster.heartbeat_interval = cluster.election_timeout / 4;
   }
   let_members_change(plan, 8);
+  add_losses_at_confirmations(plan, key.at("confirmations"));
   return plan;
 }
 

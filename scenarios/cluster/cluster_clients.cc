@@ -516,6 +516,10 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   // `newcomer` is the lowest id that was never in the member list.  Its machine answers as if it
   // had no id configured, so the coordinator must choose that id when it adds the machine.
   if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
+  // A cut may have left connections half open, and a write that is forwarded on one fails.
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    world_.step(id, [&] { host_.server(id)->probe_connections(); });
+  });
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }
 

@@ -51,12 +51,21 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
         key_(sim::KeyedRandom(world_.options().seed).at("first attempts")) {}
 
   std::optional<NodeId> judge(const RunUntil& run) {
-    if (!run([&] { return !restless(); })) return restless();
+    if (!run([&] { return !restless(); }))
+      return may_lack_coordinator() ? std::nullopt : restless();
     make_calls(run);
     return std::nullopt;
   }
 
  private:
+  // If the application holds the elections, a change of the members that removes the candidate
+  // leaves the log without a coordinator, and so without announcements of what is chosen.
+  bool may_lack_coordinator() {
+    bool has_one = false;
+    for_each_machine([&](NodeId, const Node& node) { has_one |= node.coordinating(); });
+    return !has_one && options_.newcomers != 0 && options_.elections == Elections::kByApplication;
+  }
+
   void make_calls(const RunUntil& run) {
     const auto are_over = [&] {
       end_duties();
@@ -115,7 +124,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   // Returns a machine that still recovers, has an append or a read in flight,
-  // has too much queued for its disk, or has learned less or more than the others.
+  // has a delayed job at its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
     std::optional<NodeId> found;
     std::optional<Position> common_end;
@@ -124,7 +133,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       const Position end = image.first_missing(Position{});
       const bool votes = image.metadata().status == Status::kVoting;
       if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
-          node.reads_in_flight() != 0 || node.unwritten_bytes() > options_.unwritten_bytes_max ||
+          node.reads_in_flight() != 0 || world_.disk(id).is_delayed() ||
           !(votes || node.listener().listens()))
         found = id;
       common_end = end;

@@ -142,6 +142,8 @@ class SimServer final : private protocol_link::Journal,
 
   void on_disconnect(NodeId node) { streams_.cut(node); }
 
+  void probe_connections() { streams_.probe(); }
+
   void end_step();
 
   // Takes a call of the gRPC API.

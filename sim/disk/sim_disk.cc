@@ -71,11 +71,13 @@ void SimDisk::begin_front(Lane lane) {
   waiting.held = false;
   if (takes_turns()) threads_.begin(lane, [&job = waiting.jobs.front().job] { job(); });
   const Duration latency = draw_latency(lane, waiting.begun++);
+  const LaneLatency& usual = latency_of(lane);
+  waiting.is_delayed = latency > usual.base + usual.spread;
   host_.disk_wakeup(node_, waiting.ticket, latency);
 }
 
 Duration SimDisk::draw_latency(Lane lane, std::uint64_t job) {
-  const LaneLatency& shape = lane == Lane::kCommit ? options_.commit : options_.bulk;
+  const LaneLatency& shape = latency_of(lane);
   const std::uint64_t key = mix(mix(key_, kLatency + 100 * static_cast<std::uint64_t>(lane)), job);
   const auto extra = static_cast<std::int64_t>(below(key, shape.spread.ns()));
   std::int64_t ns = shape.base.ns() + extra;
@@ -222,6 +224,11 @@ void SimDisk::set_slow(std::int64_t factor) {
 bool SimDisk::idle() const {
   return std::all_of(
       queues_.begin(), queues_.end(), [](const Queue& waiting) { return waiting.jobs.empty(); });
+}
+
+bool SimDisk::is_delayed() const {
+  return std::ranges::any_of(
+      queues_, [](const Queue& waiting) { return !waiting.jobs.empty() && waiting.is_delayed; });
 }
 
 }  // namespace holdfast::sim

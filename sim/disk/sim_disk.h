@@ -126,6 +126,9 @@ class SimDisk final : public Disk {
   // Returns true if no job is queued or in progress.
   bool idle() const;
 
+  // Returns true if a job in progress takes longer than usual, by a fault or by chance.
+  bool is_delayed() const;
+
   const DiskFaultCounts& faults() const { return faults_; }
 
   // Returns a hash of all changes to files, across all boots.  Identical runs have equal digests.
@@ -153,9 +156,14 @@ class SimDisk final : public Disk {
     std::uint64_t begun = 0;
     // True if the front job became due during a stall, and is waiting for the stall to end.
     bool held = false;
+    bool is_delayed = false;
   };
 
   Queue& queue(Lane lane) { return queues_[static_cast<std::size_t>(lane)]; }
+
+  const LaneLatency& latency_of(Lane lane) const {
+    return lane == Lane::kCommit ? options_.commit : options_.bulk;
+  }
 
   void begin_front(Lane lane);
   Duration draw_latency(Lane lane, std::uint64_t job);

@@ -112,6 +112,10 @@ class Streams::End final : public protocol_link::Connection,
 
   void call() { say(SegmentKind::kOpen, 0); }
 
+  void probe() {
+    if (life_ != 0 && out_.empty()) say(SegmentKind::kProbe, 0);
+  }
+
   void hear(const Head& head, std::string_view payload) {
     if (head.kind == SegmentKind::kReset) {
       return lose(life_ == 0 ? "Connection refused" : "the other side closed the connection");
@@ -245,7 +249,7 @@ class Streams::End final : public protocol_link::Connection,
       sent_ = sent_bytes_ = 0;
       send_new();
     } else if (silence >= kProbeAfter) {
-      say(SegmentKind::kProbe, 0);
+      probe();
       return timer_.set(streams_.loop_.now() + tuning().resend_max);
     }
     if (life_ == 0 || !out_.empty()) resend_ = std::min(resend_ * 2, tuning().resend_max);
@@ -383,6 +387,11 @@ void Streams::cut(NodeId node) {
     if (end->other() == node) lost.push_back(end);
   for (const std::shared_ptr<End>& end : lost)
     end->lose("the other side closed the connection");
+}
+
+void Streams::probe() {
+  for (const auto& [stream, end] : ends_)
+    end->probe();
 }
 
 }  // namespace holdfast::sim

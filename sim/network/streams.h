@@ -89,6 +89,10 @@ class Streams {
   // Closes all connections to `node`, because its process has ended or appears to have ended.
   void cut(NodeId node);
 
+  // Sends each idle connection's keepalive now.  A connection that the other side has lost during a
+  // fault then ends within a round trip.
+  void probe();
+
  private:
   class End;
   struct Head;
