@@ -155,7 +155,9 @@ void draw_clocks(RunPlan& plan, const KeyedRandom& run) {
   ClientSettings& clients = plan.cluster.clients;
   if (hides_clocks(run)) {
     clients.wrong_clocks = 1;
-    clients.clocks_ahead = sim::chance(key.draw(2), 500'000) ? 1 : 0;
+    // Only format 3 can mark a time that may be early, and a restored log may begin in format 2.
+    clients.clocks_ahead =
+        clients.restored_entries != 0 || sim::chance(key.draw(2), 500'000) ? 1 : 0;
     if (clients.clocks_ahead == 0) plan.cluster.first_format = kFormat3;
     clients.clock_error = Duration::seconds(3600);
     clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length / 2);
