@@ -161,9 +161,20 @@ FileError FileSystem::open(std::string_view path, Existing existing, std::shared
 }
 
 void FileSystem::unlink(File& file) {
-  HOLDFAST_CHECK(file.linked && used_bytes_ >= file.bytes.size(), used_bytes_);
-  file.linked = false;
-  used_bytes_ -= file.bytes.size();
+  HOLDFAST_CHECK(file.links > 0 && used_bytes_ >= file.size(), used_bytes_);
+  if (--file.links == 0) used_bytes_ -= file.size();
+}
+
+FileError FileSystem::link(std::string_view from, std::string_view to) {
+  const Entry entry{.file = find(from)};
+  const Place place = locate(to);
+  if (!entry.file) return FileError::kNotFound;
+  if (place.error != FileError::kNone) return place.error;
+  if (place.name.empty() || !place.parent->entries.emplace(place.name, entry).second)
+    return FileError::kExists;
+  ++entry.file->links;
+  record({.to = place.parent, .to_name = std::string(place.name), .entry = entry});
+  return FileError::kNone;
 }
 
 FileError FileSystem::remove(std::string_view path) {
@@ -242,8 +253,13 @@ FileError FileSystem::list(std::string_view path, std::vector<std::string>* name
 }
 
 void FileSystem::resize(File& file, std::uint64_t bytes) {
-  if (file.linked) used_bytes_ += bytes - file.bytes.size();
+  if (file.links > 0) used_bytes_ += std::max(bytes, file.length) - file.size();
   file.bytes.resize(bytes, '\0');
+}
+
+void FileSystem::set_length(File& file, std::uint64_t length) {
+  if (file.links > 0) used_bytes_ += std::max(file.bytes.size(), length) - file.size();
+  file.length = length;
 }
 
 void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
@@ -267,6 +283,7 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
 }
 
 void FileSystem::truncate(File& file, std::uint64_t bytes) {
+  set_length(file, std::min(file.length, bytes));
   const std::uint64_t size = file.bytes.size();
   if (bytes >= size) return;
   file.unsynced.push_back({.at = bytes,
@@ -278,11 +295,12 @@ void FileSystem::truncate(File& file, std::uint64_t bytes) {
 }
 
 std::uint64_t FileSystem::torn_end(const File& file, std::uint64_t at, std::uint64_t cut) {
-  return cut < file.bytes.size() ? std::max(at, cut / kSectorBytes * kSectorBytes) : cut;
+  return cut < file.size() ? std::max(at, cut / kSectorBytes * kSectorBytes) : cut;
 }
 
 void FileSystem::sync(File& file) {
   keep_forgotten_writes(file);
+  file.durable_length = file.length;
   if (model_ == DirectoryModel::kJournaled) commit_all();
 }
 
@@ -320,6 +338,16 @@ FileError FileSystem::sync_directory(std::string_view path) {
   std::for_each(synced.rbegin(), synced.rend(), commit);
   pending_.assign(left.rbegin(), left.rend());
   return FileError::kNone;
+}
+
+void FileSystem::sync_everything() {
+  for_each_file(*root_, "", [this](const std::string&, File& file) { sync(file); });
+  commit_all();
+}
+
+void FileSystem::forget_links() {
+  for_each_file(*root_, "", [](const std::string&, File& file) { file.links = 0; });
+  used_bytes_ = 0;
 }
 
 void FileSystem::record(Change change) {

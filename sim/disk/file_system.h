@@ -8,6 +8,7 @@
 //
 // Paths are absolute.  Empty and "." components are ignored, and ".." is rejected.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -49,12 +50,19 @@ struct File {
     bool forgotten = false;
   };
 
+  std::uint64_t size() const { return std::max(bytes.size(), length); }
+
   std::string bytes;
+  // If `length` is greater than the size of `bytes`, the file ends with zeros that take no memory.
+  std::uint64_t length = 0;
+  std::uint64_t durable_length = 0;
   // The changes that are not durable yet, oldest first.
   std::vector<Change> unsynced;
   std::string replaced;
-  // True while a directory entry refers to the file.
-  bool linked = true;
+  // The number of directory entries that refer to the file.
+  std::uint32_t links = 1;
+  // The user of the file system may keep modes and times here.  They are durable at once.
+  std::string attributes;
 };
 
 struct Directory;
@@ -72,6 +80,8 @@ struct Directory {
 
   Entries entries;
   Entries durable;
+  // As in File.
+  std::string attributes;
 };
 
 // A copy of all files, as programs see them.
@@ -97,6 +107,12 @@ class FileSystem {
   std::shared_ptr<File> find(std::string_view path) const;
   bool exists(std::string_view path) const;
 
+  // Neither pointer of the result is set if `path` does not exist.
+  Entry look_up(std::string_view path) const { return {find(path), directory_at(path)}; }
+
+  // Returns a number that no earlier call has returned, for telling files apart.
+  std::uint64_t new_number() { return ++numbers_; }
+
   // open() creates the file if it does not exist.  With `kTruncate`, it empties an existing file.
   enum class Existing : std::uint8_t { kTruncate, kKeep };
   FileError open(std::string_view path, Existing existing, std::shared_ptr<File>* file);
@@ -104,6 +120,8 @@ class FileSystem {
   FileError remove(std::string_view path);
   // Renames atomically, replacing any existing file at `to`.
   FileError rename(std::string_view from, std::string_view to);
+  // Gives the file `from` a further name.
+  FileError link(std::string_view from, std::string_view to);
   FileError make_directory(std::string_view path);
   FileError remove_directory(std::string_view path);
   // Stores the sorted names of the directory's entries, without their path, in `names`.
@@ -112,6 +130,8 @@ class FileSystem {
   // If `at` is beyond the end of the file, the gap is filled with zeros.
   void write(File& file, std::uint64_t at, std::string_view bytes);
   void truncate(File& file, std::uint64_t bytes);
+  // Sets File::length.
+  void set_length(File& file, std::uint64_t length);
   // A write starts at offset `at` and is interrupted at offset `cut`.  Returns the offset up to
   // which the write takes effect.  The result can be less than `cut`, because existing bytes are
   // overwritten only in whole sectors.
@@ -121,6 +141,7 @@ class FileSystem {
   // unsynced now may never become durable.
   void fail_sync(File& file);
   FileError sync_directory(std::string_view path);
+  void sync_everything();
 
   // Returns the total size of all files that have a directory entry.
   std::uint64_t used_bytes() const { return used_bytes_; }
@@ -170,6 +191,7 @@ class FileSystem {
   void record(Change change);
   static void commit(const Change& change);
   void commit_all();
+  void forget_links();
 
   std::vector<bool> surviving_changes(UnsyncedEntries kind, std::uint64_t key) const;
   void adopt_durable(Directory& directory,
@@ -183,6 +205,7 @@ class FileSystem {
   // Changes that are not durable yet, oldest first.
   std::vector<Change> pending_;
   std::uint64_t used_bytes_ = 0;
+  std::uint64_t numbers_ = 0;
 };
 
 }  // namespace holdfast::sim

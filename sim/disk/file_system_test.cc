@@ -46,6 +46,36 @@ std::vector<std::string> names(const FileSystem& files, const std::string& path)
 
 constexpr PowerLoss kLoseAll{};
 
+TEST(FileSystem, AFileWithTwoNamesTakesSpaceOnce) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  make_durable(files, "/a", "123");
+  EXPECT_EQ(files.link("/a", "/a"), FileError::kExists);
+  EXPECT_EQ(files.link("/a", "/b"), FileError::kNone);
+  EXPECT_EQ(files.sync_directory("/"), FileError::kNone);
+  EXPECT_EQ(files.remove("/a"), FileError::kNone);
+  EXPECT_EQ(files.used_bytes(), 3u);
+  files.lose_power(kLoseAll, 1);
+  EXPECT_EQ(files.find("/a"), files.find("/b"));
+  EXPECT_EQ(files.find("/a")->links, 2u);
+  EXPECT_EQ(files.used_bytes(), 3u);
+}
+
+TEST(FileSystem, ZerosAtTheEndTakeSpaceButNoMemory) {
+  FileSystem files(DirectoryModel::kStrictPosix);
+  File& file = *make_durable(files, "/a", "123");
+  files.set_length(file, 1000);
+  files.lose_power(kLoseAll, 1);
+  EXPECT_EQ(file.size(), 3u);
+  files.set_length(file, 1000);
+  files.write(file, 3, "4");
+  files.sync(file);
+  files.truncate(file, 2);
+  EXPECT_EQ(files.used_bytes(), 2u);
+  files.lose_power(kLoseAll, 1);
+  EXPECT_EQ(file.bytes, "1234");
+  EXPECT_EQ(files.used_bytes(), 1000u);
+}
+
 TEST(FileSystem, NamesAreCheckedAsByPosix) {
   FileSystem files(DirectoryModel::kStrictPosix);
   EXPECT_EQ(files.make_directory("/a"), FileError::kNone);

@@ -24,7 +24,8 @@ enum class Draw : std::uint64_t {
   kForgotten,
   kSector,
   kChange,
-  kPart
+  kPart,
+  kHole
 };
 
 std::uint64_t draw(std::uint64_t key, Draw stream) {
@@ -272,9 +273,16 @@ void FileSystem::adopt_durable(Directory& directory,
       adopt_durable(*entry.directory, child, loss, key, report);
       continue;
     }
-    if (settle(*entry.file, loss.data, mix(key, hash_bytes(child)))) ++report.files_hurt;
-    entry.file->linked = true;
-    used_bytes_ += entry.file->bytes.size();
+    File& file = *entry.file;
+    if (file.links++ > 0) continue;
+    const std::uint64_t own_key = mix(key, hash_bytes(child));
+    const std::uint64_t synced = file.unsynced.empty() ? 0 : file.unsynced.front().size_before;
+    if (settle(file, loss.data, own_key)) ++report.files_hurt;
+    // A truncation that has survived has removed the zeros at the end too.
+    const bool keeps_length = file.bytes.size() < synced ||
+                              (loss.data != UnsyncedData::kLost && coin(own_key, Draw::kHole));
+    file.length = file.durable_length = keeps_length ? file.length : file.durable_length;
+    used_bytes_ += file.size();
   }
 }
 
@@ -284,6 +292,7 @@ bool FileSystem::keep_first(std::size_t units, std::size_t unit_bytes) {
 
 LossReport FileSystem::lose_power(const PowerLoss& loss, std::uint64_t key) {
   LossReport report;
+  forget_links();
   const std::vector<bool> survives = surviving_changes(loss.entries, key);
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     if (survives[i]) {
@@ -296,7 +305,6 @@ LossReport FileSystem::lose_power(const PowerLoss& loss, std::uint64_t key) {
   for (const Change& change : pending_)
     if (change.to) change.to->entries.clear();
   pending_.clear();
-  used_bytes_ = 0;
   adopt_durable(*root_, "", loss, key, report);
   return report;
 }

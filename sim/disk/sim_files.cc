@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <utility>
 
 #include "protocol/env/check.h"
@@ -25,6 +24,8 @@ enum Change : std::uint64_t {
   kRemovedDirectory,
   kSyncedDirectory,
   kTruncated,
+  kLinked,
+  kExtended,
 };
 
 // Each kind of random decision has its own number, so that the decisions are independent.
@@ -43,9 +44,10 @@ class SimFiles::Handle final : public OpenFile {
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const override {
     *got = 0;
     if (files_.begin(DiskOperation::kRead, Effect::kReads, life_) != Verdict::kGo) return EIO;
-    const std::uint64_t size = file_->bytes.size();
+    const std::uint64_t size = file_->size();
     *got = std::min<std::uint64_t>(bytes, size - std::min(at, size));
-    if (*got > 0) std::memcpy(to, file_->bytes.data() + at, *got);
+    const std::size_t stored = at < file_->bytes.size() ? file_->bytes.copy(to, *got, at) : 0;
+    std::fill(to + stored, to + *got, '\0');
     return 0;
   }
 
@@ -256,7 +258,7 @@ int SimFiles::write_guarded(File& file,
   if (verdict == Verdict::kCut) write_part(file, at, bytes, tear_);
   if (verdict == Verdict::kFails) write_part(file, at, bytes, changes_);
   if (verdict != Verdict::kGo) return EIO;
-  const std::uint64_t size = file.bytes.size();
+  const std::uint64_t size = file.size();
   const std::uint64_t fits = size - std::min(at, size) + free_space();
   if (limited_ && bytes.size() > fits) {
     write(file, at, bytes.substr(0, fits));
@@ -310,7 +312,7 @@ int SimFiles::size(const std::string& path, std::uint64_t* bytes) {
   if (begin(DiskOperation::kOpen, Effect::kReads, life_) != Verdict::kGo) return EIO;
   const std::shared_ptr<File> file = files_.find(path);
   if (!file) return ENOENT;
-  *bytes = file->bytes.size();
+  *bytes = file->size();
   return 0;
 }
 
@@ -320,6 +322,29 @@ int SimFiles::remove(const std::string& path) {
 
 int SimFiles::rename(const std::string& from, const std::string& to) {
   return change_names(kRenamed, from, [&] { return files_.rename(from, to); });
+}
+
+int SimFiles::link(const std::string& from, const std::string& to) {
+  return change_names(kLinked, to, [&] { return files_.link(from, to); });
+}
+
+int SimFiles::extend(File& file, std::uint64_t bytes) {
+  HOLDFAST_REQUIRE(bytes > file.size(), bytes, file.size());
+  if (begin(DiskOperation::kAppend, Effect::kChanges, life_) != Verdict::kGo) return EIO;
+  if (limited_ && bytes - file.size() > free_space()) {
+    faults_.add(DiskFault::kFull);
+    return ENOSPC;
+  }
+  files_.set_length(file, bytes);
+  changed(kExtended, [bytes] { return bytes; });
+  return 0;
+}
+
+int SimFiles::sync_everything() {
+  if (begin(DiskOperation::kSync, Effect::kChanges, life_) != Verdict::kGo) return EIO;
+  files_.sync_everything();
+  changed(kSynced, [] { return 0U; });
+  return 0;
 }
 
 int SimFiles::make_directory(const std::string& path) {

@@ -97,6 +97,18 @@ class SimFiles final : public Files {
   // (sim/unaccounted_bench.h).
   void stop_recording(const Unaccounted&) { accounts_ = false; }
 
+  // --- For the model of Linux (tools/testing/posix), which needs more than the Files interface.
+
+  FileSystem& file_system() { return files_; }
+
+  // Returns false if no fault is enabled.
+  bool may_fail() const { return armed_; }
+
+  int link(const std::string& from, const std::string& to);
+  // Makes the file longer, by zeros that take space but no memory.
+  int extend(File& file, std::uint64_t bytes);
+  int sync_everything();
+
   // --- The Files interface.
   int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) override;
   int lock(const std::string& path, std::unique_ptr<HeldLock>* held) override;
