@@ -75,6 +75,8 @@ struct RunResult {
   // A timeline of the clients' calls and the faults, one per line.  Set only if the run tested a
   // user's state machine or protocol, and violated a property.
   std::string story;
+  // One line for each real file that an executable under test has opened: a hash, and the path.
+  std::string real_files;
 };
 
 // Optional observers and callbacks for a run, and conditions that end the run early.

@@ -30,6 +30,7 @@ constexpr std::string_view kFingerprint = "recorded.fingerprint";
 constexpr std::string_view kPlan = "recorded.plan";
 constexpr std::string_view kProperty = "recorded.property";
 constexpr std::string_view kEvent = "recorded.event";
+constexpr std::string_view kFile = "recorded.file.";
 constexpr std::string_view kTrail = "recorded.trail.";
 // A trail has one hash byte for each event of a recorded run.  Each line of it in a plan file holds
 // this number of events.
@@ -171,6 +172,10 @@ class ScenarioLines {
       outcome_.property = value;
       return "";
     }
+    if (key.starts_with(kFile)) {
+      outcome_.real_files += value + "\n";
+      return "";
+    }
     if (key.starts_with(kTrail)) return take_trail(key, value);
     const std::string problem = set_option(plan_.cluster, key, value);
     return problem.empty() ? "" : "scenario '" + key + "': " + problem;
@@ -293,6 +298,12 @@ std::string save_plan_file(const RunPlan& plan,
     if (!recording->property.empty()) {
       out.scenario.emplace_back(kProperty, recording->property);
       out.scenario.emplace_back(kEvent, std::to_string(recording->event));
+    }
+    std::string_view files = recording->real_files;
+    for (std::size_t line = 0; !files.empty(); ++line) {
+      const std::string_view file = files.substr(0, files.find('\n'));
+      out.scenario.emplace_back(std::string(kFile) + std::to_string(line), file);
+      files.remove_prefix(std::min(file.size() + 1, files.size()));
     }
     std::string_view trail = recording->trail;
     for (std::size_t line = 0; !trail.empty(); ++line) {

@@ -19,6 +19,7 @@
 //   scenario recorded.event 416            the number of the event that showed the violation
 //   scenario recorded.trail.0 HEX...       one hash byte per protocol event, so that another
 //   scenario recorded.trail.1 HEX...       build can find the event at which its replay differs
+//   scenario recorded.file.0 HEX PATH      the hash of a real file that an executable has opened
 //   operation append at=1500ms node=2 arg=3
 //
 // The lines recorded.core, recorded.fingerprint and recorded.plan are either all present or all
@@ -52,6 +53,8 @@ struct Recording {
   // One hash byte per protocol event (see tools/holdfast-sim/base/trail.h).  Empty if the events
   // were not recorded.
   std::string trail;
+  // See RunResult::real_files.
+  std::string real_files = {};
 
   bool operator==(const Recording&) const = default;
 };

@@ -40,7 +40,7 @@ constexpr const char* kProtocolUsage = R"(examples:
 {1})";
 
 std::vector<CommandGroup> command_groups() {
-  return {{"Find failures", {"run", "explore", "list", "describe"}},
+  return {{"Find failures", {"run", "explore", "exec", "list", "describe"}},
           {"Understand a failure", {"replay", "shrink", "diff", "export"}},
           {"Run very many seeds", {"soak", "sweep", "merge"}},
           {"Examine real members", {"flight", "judge"}},
@@ -161,6 +161,7 @@ CommandTable missing_commands() {
                            "sweep",
                            "merge",
                            "explore",
+                           "exec",
                            "calibrate",
                            "script",
                            "flight",
@@ -176,11 +177,11 @@ int simulator_main(int argc,
   open_standard_files();
   const std::string name = simulator_name();
   const scenarios::Subject& first = *subjects.front();
-  CLI::App app(fmt::format("{}: {}", name, purpose_of(first.kind())), name);
+  CLI::App app(fmt::format("{}: {}", name, purpose_of(first.kind())), simulator_command());
   app.set_version_flag("--version", version_line(name, first.code_digest()));
   app.require_subcommand(0, 1);
   CommandLine line{
-      .app = app, .subjects = subjects, .program = shell_word(argc > 0 ? argv[0] : name)};
+      .app = app, .subjects = subjects, .program = simulator_command(argc > 0 ? argv[0] : name)};
   app.footer(kExitCodes);
   std::map<std::string, CommandInfo::Action> actions;
   for (const CommandInfo& command : commands)
@@ -201,9 +202,10 @@ int simulator_main(int argc,
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);
     const auto used = app.get_subcommands();
-    print_error("{0}: {1}\nRun {0}{2} --help for usage.\n",
+    print_error("{0}: {1}\nRun {2}{3} --help for usage.\n",
                 name,
                 error.what(),
+                simulator_command(),
                 used.empty() ? "" : " " + used.front()->get_name());
     return kExitUsage;
   }

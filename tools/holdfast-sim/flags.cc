@@ -93,9 +93,10 @@ sim::Profile profile_of(const std::string& flag, const std::string& text) {
 std::pair<std::string, std::string> setting_of(const std::string& flag, const std::string& text) {
   const std::size_t equals = text.find('=');
   if (equals == 0 || equals == std::string::npos) {
-    refuse(flag,
-           text,
-           "is not a setting; use NAME=VALUE, such as nodes=5 (see " + simulator_name() + " list)");
+    refuse(
+        flag,
+        text,
+        "is not a setting; use NAME=VALUE, such as nodes=5 (see " + simulator_command() + " list)");
   }
   return {text.substr(0, equals), text.substr(equals + 1)};
 }
@@ -113,7 +114,7 @@ void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Comman
           "the scenario (default {}{}; {} list shows all)",
           choice.scenario->name,
           choice.is_first_of_several && app.get_name() == "run" ? ", and then each other one" : "",
-          simulator_name()))
+          simulator_command()))
       ->type_name("NAME");
 }
 

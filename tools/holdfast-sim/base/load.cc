@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
 #include <system_error>
 
 #include <fmt/format.h>
@@ -63,6 +64,19 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
   return paths;
 }
 
+std::vector<std::string> changed_files(const scenarios::Recording& recorded,
+                                       const SeedRecord& record) {
+  std::vector<std::string> paths;
+  std::istringstream lines(recorded.real_files);
+  for (std::string hash, path; lines >> hash >> path;) {
+    const auto has = [&](const std::string& text) {
+      return record.real_files.find(fmt::format("{} {}\n", text, path)) != std::string::npos;
+    };
+    if (has("") && !has(hash)) paths.push_back(path);
+  }
+  return paths;
+}
+
 std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,
                             const SeedRecord& record) {
@@ -72,6 +86,7 @@ std::string divergence_from(const scenarios::PlanFile& file,
     return "";
   if (file.edited || recorded->core != source_hash(subject.code_digest())) return "";
   if (subject.has_user_code() && !record.failed()) return "";
+  if (!changed_files(*recorded, record).empty()) return "";
   return fmt::format("{} says fingerprint {}, this run has {}{}",
                      path,
                      hex16(*recorded->fingerprint),

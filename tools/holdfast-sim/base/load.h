@@ -40,4 +40,8 @@ std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,
                             const SeedRecord& record);
 
+// Returns the real files that the run has opened with other contents than the recorded run did.
+std::vector<std::string> changed_files(const scenarios::Recording& recorded,
+                                       const SeedRecord& record);
+
 }  // namespace holdfast::tools

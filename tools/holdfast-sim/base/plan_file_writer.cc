@@ -17,7 +17,7 @@ void add_trail(SeedRecord& record, const scenarios::RunPlan& plan, StackPool& st
   scenarios::RunHooks hooks;
   hooks.watcher = &recorder;
   hooks.until_violation = true;
-  scenarios::run(plan, stacks, hooks);
+  record.real_files = scenarios::run(plan, stacks, hooks).real_files;
   record.trail = recorder.trail();
 }
 
@@ -26,7 +26,8 @@ std::string write_plan_file(const std::string& path,
                             const SeedRecord& record,
                             std::string_view about) {
   const std::uint64_t digest = subject_of(plan).code_digest();
-  scenarios::Recording recording{.core = source_hash(digest), .trail = record.trail};
+  scenarios::Recording recording{
+      .core = source_hash(digest), .trail = record.trail, .real_files = record.real_files};
   if (record.crash.empty()) recording.fingerprint = record.figures.fingerprint;
   std::string comment = fmt::format("{}: ", exit_name(record.exit_code()));
   if (!died_first(record) && !record.found.empty()) {

@@ -114,6 +114,7 @@ void each_field_of_record(Stream& stream, Record& record) {
   stream.text(record.crash);
   stream.text(record.invalid);
   stream.text(record.trail);
+  stream.text(record.real_files);
   stream.text(record.telling);
   stream.text(record.output);
   stream.plain(record.interrupted);
@@ -184,6 +185,7 @@ SeedRecord record_of(std::uint64_t index, std::uint64_t seed, const scenarios::R
   record.observations = result.observations;
   record.note = result.note;
   record.story = result.story;
+  record.real_files = result.real_files;
   record.found = found_of(result.violations);
   return record;
 }

@@ -91,6 +91,8 @@ struct SeedRecord {
   std::string invalid;
   // For a run with a violation: one hash byte per protocol event (see trail.h).
   std::string trail;
+  // See scenarios::RunResult::real_files.
+  std::string real_files;
   // Additional text that the worker passes back to its caller, such as the trace of a replayed or
   // minimised run.
   std::string telling;

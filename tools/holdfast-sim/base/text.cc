@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 #include <map>
 #include <sstream>
 
@@ -128,6 +129,11 @@ std::string shell_word(std::string_view text) {
   for (const char c : text)
     quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
+}
+
+std::string simulator_command(const std::string& program) {
+  const char* const file = std::getenv(kExecFileVariable);
+  return file == nullptr ? shell_word(program) : shell_line({program, "exec", file});
 }
 
 std::string shell_line(const std::vector<std::string>& words) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scenarios/plan/run_plan.h"
+#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
@@ -44,6 +45,12 @@ std::string shell_word(std::string_view text);
 
 // Formats each argument with shell_word(), and joins them with spaces.
 std::string shell_line(const std::vector<std::string>& words);
+
+// `holdfast-sim exec FILE` starts another program, and passes FILE in this variable.
+inline constexpr const char* kExecFileVariable = "HOLDFAST_EXEC_FILE";
+
+// Returns what a user types before a command such as `replay`.  `program` is the first word.
+std::string simulator_command(const std::string& program = simulator_name());
 
 // Describes a plan, which is the input of one simulated run: its settings with their units, and the
 // number of faults and operations of each kind.

@@ -47,7 +47,7 @@ std::uint64_t next_number(const std::filesystem::path& folder) {
 }
 
 std::string player_of_regressions(const scenarios::Subject& subject, const std::string& folder) {
-  if (!subject.runs_log()) return shell_line({simulator_name(), "run", "--first", folder});
+  if (!subject.runs_log()) return simulator_command() + " run --first " + shell_word(folder);
   return subject.has_user_code() ? "CTest" : "regress_test";
 }
 
@@ -100,7 +100,7 @@ int export_command(const ExportCommand& command) {
   print_text("wrote {}\n", path);
   if (file->plan.faults.size() + file->plan.operations.size() > 30) {
     print_text("the plan is large: {} shrink {} makes it smaller\n",
-               shell_word(simulator_name()),
+               simulator_command(),
                shell_word(command.file));
   }
   print_text(

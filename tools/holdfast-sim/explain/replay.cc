@@ -76,7 +76,7 @@ class EventFinder final : public sim::Observer, public sim::EventSink {
 
 // Returns the command line that replays the run of `command`, without any flags for output.
 std::string replay_line_of(const ReplayCommand& command) {
-  std::string line = shell_word(simulator_name()) + " replay " + shell_word(command.what);
+  std::string line = simulator_command() + " replay " + shell_word(command.what);
   if (sim::parse_unsigned(command.what)) line += " " + line_of(command.choice);
   return line;
 }
@@ -302,6 +302,8 @@ int replay_command(const ReplayCommand& command) {
     print_text("{}", judges_off_line(subject_of(file->plan), name_of(file->plan.world.profile)));
   }
   if (!quiet && whole && file->recording) {
+    for (const std::string& path : changed_files(*file->recording, *record))
+      print_text("{} has changed since the run was recorded, so this is another run\n", path);
     print_text("{}{}", compared_with(*file->recording, *record), record->telling);
   }
   if (whole) print_text("fingerprint {}\n", hex16(fingerprint));

@@ -309,7 +309,7 @@ class Loop {
     const std::string about = fmt::format(
         "{0} replay [--trace] THIS_FILE repeats this run, and so does\n"
         "{0} replay {1} {2}\n",
-        shell_word(simulator_name()),
+        simulator_command(),
         failed.seed,
         line_of(campaign_.choice));
     const std::string path =

@@ -59,10 +59,11 @@ std::string read_target(std::string_view& line,
   entry.property = take_word(line);
   if (scenarios::find_subject(subjects, entry.scenario) == nullptr) {
     return fmt::format(
-        "'{}' is not a scenario; {} list shows all", entry.scenario, simulator_name());
+        "'{}' is not a scenario; {} list shows all", entry.scenario, simulator_command());
   }
   if (is_property(entry.property, subjects)) return "";
-  return fmt::format("'{}' is not a property; {} list shows all", entry.property, simulator_name());
+  return fmt::format(
+      "'{}' is not a property; {} list shows all", entry.property, simulator_command());
 }
 
 // Parses an entry's expiry date, issue and reason.  Returns an error message, or an empty string.

@@ -167,8 +167,9 @@ Rows call_rows(const Summary& totals) {
             "{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown)));
   }
   for (const scenarios::ObservationCount& count : totals.observations) {
+    // The name of an observation is one word.  A program's refused system calls have several.
     rows.emplace_back(
-        "reported " + count.name,
+        (count.name.find(' ') == std::string::npos ? "reported " : "") + count.name,
         fmt::format("{} times, in {} seeds", grouped(count.times), grouped(count.runs)));
   }
   return rows;

@@ -188,7 +188,7 @@ std::optional<Violation> Callers::unfinished() const {
   violation.text += fmt::format("the call '{}' does not succeed", stuck.kind->name);
   if (counts()[static_cast<std::size_t>(stuck.kind - protocol_.calls.data())].ok == 0) {
     violation.text +=
-        ".\nIt never has.  Do the nodes start and stay up, and is its `outcome` set to kOk?";
+        ".\nIt never has.  Do the nodes start and stay up, and does the call report its success?";
   }
   // The violation names the first call of this kind after the last one that succeeded.
   for (const Call& call : recorder_.history()) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "sim/time_watch.h"
 #include "sim/world.h"
@@ -91,15 +92,33 @@ void note_losses(const sim::FileSystemImage& before,
   const auto note = [&](const std::string& text) {
     tracer.record(kUserNote, {}, "crashed_disk " + text);
   };
+  const auto parent_of = [](const std::string& path) {
+    return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
+  };
+  const auto is_kept = [&](const std::string& directory) {
+    return directory == "/" || std::ranges::count(after.directories, directory) != 0;
+  };
+  for (const std::string& path : before.directories) {
+    if (!is_kept(path) && is_kept(parent_of(path)))
+      note(fmt::format(
+          "has lost the directory {}, because {} was not synced", path, parent_of(path)));
+  }
+  // Lost files share a line, because a short timeline has room for only one.
+  std::vector<std::string> lost;
   for (const auto& [path, bytes] : before.files) {
     const auto kept = after.files.find(path);
     if (kept == after.files.end()) {
-      note(fmt::format("has lost {}, whose name was not synced", path));
+      if (is_kept(parent_of(path))) lost.push_back(path);
     } else if (kept->second != bytes) {
       note(fmt::format("has lost changes of {} from byte {} on",
                        path,
                        std::ranges::mismatch(bytes, kept->second).in1 - bytes.begin()));
     }
+  }
+  if (!lost.empty()) {
+    note(fmt::format("has lost {}, whose {} not synced",
+                     fmt::join(lost, " and "),
+                     lost.size() == 1 ? "name was" : "names were"));
   }
   for (const auto& [path, bytes] : after.files)
     if (!before.files.contains(path))

@@ -23,6 +23,7 @@ enum class Topic : std::uint8_t {
   kFault,
   kObservation,
   kNote,
+  kOutput,
   kCall,
   kRole,
   kRoutine,
@@ -31,7 +32,7 @@ enum class Topic : std::uint8_t {
 
 // A timeline that is too long keeps the lines of lowest cost.  A line's cost is its Topic's factor
 // times its distance from a line that the violation cites, counted in lines of that Topic.
-constexpr std::array<std::size_t, 7> kCostFactors{3, 8, 3, 3, 12, 12, 20};
+constexpr std::array<std::size_t, 8> kCostFactors{3, 8, 3, 3, 3, 12, 12, 20};
 
 Topic topic_of(const StoryLine& line) {
   if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail))
@@ -47,7 +48,10 @@ Topic topic_of(const StoryLine& line) {
   const auto* event = std::get_if<StoryLine::Event>(&line.detail);
   if (event == nullptr) return Topic::kHidden;
   if (event->call != 0) return Topic::kCall;
-  if (event->kind == kUserNote) return line.what == "crashed_disk" ? Topic::kCrash : Topic::kNote;
+  if (event->kind == kUserNote) {
+    if (line.what == "prints" || line.what == "ends") return Topic::kOutput;
+    return line.what == "crashed_disk" ? Topic::kCrash : Topic::kNote;
+  }
   if (event->kind == kNewRole) return Topic::kRole;
   if (event->kind == kRemarked) return line.what == "starts" ? Topic::kRole : Topic::kRoutine;
   return line.what == "crashed" || line.what == "wiped" ? Topic::kCrash : Topic::kObservation;

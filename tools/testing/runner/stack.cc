@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <boost/core/demangle.hpp>
 #include <dlfcn.h>
 #include <execinfo.h>
 #include <fmt/format.h>
@@ -161,7 +162,11 @@ Stack this_stack() {
   return stack;
 }
 
-std::string_view stack_text(const Stack& stack) {
+std::string demangled(const char* symbol) {
+  return std::string_view(symbol).starts_with("_Z") ? boost::core::demangle(symbol) : symbol;
+}
+
+std::string_view stack_text(const Stack& stack, std::string (*name_of)(const char*)) {
   std::array<Place, kFramesMax> places{};
   std::transform(stack.frames.begin(), stack.frames.begin() + stack.count, places.begin(), locate);
   std::string_view lines = source_lines(places);
@@ -191,12 +196,13 @@ std::string_view stack_text(const Stack& stack) {
       take_lines(lines, show);
     } else if (!place.is_of_system() && (shown < kLibraryLinesMax || !has_lines)) {
       std::array<char, 300> line{};
+      const char* const symbol = place.function != nullptr ? place.function : "";
       fmt::format_to_n(line.data(),
                        line.size() - 1,
                        "{}+{:#x} {}",
                        place.file,
                        place.offset,
-                       place.function ? place.function : "");
+                       name_of != nullptr ? name_of(symbol).c_str() : symbol);
       show(line.data());
     }
   }

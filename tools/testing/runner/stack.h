@@ -19,8 +19,11 @@ Stack this_stack();
 
 // Returns one line for each of the innermost frames of the user's code and its libraries, with file
 // and line if addr2line and debug information are available.  Does not allocate; the text is valid
-// until the next call.
-std::string_view stack_text(const Stack& stack);
+// until the next call.  `name_of` may turn the symbol of a library's function into its name.
+std::string_view stack_text(const Stack& stack, std::string (*name_of)(const char*) = nullptr);
+
+// Returns the C++ name that a symbol stands for, or else the symbol.
+std::string demangled(const char* symbol);
 
 // Returns the file and offset of an address, such as "libraft.so.2+0x1a2b" or "program+0x3c4d".
 std::string place_of(const void* address);
