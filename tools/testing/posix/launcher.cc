@@ -125,6 +125,18 @@ Launcher::~Launcher() {
   ::waitpid(first_, nullptr, 0);
 }
 
+// A failure of these calls only makes runs slower.
+OneProcessor::OneProcessor(int processor) {
+  cpu_set_t one{};
+  CPU_SET(static_cast<unsigned>(processor), &one);
+  if (::sched_getaffinity(0, sizeof before_, &before_) == 0)
+    ::sched_setaffinity(0, sizeof one, &one);
+}
+
+OneProcessor::~OneProcessor() {
+  ::sched_setaffinity(0, sizeof before_, &before_);
+}
+
 int Launcher::launch() {
   if (worker_ != ::getpid()) {
     worker_ = ::getpid();

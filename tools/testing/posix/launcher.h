@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include <sched.h>
 #include <sys/types.h>
 
 namespace holdfast::posix {
@@ -28,6 +29,21 @@ class Launcher {
   int to_first_ = -1;
   pid_t worker_ = 0;
   int to_own_ = -1;
+};
+
+// Keeps the calling process on one processor while this object exists.  The simulator and its
+// machines take turns, and waking a process on another processor would take a third of a run's
+// time.
+class OneProcessor {
+ public:
+  explicit OneProcessor(int processor);
+  ~OneProcessor();
+
+  OneProcessor(const OneProcessor&) = delete;
+  OneProcessor& operator=(const OneProcessor&) = delete;
+
+ private:
+  cpu_set_t before_{};
 };
 
 }  // namespace holdfast::posix

@@ -7,22 +7,24 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
-#include "tools/testing/posix/kernel/kernel.h"
+#include "tools/testing/posix/kernel.h"
+#include "tools/testing/posix/launcher.h"
 #include "tools/testing/protocols/call_history.h"
 
 namespace holdfast::posix {
 namespace {
 
-// Except for run(), the methods of this class run on the threads of the program under test, not
+// Except for boot(), the methods of this class run on the threads of the program under test, not
 // inside the code that models the Linux kernel.
 class MachineProcess final : public testing::ProgramContext {
  public:
   MachineProcess(int socket, const std::vector<testing::Program>& programs)
       : simulator_(socket),
         program_(programs.at(static_cast<std::size_t>(simulator_.boot().numbers[0]))),
-        kernel_(simulator_, {program_.nodes + program_.clients, program_.timeout}) {}
+        kernel_(simulator_, program_) {}
 
-  [[noreturn]] void run() {
+  [[noreturn]] void boot() {
+    const OneProcessor pinned(static_cast<int>(simulator_.boot().numbers[2]));
     pthread_attr_t attributes;
     ::pthread_attr_init(&attributes);
     ::pthread_attr_setstacksize(&attributes, program_.stack_bytes);
@@ -54,6 +56,8 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   void role(std::string_view name) override { send({Message::Kind::kRole, {}, std::string(name)}); }
+
+  Exit run(const Command& command) override { return kernel_.run(command); }
 
  private:
   void send(const Message& message) {
@@ -106,7 +110,7 @@ class MachineProcess final : public testing::ProgramContext {
 }  // namespace
 
 void run_machine_process(int socket, const std::vector<testing::Program>& programs) {
-  MachineProcess(socket, programs).run();
+  MachineProcess(socket, programs).boot();
 }
 
 }  // namespace holdfast::posix

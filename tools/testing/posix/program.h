@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,31 @@ class ProgramContext {
   virtual bool has(std::string_view name) const = 0;
   virtual void emit(std::string_view what, const std::vector<std::int64_t>& values) = 0;
   virtual void role(std::string_view name) = 0;
+
+  struct Command {
+    // The first word is a path, or the name of a program in /usr/local/bin, /usr/bin or /usr/sbin.
+    std::vector<std::string> arguments;
+    // Each item is NAME=VALUE.
+    std::vector<std::string> environment = {};
+    bool keeps_output = false;
+    // If true, the process gets Program::signals.
+    bool takes_signals = false;
+    // The process is killed after this time, and before its call with this number of those that
+    // write, send, sync or change a name.  0 stands for no such call.
+    Duration limit = Duration::max();
+    int killed_at_write = 0;
+  };
+
+  struct Exit {
+    // As in a shell: 127 if the program cannot be run, and 128 + N after the signal N.
+    int status = 0;
+    // The standard output, with `keeps_output`.
+    std::string output = {};
+  };
+
+  // Runs a real executable as a further process of this machine, and waits for its end
+  // (docs/test/servers.md).  If you implement this interface yourself, it throws std::logic_error.
+  virtual Exit run(const Command& command);
 };
 
 struct ProgramCall {
@@ -70,6 +96,19 @@ struct Program {
 
   // The default size of a thread's stack, from 64 KiB to 1 GiB.
   std::size_t stack_bytes = 8 << 20;
+
+  // System calls that are not modelled, and shall fail with this errno instead of ending the run.
+  std::map<std::string, int> failing_calls = {};
+  // If true, a sync makes all earlier changes of names durable, as on ext4.  Otherwise most seeds
+  // promise only what POSIX does.
+  bool has_journal = false;
+  // The wall clock's time when a run begins, since 1970.
+  Duration date = Duration::seconds(1'700'000'000);
+  // Executables can read /usr, /lib and /bin, and these: an absolute path, and the real file or
+  // folder that appears there.
+  std::map<std::string, std::string> shown = {};
+  // Signals that the nodes' executables get at random times.  They count as kinds of calls.
+  std::vector<int> signals = {};
 };
 
 // Runs the simulator's command line, with one scenario for each program, and returns the exit code.

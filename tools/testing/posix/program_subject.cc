@@ -1,24 +1,33 @@
-// Lets the simulator test a user's Program, which is code that makes ordinary system calls.  The
-// Program is wrapped as a Protocol whose processes are RemoteProcess objects.
+#include "tools/testing/posix/program_subject.h"
 
 #include <algorithm>
+#include <cstring>
 #include <deque>
+#include <numeric>
+#include <ranges>
+#include <stdexcept>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "sim/plan/keyed_random.h"
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"
+#include "tools/testing/posix/kernel/elf_file.h"
+#include "tools/testing/posix/kernel/files/real_files.h"
 #include "tools/testing/posix/kernel/tcp.h"
 #include "tools/testing/posix/kernel/traps.h"
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
 #include "tools/testing/posix/remote_process.h"
+#include "tools/testing/protocols/plans.h"
 #include "tools/testing/protocols/seeds.h"
 #include "tools/testing/runner/protocol_subject.h"
 #include "tools/testing/runner/stack.h"
+#include "tools/testing/runner/system_calls.h"
 
 namespace holdfast::posix {
 namespace {
@@ -28,7 +37,6 @@ namespace user = testing::user;
 // A run gets this multiple of Program::timeout to recover after its faults have ended.  The
 // modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
 constexpr int kSettleTimeouts = 600;
-constexpr Duration kWallClockAtStart = Duration::seconds(1'700'000'000);
 
 testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
@@ -49,6 +57,10 @@ testing::Protocol protocol_of(const testing::Program& program) {
       .roles = program.roles,
       .must_occur = program.must_occur,
       .calls_max = program.calls_max};
+  std::vector<int> nodes(static_cast<std::size_t>(program.nodes));
+  std::iota(nodes.begin(), nodes.end(), 1);
+  for (const int signal : program.signals)
+    protocol.requests.push_back({request_for(signal), nodes});
   std::vector<int> clients;
   for (int id = program.nodes + 1; id <= protocol.nodes; ++id)
     clients.push_back(id);
@@ -71,7 +83,25 @@ std::string problem_of(const testing::Program& program) {
     if (!call.body) return fmt::format("calls: '{}' has no function; set `body`", call.name);
   if (program.stack_bytes < 64 << 10 || program.stack_bytes > 1 << 30)
     return "stack_bytes is out of range; use 64 KiB to 1 GiB";
-  return validate(protocol_of(program));
+  for (const auto& [name, error] : program.failing_calls) {
+    const auto is_named = [&, &wanted = name](long number) {
+      return tools::system_call_name(number) == wanted;
+    };
+    if (std::ranges::none_of(std::views::iota(0L, 1000L), is_named) || name == "unknown")
+      return fmt::format("failing_calls: '{}' is no system call; use the name in the report", name);
+    if (::strerrorname_np(error) == nullptr || error == 0)
+      return fmt::format("failing_calls: {} is no errno; use a value such as EPERM", error);
+  }
+  for (const auto& [path, real_path] : program.shown)
+    if (path == "/" || path != normal_path("/", path))
+      return fmt::format("shown: '{}' is no absolute path below /; write it like /data/file", path);
+  if (std::ranges::count(program.signals | std::views::transform(request_for), "sig") != 0)
+    return "signals: one of them is no signal; use values such as SIGTERM";
+  testing::Protocol protocol = protocol_of(program);
+  // The built-in properties can fail a program that has no check of its own.
+  if (protocol.checks.empty() && protocol.judges.empty())
+    protocol.checks.push_back({"none", "", [](const testing::History&) { return std::nullopt; }});
+  return validate(protocol);
 }
 
 std::string problem_of(const std::vector<testing::Program>& programs) {
@@ -101,13 +131,49 @@ void aim_disk_errors(scenarios::RunPlan& plan, Duration timeout) {
   std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
 }
 
+// Half of the runs have up to eight signals.
+void add_signals(scenarios::RunPlan& plan, const testing::Program& program) {
+  const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("signals");
+  if (program.signals.empty() || !sim::chance(random.draw(0), 500'000)) return;
+  for (auto left = sim::below(random.draw(1), 8) + 1; left > 0; --left) {
+    const sim::KeyedRandom key = random.at(left);
+    plan.operations.push_back(
+        {.at = sim::uniform(key.draw(0), Duration(), plan.world.length),
+         .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(1), 1, program.nodes))},
+         .kind = scenarios::OperationKind::kAsk,
+         .call = request_for(program.signals[sim::below(key.draw(2), program.signals.size())])});
+  }
+  std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
+}
+
+// Returns the text for RunResult::real_files.  A worker reads each file only once.
+std::string hashes_of(const std::set<std::string>& paths) {
+  static std::map<std::string, std::uint64_t> hashes;
+  std::string text;
+  for (std::string path : paths) {
+    const auto [known, is_new] = hashes.try_emplace(path);
+    if (is_new) known->second = hash_bytes(ElfFile(path).bytes());
+    // A line of a plan file cannot have all characters.
+    std::ranges::replace_if(
+        path, [](char c) { return c <= ' ' || c == '#'; }, '?');
+    text += fmt::format("{} {}\n", tools::hex16(known->second), path);
+  }
+  return text;
+}
+
 class ProgramSubject final : public tools::ProtocolSubject {
  public:
-  ProgramSubject(const testing::Protocol& protocol, std::int64_t index, Launcher& launcher)
+  struct Parts {
+    const testing::Program& program;
+    std::int64_t index = 0;
+    Launcher& launcher;
+    const std::set<std::string>& inputs;
+  };
+
+  ProgramSubject(const testing::Protocol& protocol, const Parts& parts)
       : ProtocolSubject(protocol),
         description_(protocol),
-        index_(index),
-        launcher_(launcher) {
+        parts_(parts) {
     for (const auto& [name, statement] :
          {std::pair(kNoCrash, "no process aborts, uses a bad address or hangs"),
           std::pair(kNoEscape, "processes make only modelled system calls")}) {
@@ -127,13 +193,17 @@ class ProgramSubject final : public tools::ProtocolSubject {
     // The longest delay before a restart is raised to four of the program's timeouts.  A process
     // that exits at once would otherwise be started thousands of times.
     plan.world.restart_max = std::max(plan.world.restart_max, *description_.timeout * 4);
-    aim_disk_errors(plan, *description_.timeout);
+    if (parts_.program.has_journal) plan.world.disk.directories = sim::DirectoryModel::kJournaled;
+    redraw(plan, plan);
     return plan;
   }
 
-  void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override {
-    ProtocolSubject::redraw(drawn, plan);
+  void redraw(const scenarios::RunPlan&, scenarios::RunPlan& plan) const override {
+    testing::Protocol without_signals = description_;
+    without_signals.requests.clear();
+    user::draw_items(without_signals, plan);
     aim_disk_errors(plan, *description_.timeout);
+    add_signals(plan, parts_.program);
   }
 
   scenarios::RunResult run(const scenarios::RunPlan& plan,
@@ -141,6 +211,18 @@ class ProgramSubject final : public tools::ProtocolSubject {
                            const scenarios::RunHooks& hooks) const override {
     scenarios::RunResult result = ProtocolSubject::run(plan, stacks, hooks);
     result.story = tools::with_source_lines(result.story);
+    if (plan.world.disk.directories != sim::DirectoryModel::kJournaled &&
+        result.story.find(" not synced") != std::string::npos)
+      result.story +=
+          "    This disk promises only what POSIX does.  To play seeds on one like ext4, "
+          "use `run --set disk.directories=journaled`.\n";
+    // The timeline of a run without progress shows where that began, and not how it is now.
+    if (result.exit_code == exit_code(properties::FailureClass::kLiveness))
+      for (const auto& [id, lines] : effects_.last_output)
+        for (const std::string& line : lines)
+          result.note +=
+              fmt::format("node {} last {:.200}\n", id.value, tools::printable_line(line));
+    result.real_files = hashes_of(effects_.real_files);
     return result;
   }
 
@@ -150,45 +232,72 @@ class ProgramSubject final : public tools::ProtocolSubject {
                         const scenarios::RunHooks& hooks) const override {
     testing::Protocol protocol = description_;
     user::RunRecorder recorder(protocol, telling, hooks.watcher, hooks.events);
+    const int processor = ::sched_getcpu();
+    const OneProcessor pinned(processor);
+    effects_ = {.real_files = parts_.inputs};
     protocol.make = [&](testing::NodeContext& context) {
       const BootSettings settings{
           .machine_key = mix(plan.world.seed, context.self().value),
           .boot_key = context.ports().random.draw(RandomStream::kBootNonce),
-          .wall_offset_ns = (recorder.now() + kWallClockAtStart - context.ports().clock.now()).ns(),
-          .is_traced = telling == user::Telling::kStory || hooks.watcher != nullptr};
+          .wall_offset_ns =
+              (recorder.now() + parts_.program.date - context.ports().clock.now()).ns(),
+          .is_traced = telling == user::Telling::kStory || hooks.watcher != nullptr,
+          .only_launches = !parts_.inputs.empty()};
       const Message boot{Message::Kind::kBoot,
-                         {index_, context.self().value},
+                         {parts_.index, context.self().value, processor},
                          fmt::format(" {} ", fmt::join(plan.switches, " ")),
                          bytes_of(settings)};
       return std::make_unique<RemoteProcess>(
-          context, RemoteProcess::Options{launcher_.launch(), boot, !hooks.until_violation});
+          context,
+          RemoteProcess::Options{parts_.launcher.launch(), boot, !hooks.until_violation, effects_});
     };
-    return user::play({.protocol = protocol, .has_saves = false}, plan, recorder, hooks);
+    user::RunSummary summary =
+        user::play({.protocol = protocol, .has_saves = false}, plan, recorder, hooks);
+    summary.reported.merge(effects_.counts);
+    return summary;
   }
 
   const testing::Protocol& description_;
-  const std::int64_t index_;
-  Launcher& launcher_;
+  const Parts parts_;
+  // Of the run that was played last.
+  mutable SideEffects effects_;
 };
 
 }  // namespace
-}  // namespace holdfast::posix
 
-int holdfast::testing::program_main(int argc, char** argv, const std::vector<Program>& programs) {
-  std::string problem = posix::problem_of(programs);
+int run_programs(int argc,
+                 char** argv,
+                 const std::vector<testing::Program>& programs,
+                 const std::set<std::string>& inputs) {
+  std::string problem = problem_of(programs);
   if (argc > 1 && std::string_view(argv[1]) == "explore")
     problem = "the model checker cannot explore a Program; use `run`, or write a Protocol";
   if (!problem.empty()) {
     tools::print_error("{}: {}\n", tools::simulator_name(), problem);
     return tools::kExitUsage;
   }
-  posix::Launcher launcher([&](int socket) { posix::run_machine_process(socket, programs); });
-  std::deque<Protocol> protocols;
-  std::deque<posix::ProgramSubject> owned;
+  Launcher launcher([&](int socket) { run_machine_process(socket, programs); });
+  std::deque<testing::Protocol> protocols;
+  std::deque<ProgramSubject> owned;
   std::vector<const scenarios::Subject*> subjects;
-  for (const Program& program : programs) {
-    protocols.push_back(posix::protocol_of(program));
-    subjects.push_back(&owned.emplace_back(protocols.back(), std::ssize(subjects), launcher));
+  for (const testing::Program& program : programs) {
+    protocols.push_back(protocol_of(program));
+    subjects.push_back(&owned.emplace_back(
+        protocols.back(), ProgramSubject::Parts{program, std::ssize(subjects), launcher, inputs}));
   }
   return tools::simulator_main(argc, argv, subjects, tools::subject_commands({}));
 }
+
+}  // namespace holdfast::posix
+
+namespace holdfast::testing {
+
+ProgramContext::Exit ProgramContext::run(const Command&) {
+  throw std::logic_error("ProgramContext::run() was called; override it in your class");
+}
+
+int program_main(int argc, char** argv, const std::vector<Program>& programs) {
+  return posix::run_programs(argc, argv, programs, {});
+}
+
+}  // namespace holdfast::testing

@@ -4,17 +4,31 @@
 // passes each input to the real process, and performs what that asks for.
 
 #include <cstdint>
+#include <deque>
 #include <map>
-#include <memory>
+#include <set>
 #include <string>
 
 #include "tools/testing/posix/kernel/channel.h"
+#include "tools/testing/posix/remote_files.h"
 #include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::posix {
 
 inline constexpr std::string_view kNoCrash = "no_crash";
 inline constexpr std::string_view kNoEscape = "no_escape";
+
+// What the processes of one run have done beside the run itself.
+struct SideEffects {
+  // Lines for the summary, such as a refused system call, and how often each has occurred.
+  std::map<std::string, std::uint64_t> counts;
+  std::set<std::string> real_files;
+  // For each machine, the last notes on what its programs have printed, and how they have ended.
+  std::map<NodeId, std::deque<std::string>> last_output;
+};
+
+// Returns the name of the request that sends a signal, such as "sigterm".
+std::string request_for(int signal);
 
 class RemoteProcess final : public testing::ProtocolProcess {
  public:
@@ -23,6 +37,7 @@ class RemoteProcess final : public testing::ProtocolProcess {
     int socket = -1;
     Message boot;
     bool prints_stack = true;
+    SideEffects& effects;
   };
 
   RemoteProcess(testing::NodeContext& context, const Options& options);
@@ -33,21 +48,19 @@ class RemoteProcess final : public testing::ProtocolProcess {
   void on_frame(const Frame& frame) override;
   void on_disconnect(NodeId other) override;
   void on_call(const testing::Call& call) override;
+  void on_request(std::string_view name, std::int64_t number) override;
   std::string progress_note() override;
 
  private:
   void step(Message input);
   void perform(Message output);
   void submit_job(const Message& request);
-  // These return an errno, or 0.
-  int write(const Message& request, Message& result);
-  int use_files(const Message& request, Message& result);
 
   testing::NodeContext& context_;
   Channel channel_;
   const bool prints_stack_;
-  std::int64_t opened_ = 0;
-  std::map<std::int64_t, std::shared_ptr<OpenFile>> files_;
+  SideEffects& effects_;
+  RemoteFiles files_;
 };
 
 }  // namespace holdfast::posix

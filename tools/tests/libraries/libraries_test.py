@@ -14,6 +14,8 @@ from sim_testing import call, check, expect_exit, play
 
 PAGE = (ROOT / "docs/test/libraries.md").read_text()
 STORY_LINE = re.compile(r"^[ *>]+\d+\.\d{6}s .*", re.M)
+NOT_MODELLED = ("mknod", "mknodat", "socketpair", "fork library", "clone system", "fork", "execve",
+                "timer_create", "inotify_init1", "shmget")
 
 
 def run(line, folder, code, *words, **variables):
@@ -126,7 +128,7 @@ def like_linux(folder):
 
 
 def refusals(folder):
-    """Each call is refused by name, and neither it nor a modelled call reaches this machine."""
+    """Each call is modelled or refused by name, and none reaches this machine."""
     kept = folder / "kept"
     kept.write_text("text")
     before = kept.stat()
@@ -138,21 +140,26 @@ def refusals(folder):
         # Without a path there is no addr2line, which would take most of the time.
         how = {"PORT": str(tcp.getsockname()[1]), "PATH": ""}
         for deed in deeds:
-            for role in ("program", "protocol"):
-                name = "(fork|clone)" if deed == "fork library" else deed.split()[0]
-                run("replay 1", folder, 10, rf"The system call {name}3?\b.* was refused",
-                    r"in program\+0x", RUNS_AS=role, DEED=deed, **how)
+            name = "(fork|clone)" if deed == "fork library" else deed.split()[0]
+            refusal = (10, rf"The system call {name}3?\b.* was refused", r"in program\+0x")
+            run("replay 1", folder, *refusal, RUNS_AS="protocol", DEED=deed, **how)
+            # The signal of `tgkill` ends the process at each call.
+            end = refusal if deed in NOT_MODELLED else (11,) if deed == "tgkill" else (0,)
+            run("replay 1", folder, *end, RUNS_AS="program", DEED=deed, **how)
         run("replay 1", folder, 0, DEED="modelled", **how)
         check(not select.select([tcp, udp], [], [], 0)[0], "nothing has come to the port")
     check(list(folder.iterdir()) == [kept], "no file was made or removed")
     check(kept.stat().st_ctime_ns == before.st_ctime_ns, "the file is unchanged")
-    run("replay 1", folder, 10, "mmap", "locking_mode", r"misdeeds\.cc:\d+", DEED="mapping")
     # A protocol may make most of these calls.
-    for deed in ("memfd_create", "fcntl", "rename", "futex", "tgkill cancel", "bind", "setsockopt",
-                 "epoll_ctl"):
-        run("replay 1", folder, 10, rf"The system call {deed.split()[0]}\b.* was refused",
-            DEED=deed, PATH="")
-    print(f"{len(deeds)} calls were refused by name, in a program and in a protocol")
+    for deed in ("memfd_create", "futex", "bind"):
+        run("replay 1", folder, 10, rf"The system call {deed}\b.* was refused",
+            r"misdeeds\.cc:\d+", DEED=deed)
+    run("run --seeds 3", folder, 0, r"refused memfd_create +\d+ times, in 3 seeds",
+        DEED="memfd_create", FAILS="memfd_create")
+    run("run --seeds 3", folder, 0, r"refused setsockopt\(SO_ZEROCOPY\) +\d+ times",
+        DEED="zero_copy")
+    run("replay 1 --trace", folder, 0, "sync_file_range +/made: this makes nothing durable",
+        DEED="range_sync")
 
 
 def crashes(folder):
@@ -165,6 +172,9 @@ def crashes(folder):
                               ("deadlock", 11, "waiting threads"),
                               ("one_call_hangs", 11, "has not returned")):
         run("replay 1", folder, code, words, r"misdeeds\.cc:\d+", DEED=deed)
+    ends = {run("run --seed 1 --seeds 2", folder, 0, "a thread spins", DEED="spin").split()[-1]
+            for _ in range(2)}
+    check(len(ends) == 1, f"a thread that waits in a loop leaves one fingerprint: {ends}")
     run("replay 1", folder, 10, "the store reports an error: cannot open", RUNS_AS="store", PATH="")
     if " rdrand" in pathlib.Path("/proc/cpuinfo").read_text():
         run("run --seed 10 --seeds 3 --no-shrink", folder, 13, "a second run", DEED="rdrand")
@@ -224,7 +234,14 @@ def damage(folder):
         SYNCS_DIRECTORY="yes")
 
 
+def mappings(folder):
+    """What is written through a mapping survives a kill, and a loss of power only if synced."""
+    for scenario in ("synced", "only_killed"):
+        run(f"run {scenario} --seed 1 --seeds 50", folder, 0, "50 passed", r"[1-9]\d+ crashes")
+    found_and_shrunk("run unsynced", folder, 12, "durable", "write_mapped", "has lost changes of")
+
+
 if __name__ == "__main__":
     play({case.__name__: case for case in (c_raft, sqlite, leveldb, rocksdb, server, commands,
                                            like_linux, refusals, crashes, exits, idle,
-                                           changed_library, damage)})
+                                           changed_library, damage, mappings)})

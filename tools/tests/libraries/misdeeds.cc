@@ -4,6 +4,7 @@
 
 #undef NDEBUG
 
+#include <atomic>
 #include <cassert>
 #include <csignal>
 #include <filesystem>
@@ -17,8 +18,6 @@
 #include <holdfast/testing/program.h>
 #include <holdfast/testing/protocol.h>
 #include <linux/openat2.h>
-#include <netinet/tcp.h>
-#include <sys/epoll.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -54,7 +53,7 @@ long send_to_port(int type) {
   return result == 0 ? ::send(socket, "x", 1, 0) : result;
 }
 
-// Each name begins with the name of the system call that must be refused.
+// Each name begins with the name of the system call that a protocol must be refused.
 // clang-format off
 const Deeds kRefused{
     {"link", []() -> long { return ::link(kKept, kMade); }},
@@ -131,12 +130,12 @@ long inherit_priority() {
   return ::pthread_mutex_init(&mutex, &attributes);
 }
 
-long cancel_thread() {
-  std::thread waiting(::pause);
-  ::sleep(1);
-  const int result = ::pthread_cancel(waiting.native_handle());
-  waiting.join();
-  return result;
+long wait_in_a_loop() {
+  std::atomic<bool> is_done = false;
+  const std::jthread other([&] { is_done = ::usleep(1000) == 0; });
+  while (!is_done) {
+  }
+  return 0;
 }
 
 long sleep_by_rdrand() {
@@ -161,21 +160,13 @@ long stay_inside() {
 const Deeds kOthers{
     {"nothing", [] { return 0L; }},
     {"modelled", stay_inside},
-    {"mapping", [] {
-       return long(::mmap(nullptr, 1, PROT_WRITE, MAP_SHARED, ::creat("made", 0600), 0)); }},
     {"memfd_create", []() -> long { return ::memfd_create("made", 0); }},
-    {"fcntl", []() -> long { return ::fcntl(::creat("made", 0600), F_OFD_SETLK, room); }},
-    {"rename", []() -> long {
-       return ::mkdir("kept", 0700) + ::mkdir("made", 0700) + ::rename("kept", "made"); }},
     {"futex", inherit_priority},
-    {"tgkill cancel", cancel_thread},
     {"bind", listen_twice},
-    {"setsockopt", []() -> long {
-       const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
-       return ::setsockopt(socket, SOL_TCP, TCP_USER_TIMEOUT, room, sizeof(int)); }},
-    {"epoll_ctl", [] {
-       const int inner = ::epoll_create(1);
-       return ::syscall(SYS_epoll_ctl, ::epoll_create(1), EPOLL_CTL_ADD, inner, room); }},
+    {"zero_copy", []() -> long {
+       return ::setsockopt(::socket(AF_INET, SOCK_STREAM, 0), SOL_SOCKET, SO_ZEROCOPY, room, 4); }},
+    {"range_sync", []() -> long { return ::sync_file_range(::creat("made", 0600), 0, 0, 0); }},
+    {"spin", wait_in_a_loop},
     {"rdrand", sleep_by_rdrand},
     {"assert", [] { assert(room[0] == 1); return 0L; }},
     {"bad_address", [] { return *reinterpret_cast<volatile long*>(room[0]); }},
@@ -259,8 +250,8 @@ int main(int argc, char** argv) {
              context.emit("started", {1, -2});
            },
        .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
-       .checks = {silent},
        .must_occur = must_occur,
-       .without = durability_test("", {}).without}};
+       .without = durability_test("", {}).without,
+       .failing_calls = {{variable("FAILS").empty() ? "acct" : variable("FAILS"), EPERM}}}};
   return program_main(argc, argv, programs);
 }

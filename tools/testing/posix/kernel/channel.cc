@@ -10,7 +10,7 @@ namespace {
 
 struct MessageHead {
   Message::Kind kind;
-  std::array<std::int64_t, 3> numbers;
+  std::array<std::int64_t, 4> numbers;
   std::size_t text;
   std::size_t data;
 };

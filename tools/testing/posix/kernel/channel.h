@@ -13,49 +13,62 @@ namespace holdfast::posix {
 struct Message {
   // The comments list `numbers`, then `text` and `data`.
   enum class Kind : std::uint64_t {
-    // The first message: the program's index, the machine; its switches, and a BootSettings.
+    // The first message: the program's index, the machine, a real processor; its switches, and a
+    // BootSettings.
     kBoot,
-    // Inputs.  The first number is the time on the machine's clock.
+    // Inputs.  The first number is the time on the machine's clock.  The last one is not 0 if
+    // operations of the disk may fail in this step.
     kTime,
     kFrame,       // the frame
     kDisconnect,  // the other machine
     kCall,        // the call's number and seed; its name and key
     kDiskDone,    // the ticket, an errno
+    kSignal,      // the signal
     kInspect,     // asks for a kStack of each waiting thread
 
     // Outputs.
-    kIdle,     // the time of the next alarm, the number of calls that have not begun
-    kSend,     // the receiver; the frame
-    kAnswer,   // the call's number and outcome; its output and input
-    kEmit,     // the name, and a space before each value
-    kRole,     // the role
-    kNote,     // an address of code, or 0; the line before and after that place
-    kStack,    // no text, a tools::Stack
-    kExit,     // the status
-    kCrashed,  // what happened, a tools::Stack
-    kRefused,  // the same
-    kClose,    // a handle
+    kIdle,      // the time of the next alarm, the number of calls that have not begun
+    kSend,      // the receiver; the frame
+    kAnswer,    // the call's number and outcome; its output and input
+    kEmit,      // the name, and a space before each value
+    kRole,      // the role
+    kNote,      // an address of code, or 0; the line before and after that place
+    kStack,     // 1 if the stack is text; no text, a tools::Stack or its text
+    kExit,      // the status
+    kCrashed,   // as kStack, with what happened
+    kRefused,   // the same
+    kCounted,   // a few words for a line of the summary
+    kRealFile,  // the path of a real file that was opened
+    // A file is named by Attributes::number, which is valid until its kForget.
+    kDescribe,  // a file; its attributes
+    kForget,    // a file
     // These are followed by a kDiskDone with the ticket, their first number.
     kDiskWait,
-    kSync,           // a handle
+    kSync,           // a file
     kSyncDirectory,  // a path
+    kSyncEverything,
 
-    // These are answered at once by a kResult: an errno, a number; bytes.
-    kLookUp,    // a path.  The result is the size, or -1 for a directory.
-    kOpen,      // 1 to empty the file; a path.  The result is a handle.
-    kRead,      // a handle, an offset, a length
-    kWrite,     // a handle, an offset, the file's size; the bytes.  The result is their number.
-    kTruncate,  // a handle, a size
-    kRemove,    // a path, as for the next three
-    kMakeDirectory,
+    // These are answered by a kResult only if the disk may fail.
+    kWrite,   // a file, an offset; the bytes.  The result is their number.
+    kResize,  // a file, a size
+
+    // These are answered at once by a kResult: an errno, numbers; bytes.  The result of the first
+    // three has the size and the number of names; the attributes.
+    kLookUp,         // a path
+    kOpen,           // a path.  A missing file is made.
+    kMakeDirectory,  // a path, as for the next three
+    kRemove,
     kRemoveDirectory,
-    kList,    // The result has a d_type before each name, and a '/' after it.
-    kRename,  // two paths
+    kList,    // The request's `data` are the first entries, and the result has all.
+    kRename,  // two paths, as for the next one
+    kLink,
+    kRead,   // a file, an offset, a length
+    kSpace,  // The result is the number of free bytes, or -1 if there is no limit.
     kResult,
   };
 
   Kind kind = Kind::kIdle;
-  std::array<std::int64_t, 3> numbers{};
+  std::array<std::int64_t, 4> numbers{};
   std::string text = {};
   std::string data = {};
 };
@@ -68,6 +81,8 @@ struct BootSettings {
   std::int64_t wall_offset_ns = 0;
   // This is not 0 if the run records a timeline or a trace, and so needs the notes.
   std::uint64_t is_traced = 0;
+  // This is not 0 if the first process is holdfast's own, and its files are of no interest.
+  std::uint64_t only_launches = 0;
 };
 
 template <typename Plain>

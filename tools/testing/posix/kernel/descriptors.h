@@ -1,6 +1,6 @@
 #pragma once
 
-// The table of a process's descriptors, and the calls that work on every kind of them.
+// The running process's descriptors, and the calls that work on every kind of them.
 
 #include <cerrno>
 #include <memory>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 
-#include "tools/testing/posix/kernel/process_calls.h"
+#include "tools/testing/posix/kernel/machine_calls.h"
 
 namespace holdfast::posix {
 
@@ -37,6 +37,19 @@ class Description {
 
   virtual mode_t type() const { return S_IFCHR; }
 
+  // Returns the number of bytes that a socket has taken, and its peer has not acknowledged.
+  virtual std::size_t unsent() const { return 0; }
+
+  // Returns false if these buffers must not be used, and the call fails with EINVAL.
+  virtual bool accepts(std::span<const iovec>) const { return true; }
+
+  // Called when the running process closes a descriptor of this description.
+  virtual void on_close() {}
+
+  bool is_readable() const { return (flags & O_ACCMODE) != O_WRONLY && (flags & O_PATH) == 0; }
+
+  bool is_writable() const { return (flags & O_ACCMODE) != O_RDONLY; }
+
   // The access mode and status flags of open().
   int flags = O_RDWR;
   Duration read_timeout = Duration::max();
@@ -45,23 +58,31 @@ class Description {
 
 class Descriptors {
  public:
-  // Standard input is empty, and the two outputs go to the timeline.
-  Descriptors(Simulator& simulator, Threads& threads, ProcessCalls& process);
+  Descriptors(Simulator& simulator, Threads& threads, MachineCalls& machine);
+
+  // Returns the first three descriptors of a process.  Standard input is empty, and the two outputs
+  // go to the timeline.  Standard output is also appended to `output`, unless that is null.
+  std::vector<Process::Slot> standard(std::shared_ptr<std::string> output);
+
+  // Prints what the running process has written after its last line.
+  void flush_output();
+
+  void close_all(bool only_those_that_close_on_exec);
 
   long answer(const SystemCall& call);
 
   // Returns the new descriptor.  Of `flags`, O_NONBLOCK and O_CLOEXEC count.
   long add(const std::shared_ptr<Description>& description, int flags, int least = 0);
 
-  // Opens /dev/null or a source of random bytes.  Returns null for any other path.
-  std::shared_ptr<Description> device(std::string_view path);
+  // Opens a device such as /dev/null.  Returns null for any other path, or if `path` is null.
+  std::shared_ptr<Description> device(const char* path);
 
   // Returns null if the descriptor is not open, or is of another kind.
   template <typename Kind = Description>
   std::shared_ptr<Kind> find(int descriptor) const {
-    if (descriptor < 0 || descriptor >= std::ssize(table_)) return nullptr;
+    if (descriptor < 0 || descriptor >= std::ssize(table())) return nullptr;
     return std::dynamic_pointer_cast<Kind>(
-        table_[static_cast<std::size_t>(descriptor)].description);
+        table()[static_cast<std::size_t>(descriptor)].description);
   }
 
   // Waits for POLLIN or POLLOUT.  Returns false if the description does not block, or at its
@@ -69,22 +90,22 @@ class Descriptors {
   bool await(const Description& description, unsigned event);
 
  private:
-  struct Slot {
-    std::shared_ptr<Description> description;
-    bool closes_on_exec = false;
-  };
+  std::vector<Process::Slot>& table() const { return threads_.process().descriptors; }
 
+  long answer_about_messages(const SystemCall& call);
+  long close(int descriptor);
+  long close_range(unsigned first, unsigned last, int flags);
   // `flags` are those of recv() and send().
   long receive(int descriptor, std::span<const iovec> parts, int flags);
   long receive_some(Description& from, std::span<char> to, int flags);
   long send(int descriptor, std::span<const iovec> parts, int flags);
   long duplicate(int from, int to, int flags);
-  long control(int descriptor, int command, Argument argument);
-  long control_device(int descriptor, unsigned request, int* argument);
+  long control(const SystemCall& call);
+  long control_device(const SystemCall& call);
 
+  Simulator& simulator_;
   Threads& threads_;
-  ProcessCalls& process_;
-  std::vector<Slot> table_;
+  MachineCalls& machine_;
 };
 
 std::string joined(std::span<const iovec> parts);

@@ -70,7 +70,9 @@ struct EventCounter final : Description {
 
   long write(std::string_view bytes) override {
     if (bytes.size() != sizeof count) return -EINVAL;
-    count += from_bytes<std::uint64_t>(bytes);
+    const auto added = from_bytes<std::uint64_t>(bytes);
+    if (added == UINT64_MAX) return -EINVAL;
+    count += added;
     ++writes;
     return sizeof count;
   }
@@ -106,6 +108,8 @@ long answer_about_pipes(const SystemCall& call, Descriptors& descriptors) {
     case SYS_socketpair:
       if ((int{a[1]} & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM) return kNotModelled;
       return make_pair(descriptors, a[3], a[1], {O_RDWR, O_RDWR});
+    case SYS_eventfd:
+      return answer_about_pipes({SYS_eventfd2, {a[0]}}, descriptors);
     case SYS_eventfd2: {
       const auto counter = std::make_shared<EventCounter>();
       counter->count = unsigned{a[0]};

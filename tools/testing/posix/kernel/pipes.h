@@ -1,6 +1,6 @@
 #pragma once
 
-// The descriptors with which the threads of one process wake each other: pipes, socket pairs and
+// The descriptors with which the threads of one machine wake each other: pipes, socket pairs and
 // event counters.
 
 #include "tools/testing/posix/kernel/descriptors.h"

@@ -38,6 +38,21 @@ struct Epoll final : Description {
     return std::ranges::any_of(interests, &Interest::pending) ? POLLIN : 0;
   }
 
+  std::uint64_t wake_ups(unsigned) const override {
+    std::uint64_t sum = 0;
+    for (const Interest& each : interests)
+      if (const auto open = each.description.lock()) sum += open->wake_ups(each.wanted.events);
+    return sum;
+  }
+
+  // Returns true if `other` is this epoll, or lies within it.
+  bool has(const Description& other) const {
+    return this == &other || std::ranges::any_of(interests, [&](const Interest& each) {
+             const auto inner = std::dynamic_pointer_cast<Epoll>(each.description.lock());
+             return inner && inner->has(other);
+           });
+  }
+
   std::list<Interest> interests;
 };
 
@@ -95,8 +110,17 @@ long Polling::answer(const SystemCall& call) {
     case SYS_poll:
       return poll(a[0], a[1], from_milliseconds(a[2]));
     case SYS_ppoll:
+      threads_.block_during_call(a[3]);
       return poll(a[0], a[1], duration_of(static_cast<timespec*>(a[2])));
+    case SYS_select: {
+      timeval* const left = a[4];
+      timespec time = timespec_of(duration_of(left));
+      const long result = select(a[0], {{a[1], a[2], a[3]}}, left != nullptr ? &time : nullptr);
+      if (left != nullptr) *left = {time.tv_sec, time.tv_nsec / 1000};
+      return result;
+    }
     case SYS_pselect6:
+      if (const SignalSet* const* const signals = a[5]) threads_.block_during_call(*signals);
       return select(a[0], {{a[1], a[2], a[3]}}, a[4]);
     case SYS_timerfd_create:
       return descriptors_.add(std::make_shared<Timer>(threads_, a[0]), a[1]);
@@ -113,8 +137,13 @@ long Polling::answer(const SystemCall& call) {
       return descriptors_.add(std::make_shared<Epoll>(), a[0]);
     case SYS_epoll_ctl:
       return change_epoll(a[0], a[1], a[2], a[3]);
-    case SYS_epoll_wait:
+    case SYS_epoll_pwait2:
+      threads_.block_during_call(a[4]);
+      return wait_at_epoll(a[0], a[1], a[2], duration_of(static_cast<timespec*>(a[3])));
     case SYS_epoll_pwait:
+      threads_.block_during_call(a[4]);
+      [[fallthrough]];
+    case SYS_epoll_wait:
       return wait_at_epoll(a[0], a[1], a[2], from_milliseconds(a[3]));
     default:
       return kNotModelled;
@@ -170,8 +199,9 @@ long Polling::select(int count, const std::array<fd_set*, 3>& sets, timespec* ti
 long Polling::change_epoll(int descriptor, int operation, int watched, const epoll_event* event) {
   const auto epoll = descriptors_.find<Epoll>(descriptor);
   const std::shared_ptr<Description> open = descriptors_.find(watched);
-  if (!epoll || !open) return -EBADF;
-  if (descriptors_.find<Epoll>(watched)) return kNotModelled;
+  if (!epoll || !open) return open && descriptors_.find(descriptor) ? -EINVAL : -EBADF;
+  if (const auto inner = descriptors_.find<Epoll>(watched); inner && inner->has(*epoll))
+    return inner == epoll ? -EINVAL : -ELOOP;
   if (open->type() == S_IFREG || open->type() == S_IFDIR) return -EPERM;
   std::list<Interest>& interests = epoll->interests;
   interests.remove_if([](const Interest& each) { return each.description.expired(); });

@@ -2,11 +2,17 @@
 
 #include <utility>
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
+namespace {
+
+constexpr int kRepeatsShown = 2;
+
+}  // namespace
 
 Simulator::Simulator(int socket)
     : channel_(socket),
@@ -19,23 +25,35 @@ Message Simulator::receive() {
   return std::move(*message);
 }
 
-void Simulator::print(std::string_view bytes) {
-  constexpr std::size_t kLineMax = 400;
-  for (const char c : bytes) {
-    if (c != '\n' && line_.size() < kLineMax) line_ += c;
-    if (c != '\n' || line_.empty()) continue;
-    printed_ = std::exchange(line_, "");
-    if (settings_.is_traced != 0) send({Message::Kind::kNote, {}, "prints " + printed_});
-  }
+void Simulator::print(std::string line) {
+  if (line == printed_ && ++repeats_ > kRepeatsShown) return;
+  if (line != printed_) end_repeats();
+  printed_ = std::move(line);
+  if (settings_.is_traced != 0) send({Message::Kind::kNote, {}, "prints " + printed_});
+}
+
+void Simulator::end_repeats() {
+  if (repeats_ > kRepeatsShown && settings_.is_traced != 0)
+    send({Message::Kind::kNote,
+          {},
+          fmt::format("prints {} more times: {}", repeats_ - kRepeatsShown, printed_)});
+  repeats_ = 0;
+}
+
+Message Simulator::with_stack(Message message) const {
+  const std::optional<std::string> text = foreign_stack();
+  message.numbers[0] = text ? 1 : 0;
+  message.data = text ? *text : bytes_of(tools::this_stack());
+  return message;
 }
 
 void Simulator::exit(int status) {
-  print("\n");
+  flush_output();
   end_with({Message::Kind::kExit, {status}});
 }
 
 void Simulator::crash(std::string_view text) {
-  print("\n");
+  flush_output();
   fail(Message::Kind::kCrashed,
        std::string(text) + (printed_.empty() ? "" : "\nIts last output: ") + printed_);
 }
@@ -47,7 +65,7 @@ void Simulator::refuse(const std::string& text) {
 void Simulator::fail(Message::Kind kind, const std::string& text) {
   if (!failure_) {
     failure_ = {kind, {}, text};
-    failure_->data = bytes_of(tools::this_stack());
+    failure_ = with_stack(*failure_);
   }
   end_with(*failure_);
 }

@@ -3,6 +3,8 @@
 // The simulator, as the process of a machine sees it.  If the simulator closes the channel, the
 // machine has crashed: the process then ends at once, without unwinding or destroying anything.
 
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "protocol/env/node_id.h"
@@ -25,8 +27,18 @@ class Simulator {
 
   Message receive();
 
-  // Adds what the process prints to the timeline.
-  void print(std::string_view bytes);
+  // Adds a line that a process has printed to the timeline.  A line that comes again and again is
+  // only counted, until end_repeats().
+  void print(std::string line);
+  void end_repeats();
+
+  // Sends the stack of the running thread.
+  void send_stack() { send(with_stack({Message::Kind::kStack})); }
+
+  // This returns the stack as text if the running thread belongs to an executable.
+  std::function<std::optional<std::string>()> foreign_stack;
+  // This prints the beginnings of lines that have no end yet.
+  std::function<void()> flush_output;
 
   // These end the process.  The last two fail the run, with the caller's stack.
   [[noreturn]] void exit(int status);
@@ -34,15 +46,16 @@ class Simulator {
   [[noreturn]] void refuse(const std::string& text);
 
  private:
+  Message with_stack(Message message) const;
   [[noreturn]] void end_with(const Message& last);
   [[noreturn]] void fail(Message::Kind kind, const std::string& text);
 
   Channel channel_;
   const Message boot_;
   const BootSettings settings_;
-  std::string line_;
   // The last whole line.  It often says why the process aborts.
   std::string printed_;
+  int repeats_ = 0;
   // Set while a stack is read, which may fault in its turn.
   std::optional<Message> failure_;
 };

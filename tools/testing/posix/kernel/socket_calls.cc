@@ -19,11 +19,13 @@ using SocketOption = std::pair<int, int>;
 
 constexpr SocketOption kKeepalive{SOL_SOCKET, SO_KEEPALIVE};
 constexpr SocketOption kKeepIdle{IPPROTO_TCP, TCP_KEEPIDLE};
+constexpr SocketOption kUserTimeout{IPPROTO_TCP, TCP_USER_TIMEOUT};
+constexpr SocketOption kReuseAddress{SOL_SOCKET, SO_REUSEADDR};
 constexpr SocketOption kLinger{SOL_SOCKET, SO_LINGER};
 constexpr SocketOption kReadTimeout{SOL_SOCKET, SO_RCVTIMEO};
 constexpr SocketOption kWriteTimeout{SOL_SOCKET, SO_SNDTIMEO};
 
-// Returns the options that can be set, with their defaults.  Only the five options that have a
+// Returns the options that can be set, with their defaults.  Only the options that have a
 // constant above have an effect.
 std::map<SocketOption, std::string> default_options() {
   const std::string off = bytes_of(0);
@@ -33,7 +35,19 @@ std::map<SocketOption, std::string> default_options() {
           {kReadTimeout, bytes_of(timeval{})},
           {kWriteTimeout, bytes_of(timeval{})},
           {{SOL_SOCKET, SO_TYPE}, bytes_of(SOCK_STREAM)},
-          {{SOL_SOCKET, SO_REUSEADDR}, off},
+          {kUserTimeout, off},
+          {kReuseAddress, off},
+          {{SOL_SOCKET, SO_DOMAIN}, bytes_of(AF_INET)},
+          {{SOL_SOCKET, SO_PROTOCOL}, bytes_of(int{IPPROTO_TCP})},
+          {{SOL_SOCKET, SO_BROADCAST}, off},
+          {{SOL_SOCKET, SO_OOBINLINE}, off},
+          {{SOL_SOCKET, SO_PRIORITY}, off},
+          {{IPPROTO_TCP, TCP_DEFER_ACCEPT}, off},
+          {{IPPROTO_TCP, TCP_NOTSENT_LOWAT}, off},
+          {{IPPROTO_TCP, TCP_MAXSEG}, bytes_of(536)},
+          {{IPPROTO_TCP, TCP_SYNCNT}, bytes_of(6)},
+          {{IPPROTO_IP, IP_TTL}, bytes_of(64)},
+          {{IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT}, off},
           {{SOL_SOCKET, SO_REUSEPORT}, off},
           {{SOL_SOCKET, SO_SNDBUF}, bytes_of(4096)},
           {{SOL_SOCKET, SO_RCVBUF}, bytes_of(4096)},
@@ -60,7 +74,7 @@ long copy_out(const std::string& bytes, void* to, socklen_t* size) {
 
 }  // namespace
 
-struct SocketCalls::Socket final : Description {
+struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Socket> {
   Socket(Threads& its_threads, Tcp& its_tcp) : threads(its_threads), tcp(its_tcp) {}
 
   ~Socket() override {
@@ -88,6 +102,7 @@ struct SocketCalls::Socket final : Description {
     if (connection && connection->error != 0) return -take_error();
     if (!connection || connection->is_broken || connection->is_shut_down) return -EPIPE;
     TcpConnection& c = *connection;
+    if (bytes.empty()) return 0;
     if ((events() & POLLOUT) == 0) return -EAGAIN;
     bytes = bytes.substr(0, c.capacity - c.outgoing.size());
     // One write in eight is short, because Linux may lack memory at any time.  A blocking call
@@ -126,6 +141,10 @@ struct SocketCalls::Socket final : Description {
   }
 
   mode_t type() const override { return S_IFSOCK; }
+
+  std::size_t unsent() const override { return connection ? connection->outgoing.size() : 0; }
+
+  bool has(SocketOption option) const { return from_bytes<int>(options.at(option)) != 0; }
 
   int take_error() const {
     const int error = connection ? std::exchange(connection->error, 0) : 0;
@@ -168,6 +187,8 @@ struct SocketCalls::Socket final : Description {
   }
 
   long get_option(int level, int option, void* value, socklen_t* size) const {
+    if (level == SOL_SOCKET && option == SO_ACCEPTCONN)
+      return copy_out(bytes_of(listener != nullptr ? 1 : 0), value, size);
     if (level == SOL_SOCKET && option == SO_ERROR)
       return copy_out(bytes_of(take_error()), value, size);
     const auto found = options.find({level, option});
@@ -184,7 +205,11 @@ struct SocketCalls::Socket final : Description {
     if (!connection) return;
     const Duration idle =
         Duration::seconds(std::clamp(from_bytes<int>(options[kKeepIdle]), 1, 32767));
-    connection->keepalive = from_bytes<int>(options[kKeepalive]) != 0 ? idle : Duration::max();
+    connection->keepalive = has(kKeepalive) ? idle : Duration::max();
+    connection->patience = has(kUserTimeout)
+                               ? Duration::milliseconds(from_bytes<unsigned>(options[kUserTimeout]))
+                               : Duration::max();
+    connection->shares_port = has(kReuseAddress);
     tcp.update(*connection);
   }
 
@@ -208,11 +233,11 @@ long SocketCalls::answer(const SystemCall& call) {
   const long invalid = !any ? -EBADF : any->type() == S_IFSOCK ? kNotModelled : -ENOTSOCK;
   switch (call.number) {
     case SYS_socket:
-      return create(a[0], a[1]);
+      return create(call);
     case SYS_bind:
       return socket ? bind(*socket, a[1]) : invalid;
     case SYS_listen:
-      return socket ? listen(*socket) : invalid;
+      return socket ? listen(*socket, a[1]) : invalid;
     case SYS_accept:
       return socket ? accept(*socket, a[1], a[2], 0) : invalid;
     case SYS_accept4:
@@ -222,9 +247,14 @@ long SocketCalls::answer(const SystemCall& call) {
     case SYS_shutdown:
       return socket ? socket->shut_down(a[1]) : invalid;
     case SYS_setsockopt:
-      return socket ? socket->set_option(a[1], a[2], a[3], a[4]) : invalid;
-    case SYS_getsockopt:
-      return socket ? socket->get_option(a[1], a[2], a[3], a[4]) : invalid;
+    case SYS_getsockopt: {
+      const long result = !socket ? invalid
+                          : call.number == SYS_setsockopt
+                              ? socket->set_option(a[1], a[2], a[3], a[4])
+                              : socket->get_option(a[1], a[2], a[3], a[4]);
+      // An older Linux lacks many options too.
+      return result == kNotModelled ? threads_.decline(call, ENOPROTOOPT) : result;
+    }
     case SYS_getsockname:
       return socket ? copy_out(bytes_of(socket->name), a[1], a[2]) : invalid;
     case SYS_getpeername: {
@@ -238,11 +268,14 @@ long SocketCalls::answer(const SystemCall& call) {
   }
 }
 
-long SocketCalls::create(int family, int type) {
-  // Libraries try these address families, and do without them after EAFNOSUPPORT.
-  if (family == AF_INET6 || family == AF_NETLINK) return -EAFNOSUPPORT;
-  if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM)
-    return kNotModelled;
+long SocketCalls::create(const SystemCall& call) {
+  const int family = call.arguments[0];
+  const int type = call.arguments[1];
+  // Linux can be built, or a service be confined, without these families.
+  if (family != AF_INET) return threads_.decline(call, EAFNOSUPPORT);
+  // Libraries try UDP when they sort addresses, and do without it.
+  if ((type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM)
+    return threads_.decline(call, EPROTONOSUPPORT);
   return descriptors_.add(std::make_shared<Socket>(threads_, tcp_), type);
 }
 
@@ -264,18 +297,31 @@ long SocketCalls::bind(Socket& socket, const sockaddr_in* address) {
   if (socket.name.sin_port != 0) return -EINVAL;
   const std::optional<Endpoint> own = endpoint_of(*address);
   if (!own || (own->machine != 0 && own->machine != self_.value)) return -EADDRNOTAVAIL;
-  const bool shares_port = from_bytes<int>(socket.options[{SOL_SOCKET, SO_REUSEPORT}]) != 0;
-  if (tcp_.has_listener(own->port)) return shares_port ? kNotModelled : -EADDRINUSE;
+  const bool shares_listener = socket.has({SOL_SOCKET, SO_REUSEPORT});
+  if (tcp_.has_listener(own->port)) return shares_listener ? kNotModelled : -EADDRINUSE;
+  const bool shares_port = socket.has(kReuseAddress) || shares_listener;
+  std::erase_if(bound_, [](const auto& each) { return each.expired(); });
+  const auto is_in_the_way = [&](const std::weak_ptr<Socket>& each) {
+    const std::shared_ptr<Socket> other = each.lock();
+    return other->name.sin_port == address->sin_port &&
+           !(shares_port && (other->has(kReuseAddress) || shares_listener));
+  };
+  if (own->port != 0 &&
+      (std::ranges::any_of(bound_, is_in_the_way) || tcp_.is_in_use(own->port, shares_port)))
+    return -EADDRINUSE;
   socket.name = *address;
   choose_port(socket);
+  bound_.push_back(socket.weak_from_this());
   return 0;
 }
 
-long SocketCalls::listen(Socket& socket) {
+long SocketCalls::listen(Socket& socket, unsigned backlog) {
   if (socket.connection) return -EINVAL;
   choose_port(socket);
   if (socket.listener == nullptr) socket.listener = tcp_.listen(ntohs(socket.name.sin_port));
   if (socket.listener == nullptr) return -EADDRINUSE;
+  socket.listener->backlog = backlog;
+  socket.listener->shares_port = socket.has(kReuseAddress);
   socket.listener->is_loopback_only = ntohl(socket.name.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
   return 0;
 }

@@ -23,9 +23,9 @@ class SocketCalls {
  private:
   struct Socket;
 
-  long create(int family, int type);
+  long create(const SystemCall& call);
   long bind(Socket& socket, const sockaddr_in* address);
-  long listen(Socket& socket);
+  long listen(Socket& socket, unsigned backlog);
   long accept(Socket& socket, sockaddr* address, socklen_t* size, int flags);
   long connect(Socket& socket, const sockaddr_in* address);
   // Returns nullopt if no machine has the address.
@@ -38,6 +38,7 @@ class SocketCalls {
   const NodeId self_;
   const int machines_;
   unsigned ports_chosen_ = 0;
+  std::vector<std::weak_ptr<Socket>> bound_;
 };
 
 }  // namespace holdfast::posix

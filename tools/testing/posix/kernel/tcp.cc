@@ -31,6 +31,7 @@ enum SegmentFlag : std::uint64_t { kSyn = 1, kFin = 2, kRst = 4, kProbe = 8 };
 constexpr std::size_t kSegmentBytesMax = 16 << 10;
 constexpr int kOpeningTimeoutsMax = 6;
 constexpr int kTimeoutsMax = 15;
+constexpr Duration kTimeWait = Duration::seconds(60);
 
 // Removes the header from the frame.  Returns nullopt if the frame is damaged.
 std::optional<Tcp::Segment> take_header(std::string_view& frame) {
@@ -116,6 +117,17 @@ TcpListener* Tcp::listen(std::uint16_t port) {
   return listeners_.contains(port) ? nullptr : &listeners_[port];
 }
 
+bool Tcp::is_in_use(std::uint16_t port, bool shares_port) const {
+  const auto lingers = [&](bool shares) {
+    return lingering_.contains({port, shares}) && lingering_.at({port, shares}) > threads_.now();
+  };
+  return lingers(false) || (!shares_port && lingers(true)) ||
+         std::ranges::any_of(connections_, [&](const auto& each) {
+           const TcpConnection& c = *each.second;
+           return c.local.port == port && !c.is_broken && !(shares_port && c.shares_port);
+         });
+}
+
 void Tcp::stop_listening(std::uint16_t port) {
   for (const std::shared_ptr<TcpConnection>& waiting : listeners_.at(port).queue)
     reset(*waiting, ECONNRESET);
@@ -146,6 +158,7 @@ void Tcp::update(TcpConnection& c) {
            0,
            std::string_view(c.outgoing)
                .substr(c.sent - c.acknowledged, std::min(end - c.sent, kSegmentBytesMax)));
+    c.has_ended_first = c.has_ended_first || (c.is_shut_down && !c.has_peer_ended);
     if (c.is_shut_down && c.sent == c.written) send(c, kFin);
     if (receive_limit(c) >= c.announced_limit + c.capacity / 2) send(c, 0);
   }
@@ -174,15 +187,20 @@ void Tcp::refuse(const Segment& segment) {
 void Tcp::on_opening(const Segment& segment) {
   if (accepted_.contains(segment.from_token)) return;
   const auto listener = listeners_.find(segment.to.port);
-  if (listener == listeners_.end() ||
-      (listener->second.is_loopback_only && segment.to.machine != 0))
+  if (listener == listeners_.end()) return refuse(segment);
+  if (listener->second.is_loopback_only && segment.to.machine != 0) {
+    threads_.note("refuses a connection to port {}, where only loopback may call", segment.to.port);
     return refuse(segment);
+  }
+  // The caller tries again if the queue is full.
+  if (listener->second.queue.size() > listener->second.backlog) return;
   accepted_.insert(segment.from_token);
   TcpConnection& c = *add(segment.to, segment.from);
   c.peer_token = segment.from_token;
   c.key = segment.key;
   c.received = 1;
   c.is_arriving = true;
+  c.shares_port = listener->second.shares_port;
   update(c);
 }
 
@@ -236,7 +254,9 @@ void Tcp::on_time() {
     TcpConnection& c = *connection;
     if (c.timer > threads_.now()) continue;
     c.timer = Instant::never();
-    if (++c.timeouts > (c.is_established() ? kTimeoutsMax : kOpeningTimeoutsMax)) {
+    if (c.timeouts == 0) c.silent_since = threads_.now();
+    if (++c.timeouts > (c.is_established() ? kTimeoutsMax : kOpeningTimeoutsMax) ||
+        threads_.now() - c.silent_since > c.patience) {
       mark_broken(c, ETIMEDOUT);
       continue;
     }
@@ -244,9 +264,12 @@ void Tcp::on_time() {
     update(c);
     if (c.sent == c.acknowledged) send(c, kProbe);
   }
-  std::erase_if(connections_, [](const auto& each) {
+  std::erase_if(connections_, [this](const auto& each) {
     const TcpConnection& c = *each.second;
-    return c.is_broken || (c.is_closed && c.has_peer_ended && !has_unacknowledged(c));
+    const bool is_over = c.is_closed && c.has_peer_ended && !has_unacknowledged(c);
+    if (is_over && c.has_ended_first)
+      lingering_[{c.local.port, c.shares_port}] = threads_.now() + kTimeWait;
+    return c.is_broken || is_over;
   });
 }
 

@@ -57,6 +57,13 @@ struct TcpConnection {
   // The errno that the program has not seen yet.
   int error = 0;
   Duration keepalive = Duration::max();
+  // For TCP_USER_TIMEOUT: how long the peer may be silent, from the first timeout on.
+  Duration patience = Duration::max();
+  Instant silent_since = {};
+  // For SO_REUSEADDR.
+  bool shares_port = false;
+  // True if this end has shut down before its peer, and so keeps its port for a while afterwards.
+  bool has_ended_first = false;
   Instant timer = Instant::never();
   int timeouts = 0;
   // Counts of what wakes a reader, and of what wakes a writer.
@@ -66,6 +73,9 @@ struct TcpConnection {
 
 struct TcpListener {
   bool is_loopback_only = false;
+  bool shares_port = false;
+  // As on Linux, the queue takes one more connection than this.
+  std::size_t backlog = 0;
   std::deque<std::shared_ptr<TcpConnection>> queue;
   std::uint64_t arrivals = 0;
 };
@@ -90,6 +100,9 @@ class Tcp {
   void stop_listening(std::uint16_t port);
 
   bool has_listener(std::uint16_t port) const { return listeners_.contains(port); }
+
+  // Returns true if a connection, or one that has just ended, keeps a new socket from the port.
+  bool is_in_use(std::uint16_t port, bool shares_port) const;
 
   // Sends what is due after the program has read, written, shut down or set an option.
   void update(TcpConnection& connection);
@@ -125,6 +138,9 @@ class Tcp {
   std::uint64_t opened_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
   std::map<std::uint16_t, TcpListener> listeners_;
+  // The ports of connections in TIME_WAIT, whether they share the port, and until when they keep
+  // it.
+  std::map<std::pair<std::uint16_t, bool>, Instant> lingering_;
   // The tokens of all openings that were accepted.
   std::set<std::uint64_t> accepted_;
   std::deque<std::string> own_frames_;

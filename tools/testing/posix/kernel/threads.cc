@@ -1,19 +1,21 @@
 #include "tools/testing/posix/kernel/threads.h"
 
 #include <algorithm>
-#include <cerrno>
+#include <cstring>
 #include <vector>
 
+#include <asm/prctl.h>
 #include <linux/futex.h>
 #include <linux/rseq.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 
 #include "sim/plan/keyed_random.h"
 
+#include "tools/testing/posix/kernel/call_names.h"
 #include "tools/testing/posix/kernel/traps.h"
-#include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
 namespace {
@@ -22,6 +24,7 @@ namespace fiber = boost::context::detail;
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::size_t kThreadsMax = 2000;
+constexpr std::size_t kTrapStackBytes = 256 << 10;
 // Each system call and lock operation has a cost.  Once the costs within one simulator event exceed
 // this sum, the running thread must sleep, so that polling cannot stop the simulated clock.
 constexpr std::int64_t kCostPerStep = 10'000;
@@ -52,7 +55,8 @@ Threads::Threads(Simulator& simulator, Duration timeout)
     : simulator_(simulator),
       timeout_(timeout),
       delay_ppm_(kDelayPpm[sim::below(simulator.settings().machine_key, kDelayPpm.size())]),
-      kernel_{.key = simulator.settings().machine_key} {}
+      processes_{std::make_shared<Process>()},
+      kernel_{.key = simulator.settings().machine_key, .process = processes_.front()} {}
 
 long Threads::answer(const SystemCall& call) {
   switch (call.number) {
@@ -68,15 +72,17 @@ long Threads::answer(const SystemCall& call) {
     }
     case SYS_set_robust_list:
       return 0;
+    case SYS_set_tid_address:
+      current_->id_to_clear = call.arguments[0];
+      return current_->id;
+    case SYS_arch_prctl:
+      if (int{call.arguments[0]} == ARCH_GET_FS) return store(call.arguments[1], *call.storage);
+      if (int{call.arguments[0]} != ARCH_SET_FS) return -EINVAL;
+      *call.storage = call.arguments[1];
+      return 0;
     case SYS_sched_yield:
       yield(Duration::microseconds(1));
       return 0;
-    case SYS_exit:
-      *current_->id_to_clear = 0;
-      wake(current_->id_to_clear, INT_MAX);
-      current_->has_ended = true;
-      suspend(nullptr, Instant::never());
-      HOLDFAST_UNREACHABLE("a thread runs after its end");
     default:
       return answer_about_time(call);
   }
@@ -101,11 +107,11 @@ long Threads::answer_about_time(const SystemCall& call) {
       if (time_t* const result = a[0]) *result = time.tv_sec;
       return time.tv_sec;
     case SYS_nanosleep:
-      return sleep(CLOCK_MONOTONIC, 0, a[0]);
+      return sleep(CLOCK_MONOTONIC, 0, a[0], a[1]);
     case SYS_clock_nanosleep:
-      return sleep(a[0], a[1], a[2]);
+      return sleep(a[0], a[1], a[2], a[3]);
     case SYS_pause:
-      return sleep(CLOCK_MONOTONIC, 0, nullptr);
+      return sleep(CLOCK_MONOTONIC, 0, nullptr, nullptr);
     default:
       return kNotModelled;
   }
@@ -118,7 +124,10 @@ Duration Threads::offset_of(clockid_t clock) const {
 }
 
 long Threads::get_time(clockid_t clock, timespec* time) {
-  *time = timespec_of(read_clock() + offset_of(clock) - Instant());
+  // The clocks of other threads and processes have negative ids.
+  const bool counts_work =
+      clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
+  *time = timespec_of(counts_work ? processor_time_ : read_clock() + offset_of(clock) - Instant());
   return 0;
 }
 
@@ -127,32 +136,94 @@ Instant Threads::deadline_of(clockid_t clock, int flags, const timespec* time) c
   return from + duration_of(time);
 }
 
-long Threads::sleep(clockid_t clock, int flags, const timespec* time) {
-  wait([] { return false; }, deadline_of(clock, flags, time));
-  return 0;
+long Threads::sleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
+  if (time != nullptr && (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= kSecondNs))
+    return -EINVAL;
+  const Instant deadline = deadline_of(clock, flags, time);
+  try {
+    return wait([] { return false; }, deadline);
+  } catch (const Interrupted&) {
+    if (left != nullptr && (flags & TIMER_ABSTIME) == 0) *left = timespec_of(deadline - now_);
+    throw;
+  }
 }
 
 long Threads::clone(const SystemCall& call) {
   const auto& [flags, stack, parents_id, childs_id, storage, unused] = call.arguments;
-  constexpr long kOfThread =
-      CLONE_VM | CLONE_THREAD | CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_CLEARTID;
-  if ((flags.value & kOfThread) != kOfThread) return kNotModelled;
-  if (threads_.size() == kThreadsMax) return -EAGAIN;
-  threads_.push_back({.id = ++created_,
+  const auto has = [how = flags.value](long wanted) { return (how & wanted) == wanted; };
+  if (!has(CLONE_VM | CLONE_THREAD)) return kNotModelled;
+  if (!has_room()) return -EAGAIN;
+  Thread& thread = start(current_->process, new_id(), call.context->uc_mcontext);
+  thread.registers.gregs[REG_RSP] = stack;
+  thread.storage = has(CLONE_SETTLS) ? std::uintptr_t{storage} : *call.storage;
+  if (has(CLONE_CHILD_CLEARTID)) thread.id_to_clear = childs_id;
+  if (has(CLONE_CHILD_SETTID)) store(childs_id, thread.id);
+  if (has(CLONE_PARENT_SETTID)) store(parents_id, thread.id);
+  return thread.id;
+}
+
+bool Threads::has_room() const {
+  return threads_.size() < kThreadsMax;
+}
+
+std::ptrdiff_t Threads::count_of(const Process& process) const {
+  return std::ranges::count_if(threads_,
+                               [&](const Thread& each) { return each.process.get() == &process; });
+}
+
+Threads::Thread& Threads::start(std::shared_ptr<Process> process,
+                                int id,
+                                const mcontext_t& registers) {
+  if (free_trap_stacks_.empty()) {
+    constexpr int kHow = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
+    void* const stack = ::mmap(nullptr, kTrapStackBytes, PROT_READ | PROT_WRITE, kHow, -1, 0);
+    HOLDFAST_CHECK(stack != MAP_FAILED, errno);
+    free_trap_stacks_.emplace_back(static_cast<char*>(stack), kTrapStackBytes);
+  }
+  threads_.push_back({.id = id,
                       .key = ~draw(),
-                      .blocked_signals = current_->blocked_signals,
-                      .registers = *call.registers,
-                      .stack = stack,
-                      .storage = storage,
-                      .id_to_clear = childs_id});
+                      .process = std::move(process),
+                      .blocked = current_->blocked,
+                      .registers = registers,
+                      .trap_stack = free_trap_stacks_.back()});
+  free_trap_stacks_.pop_back();
   Thread& thread = threads_.back();
-  thread.context = fiber::make_fcontext(thread.stack, 0, [](fiber::transfer_t from) {
+  // The fiber begins in the lower half of the stack, because a trap may use the upper half at once.
+  char* const middle = &thread.trap_stack[kTrapStackBytes / 2];
+  thread.context = fiber::make_fcontext(middle, 0, [](fiber::transfer_t from) {
     Threads& all = *static_cast<Threads*>(from.data);
     all.kernel_.context = from.fctx;
-    enter_thread(all.current_->registers, all.current_->stack, all.current_->storage);
+    use_trap_stack(all.current_->trap_stack);
+    enter_thread(all.current_->registers, all.current_->storage);
   });
-  int* const id = parents_id;
-  return *id = thread.id;
+  return thread;
+}
+
+// A thread that has not run yet ends at its first system call.
+void Threads::end_process(Process& process, int status) {
+  if (process.status) return;
+  process.status = status;
+  for (Thread& thread : threads_)
+    thread.must_end = thread.must_end || thread.process.get() == &process;
+  if (current_->must_end) throw Ended();
+}
+
+void Threads::end_other_threads() {
+  for (Thread& thread : threads_)
+    if (thread.process == current_->process && &thread != current_) thread.must_end = true;
+  wait_uninterrupted([&, &own = process()] { return count_of(own) == 1; });
+}
+
+void Threads::clear_id() {
+  if (current_->id_to_clear == nullptr) return;
+  *current_->id_to_clear = 0;
+  wake(current_->id_to_clear, INT_MAX);
+}
+
+void Threads::end() {
+  current_->has_ended = true;
+  suspend(nullptr, Instant::never());
+  HOLDFAST_UNREACHABLE("a thread runs after its end");
 }
 
 long Threads::futex(const SystemCall& call) {
@@ -161,15 +232,22 @@ long Threads::futex(const SystemCall& call) {
   const int value = call.arguments[2];
   const unsigned bits = call.arguments[5];
   const int operation = flags & FUTEX_CMD_MASK;
-  if (operation == FUTEX_WAKE) return wake(word, value);
+  if (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET) return wake(word, value);
+  // Waiters must bear spurious wake-ups, so they are woken instead of moved.
+  if (operation == FUTEX_REQUEUE || operation == FUTEX_CMP_REQUEUE) return wake(word, INT_MAX);
   const bool is_absolute = operation == FUTEX_WAIT_BITSET && bits == FUTEX_BITSET_MATCH_ANY;
   if (operation != FUTEX_WAIT && !is_absolute) return kNotModelled;
   if (*word != value) return -EAGAIN;
   const clockid_t clock = (flags & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   Thread& self = *current_;
   self.futex = word;
-  wait([&] { return self.futex == nullptr; },
-       deadline_of(clock, is_absolute ? TIMER_ABSTIME : 0, call.arguments[3]));
+  try {
+    wait([&] { return self.futex == nullptr; },
+         deadline_of(clock, is_absolute ? TIMER_ABSTIME : 0, call.arguments[3]));
+  } catch (const Interrupted&) {
+    self.futex = nullptr;
+    throw;
+  }
   return std::exchange(self.futex, nullptr) == nullptr ? 0 : -ETIMEDOUT;
 }
 
@@ -197,19 +275,29 @@ Instant Threads::run() {
     Instant earliest = alarms_.empty() ? Instant::never() : *alarms_.begin();
     for (Thread& thread : threads_) {
       earliest = std::min(earliest, thread.deadline);
-      const bool can_run =
-          thread.deadline <= now_ || (thread.is_ready != nullptr && (*thread.is_ready)());
       // The runnable thread with the lowest key runs next.  A key is a random number that changes
       // at each of the thread's calls.
-      if (can_run && (next == nullptr || thread.key < next->key)) next = &thread;
+      if ((next == nullptr || thread.key < next->key) && can_run(thread)) next = &thread;
     }
     // If no thread can run, the result is the earliest deadline.  One that is over 10 million
     // seconds away counts as never, because the simulated clock cannot convert very distant times.
     if (next == nullptr)
       return earliest > now_ + Duration::seconds(10'000'000) ? Instant::never() : earliest;
     resume(*next);
-    if (next->has_ended) threads_.remove_if([](const Thread& thread) { return thread.has_ended; });
+    if (!next->has_ended) continue;
+    free_trap_stacks_.push_back(next->trap_stack);
+    threads_.remove_if([](const Thread& thread) { return thread.has_ended; });
   }
+}
+
+bool Threads::can_run(Thread& thread) {
+  if (thread.deadline <= now_ || thread.must_end) return true;
+  if (thread.is_interruptible && thread.has_signal()) return true;
+  // The condition may look at the descriptors of the thread's process.
+  current_ = &thread;
+  const bool is_ready = thread.is_ready != nullptr && (*thread.is_ready)();
+  current_ = &kernel_;
+  return is_ready;
 }
 
 void Threads::resume(Thread& thread) {
@@ -223,9 +311,14 @@ void Threads::suspend(const std::function<bool()>* is_ready, Instant deadline) {
   current_->deadline = deadline;
   while (true) {
     kernel_.context = fiber::jump_fcontext(kernel_.context, nullptr).fctx;
-    if (!is_inspecting_) return;
-    simulator_.send({Message::Kind::kStack, {}, "", bytes_of(tools::this_stack())});
+    if (!is_inspecting_) break;
+    simulator_.send_stack();
   }
+  // A thread that waits outside of a trap, at a lock for example, has its own stack set up again.
+  const std::span<char> stack = current_->trap_stack;
+  const char* const here = static_cast<char*>(__builtin_frame_address(0));
+  if (here < stack.data() || here >= stack.data() + stack.size()) use_trap_stack(stack);
+  if (current_->must_end) throw Ended();
 }
 
 void Threads::send_stacks(const std::function<bool()>& idle) {
@@ -236,6 +329,14 @@ void Threads::send_stacks(const std::function<bool()>& idle) {
 }
 
 bool Threads::wait(const std::function<bool()>& is_ready, Instant deadline) {
+  current_->is_interruptible = true;
+  const bool has_come = wait_uninterrupted(is_ready, deadline);
+  current_->is_interruptible = false;
+  if (!has_come && deadline > now_) throw Interrupted();
+  return has_come;
+}
+
+bool Threads::wait_uninterrupted(const std::function<bool()>& is_ready, Instant deadline) {
   const std::uint64_t step = step_;
   if (!is_ready() && deadline > now_) suspend(&is_ready, deadline);
   if (step != step_) current_->points = current_->yields = 0;
@@ -253,9 +354,15 @@ void Threads::yield(Duration least) {
   suspend(nullptr, now_ + std::min(least * (1 << current_->yields / 2), timeout_));
 }
 
+bool Threads::charge(int cost) {
+  processor_time_ = processor_time_ + Duration::nanoseconds(100) * cost;
+  if ((cost_of_step_ += cost) <= kCostPerStep) return false;
+  yield(Duration::milliseconds(1));
+  return true;
+}
+
 void Threads::preempt(const char* when, const void* caller, int cost) {
-  if (current_ == &kernel_) return;
-  if ((cost_of_step_ += cost) > kCostPerStep) return yield(Duration::milliseconds(1));
+  if (current_ == &kernel_ || charge(cost)) return;
   // Each chance to delay a thread (`points` counts them) lowers the probability of its next delay.
   // Otherwise code that takes locks very often would hardly advance.
   const std::uint64_t choice = draw();
@@ -272,6 +379,17 @@ std::uint64_t Threads::draw() {
 
 void Threads::rekey(std::uint64_t key) {
   current_->key = mix(simulator_.settings().machine_key, key);
+}
+
+void Threads::block_during_call(const SignalSet* signals) {
+  if (signals != nullptr) current_->blocked_after_call = std::exchange(current_->blocked, *signals);
+}
+
+long Threads::decline(const SystemCall& call, int error) {
+  const std::string name = name_of(call);
+  simulator_.send({Message::Kind::kCounted, {}, "refused " + name});
+  if (declined_.insert(name).second) note("refused {}: {}", name, ::strerrorname_np(error));
+  return -error;
 }
 
 void Threads::add_note(const std::string& text, const void* place) {

@@ -6,17 +6,21 @@
 // Computing takes no time, so a thread would always reach its next wait before another input
 // arrives.  To let threads overlap, the seed delays them at system calls and lock operations.
 
+#include <csignal>
 #include <cstdint>
 #include <ctime>
 #include <functional>
 #include <list>
 #include <set>
+#include <span>
+#include <vector>
 
 #include <boost/context/detail/fcontext.hpp>
 #include <fmt/format.h>
 
 #include "protocol/env/time.h"
 
+#include "tools/testing/posix/kernel/process.h"
 #include "tools/testing/posix/kernel/simulator.h"
 #include "tools/testing/posix/kernel/system_call.h"
 
@@ -31,7 +35,43 @@ timespec timespec_of(Duration time);
 
 class Threads {
  public:
-  static constexpr int kProcessId = 1;
+  // A wait throws these.  The first means that a signal is pending, and the second that the thread
+  // must end.
+  struct Interrupted {};
+
+  struct Ended {};
+
+  struct Thread {
+    bool has_signal() const { return ((pending | process->pending) & ~blocked) != 0; }
+
+    int id = 0;
+    std::uint64_t key = 0;
+    std::shared_ptr<Process> process = {};
+    SignalSet blocked = 0;
+    // The thread begins with these two.
+    mcontext_t registers{};
+    std::uintptr_t storage = 0;
+    int* id_to_clear = nullptr;
+
+    SignalSet pending = 0;
+    // Set while a call such as ppoll() has replaced `blocked`.
+    std::optional<SignalSet> blocked_after_call = {};
+    stack_t handler_stack{.ss_flags = SS_DISABLE};
+
+    std::span<char> trap_stack = {};
+    boost::context::detail::fcontext_t context = nullptr;
+    const std::function<bool()>* is_ready = nullptr;
+    Instant deadline = {};
+    bool is_interruptible = false;
+    const int* futex = nullptr;
+    // Since its last wait: the points at which it could be delayed, and how often it gave way.
+    std::int64_t points = 0;
+    int yields = 0;
+    // How often it was found in a loop since its last call.
+    int spins = 0;
+    bool must_end = false;
+    bool has_ended = false;
+  };
 
   Threads(Simulator& simulator, Duration timeout);
 
@@ -43,15 +83,53 @@ class Threads {
   // Returns the monotonic time.  No two readings are equal.
   Instant read_clock() { return now_ = now_ + Duration::nanoseconds(50); }
 
+  std::int64_t wall_ns() const { return (now_ + offset_of(CLOCK_REALTIME)).ns(); }
+
   // Returns the monotonic time for a span or, with TIMER_ABSTIME, for a time of the clock.
   Instant deadline_of(clockid_t clock, int flags, const timespec* time) const;
 
   // Makes waiting threads check their conditions at this time.
   void wake_at(Instant at) { alarms_.insert(at); }
 
+  // --- Threads and processes.
+
+  Thread& current() const { return *current_; }
+
+  Process& process() const { return *current_->process; }
+
+  std::list<Thread>& all() { return threads_; }
+
+  // A process stays in this list until its parent has learned of its end.
+  std::list<std::shared_ptr<Process>>& processes() { return processes_; }
+
+  // Threads and processes take their ids from one sequence.
+  int new_id() { return ++created_; }
+
+  bool has_room() const;
+  std::ptrdiff_t count_of(const Process& process) const;
+
+  // The new thread runs once the present one waits.  Requires: has_room().
+  Thread& start(std::shared_ptr<Process> process, int id, const mcontext_t& registers);
+
+  // Makes all threads of the process end, unless it has a status already.  Throws Ended if the
+  // running thread is among them.
+  void end_process(Process& process, int status);
+
+  // Returns when the running thread is the only one of its process.
+  void end_other_threads();
+
+  // Tells the threads that join the running one.
+  void clear_id();
+
+  // Leaves the running thread for good.
+  [[noreturn]] void end();
+
   // --- For the kernel's loop.
 
   void begin_step(Instant now);
+
+  // Moves the clock forward within a step.
+  void skip_to(Instant then) { now_ = then; }
 
   // Runs threads until all wait, and returns the earliest of their deadlines.
   Instant run();
@@ -64,12 +142,20 @@ class Threads {
   // Waits until `is_ready` holds, and returns false if the deadline came first.
   bool wait(const std::function<bool()>& is_ready, Instant deadline = Instant::never());
 
-  // Like wait(), but the thread's work goes on afterwards, so delays do not become likelier.
+  // Like wait(), but no signal ends this wait.
+  bool wait_uninterrupted(const std::function<bool()>& is_ready,
+                          Instant deadline = Instant::never());
+
+  // Like wait_uninterrupted(), but the thread's work goes on afterwards, so delays do not become
+  // likelier.
   void wait_for_disk(const std::function<bool()>& is_ready);
 
   // May delay the thread, with a note unless `when` is null.  `cost` is 1 for a lock operation, and
   // more for slower things.
   void preempt(const char* when, const void* caller, int cost);
+
+  // Counts the cost of an operation.  Returns true if the step's costs have made the thread sleep.
+  bool charge(int cost);
 
   // Returns the thread's next random number.
   std::uint64_t draw();
@@ -78,7 +164,13 @@ class Threads {
   // its past.  Removing one call from a run then changes less of the others.
   void rekey(std::uint64_t key);
 
-  std::uint64_t& blocked_signals() { return current_->blocked_signals; }
+  void sleep_for(Duration time) { suspend(nullptr, now_ + time); }
+
+  // Replaces the blocked signals until the system call returns, unless `signals` is null.
+  void block_during_call(const SignalSet* signals);
+
+  // Refuses a call as some Linux would, and counts that for the summary.  Returns `-error`.
+  long decline(const SystemCall& call, int error);
 
   // Adds a line to the timeline.
   template <typename... Values>
@@ -88,35 +180,16 @@ class Threads {
   }
 
  private:
-  struct Thread {
-    int id = 0;
-    std::uint64_t key = 0;
-    std::uint64_t blocked_signals = 0;
-    // From the call of clone().
-    mcontext_t registers{};
-    char* stack = nullptr;
-    std::uintptr_t storage = 0;
-    int* id_to_clear = nullptr;
-
-    boost::context::detail::fcontext_t context = nullptr;
-    const std::function<bool()>* is_ready = nullptr;
-    Instant deadline = {};
-    const int* futex = nullptr;
-    // Since its last wait: the points at which it could be delayed, and how often it gave way.
-    std::int64_t points = 0;
-    int yields = 0;
-    bool has_ended = false;
-  };
-
   long answer_about_time(const SystemCall& call);
   long clone(const SystemCall& call);
   long futex(const SystemCall& call);
   long wake(const int* futex, int most);
-  long sleep(clockid_t clock, int flags, const timespec* time);
+  long sleep(clockid_t clock, int flags, const timespec* time, timespec* left);
   long get_time(clockid_t clock, timespec* time);
   Duration offset_of(clockid_t clock) const;
   void yield(Duration least);
   void suspend(const std::function<bool()>* is_ready, Instant deadline);
+  bool can_run(Thread& thread);
   void resume(Thread& thread);
   void add_note(const std::string& text, const void* place = nullptr);
 
@@ -124,8 +197,14 @@ class Threads {
   const Duration timeout_;
   const std::int64_t delay_ppm_;
   Instant now_;
+  // Computing takes no time, so this counts a little for each call.
+  Duration processor_time_;
+  std::list<std::shared_ptr<Process>> processes_;
   std::list<Thread> threads_;
+  std::vector<std::span<char>> free_trap_stacks_;
   std::set<Instant> alarms_;
+  // The timeline has each refused call only once for each boot.
+  std::set<std::string> declined_;
   // This stands for the kernel's loop.
   Thread kernel_;
   Thread* current_ = &kernel_;

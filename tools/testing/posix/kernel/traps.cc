@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 
 #include "real/trace/stack_overflow.h"
 
+#include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {
@@ -41,16 +43,17 @@ void set_mode(char new_selector, std::uintptr_t storage) {
   selector = new_selector;
 }
 
-void trap_system_call(int, siginfo_t* info, void* context) {
-  const KernelMode mode;
-  mcontext_t& registers = static_cast<ucontext_t*>(context)->uc_mcontext;
-  greg_t* const r = registers.gregs;
+// An executable may have no thread-local storage yet, where a stack protector keeps its value.
+[[gnu::no_stack_protector]] void trap_system_call(int, siginfo_t* info, void* context) {
+  KernelMode mode;
+  const greg_t* const r = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
   // The system calls of 32-bit code have other numbers, so they get -1, which is not modelled.
   const long number = info->si_arch == AUDIT_ARCH_X86_64 ? info->si_syscall : -1;
-  r[REG_RAX] = trap_handler->on_system_call(
+  trap_handler->on_system_call(
       {number,
        {{{r[REG_RDI]}, {r[REG_RSI]}, {r[REG_RDX]}, {r[REG_R10]}, {r[REG_R8]}, {r[REG_R9]}}},
-       &registers});
+       static_cast<ucontext_t*>(context),
+       &mode.storage()});
 }
 
 bool emulate_rdtsc(greg_t* registers) {
@@ -65,10 +68,13 @@ bool emulate_rdtsc(greg_t* registers) {
   return true;
 }
 
-void trap_fault(int signal, siginfo_t* info, void* context) {
+[[gnu::no_stack_protector]] void trap_fault(int signal, siginfo_t* info, void* context) {
   const KernelMode mode;
-  if (signal == SIGPROF) return trap_handler->on_second();
-  greg_t* const registers = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
+  mcontext_t& all = static_cast<ucontext_t*>(context)->uc_mcontext;
+  if (signal == SIGPROF) return trap_handler->on_tick(mode.has_left_user_code() ? &all : nullptr);
+  if (signal == SIGTRAP && info->si_code == TRAP_TRACE)
+    return mode.has_left_user_code() ? trap_handler->on_instruction(all) : SpinWatch::end(all);
+  greg_t* const registers = all.gregs;
   if (signal == SIGSEGV && info->si_code == SI_KERNEL && emulate_rdtsc(registers)) return;
   trap_handler->on_fault(real::is_stack_overflow(*info, context)
                              ? "Stack overflow.  End the recursion, or raise Program::stack_bytes."
@@ -108,6 +114,10 @@ void redirect_vdso() {
   set_mode(selector_, storage_);
 }
 
+bool KernelMode::has_left_user_code() const {
+  return selector_ == SYSCALL_DISPATCH_FILTER_BLOCK;
+}
+
 std::string why_traps_cannot_work() {
   if ((::getauxval(AT_HWCAP2) & HWCAP2_FSGSBASE) == 0 ||
       ::prctl(PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_OFF, 0UL, 0UL, 0UL) != 0 ||
@@ -138,6 +148,11 @@ void prepare_for_traps() {
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   void* volatile const room = std::malloc(512 << 10);
   std::free(room);
+  // Each mapped file and each open real file takes a real descriptor.
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &files);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   sigset_t none;
   ::sigemptyset(&none);
@@ -152,10 +167,10 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART | SA_NODEFER;
   for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGPROF})
     ::sigaction(signal, &action, nullptr);
-  // SA_NODEFER keeps SIGSYS unblocked, and SA_ONSTACK is left out.  A simulated thread may wait
-  // inside this handler, on its own stack, while other threads enter it for their system calls.
+  // SA_NODEFER keeps SIGSYS unblocked.  A simulated thread may wait inside this handler while other
+  // threads enter it for their system calls.
   action.sa_sigaction = trap_system_call;
-  action.sa_flags = SA_SIGINFO | SA_NODEFER;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER;
   ::sigaction(SIGSYS, &action, nullptr);
   ::sigaction(SIGSYS, nullptr, &action);
   // The prctl() traps all system calls, except in the first 10 bytes of `sa_restorer`.  That is the
@@ -168,8 +183,9 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
                          &selector) == 0,
                  errno);
   HOLDFAST_CHECK(::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) == 0, errno);
-  const itimerval second{{1, 0}, {1, 0}};
-  ::setitimer(ITIMER_PROF, &second, nullptr);
+  const timeval tick{0, TrapHandler::kTickMs * 1000L};
+  const itimerval ticks{tick, tick};
+  ::setitimer(ITIMER_PROF, &ticks, nullptr);
   // fork() takes all locks of malloc before its system call, so the modelled kernel could not
   // allocate while it handles that call.  This handler makes the call before the locks are taken.
   ::pthread_atfork([] { ::syscall(SYS_fork); }, nullptr, nullptr);
@@ -180,7 +196,14 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   HOLDFAST_CHECK(error == 0, error);
 }
 
-void enter_thread(const mcontext_t& registers, void* stack, std::uintptr_t storage) {
+void use_trap_stack(std::span<char> stack) {
+  // With SS_AUTODISARM, Linux forgets the stack when a trap begins, so that other threads can run.
+  constexpr int kAutoDisarm = INT_MIN;
+  const stack_t wanted{stack.data(), kAutoDisarm, stack.size()};
+  HOLDFAST_CHECK(::sigaltstack(&wanted, nullptr) == 0, errno);
+}
+
+void enter_thread(const mcontext_t& registers, std::uintptr_t storage) {
   static_assert(REG_R8 == 0 && REG_RDI == 8 && REG_RDX == 12 && REG_RIP == 16);
   set_mode(SYSCALL_DISPATCH_FILTER_BLOCK, storage);
   asm volatile(
@@ -190,7 +213,7 @@ void enter_thread(const mcontext_t& registers, void* stack, std::uintptr_t stora
       "mov 72(%%rax), %%rsi; mov 80(%%rax), %%rbp; mov 88(%%rax), %%rbx; mov 96(%%rax), %%rdx\n"
       "mov 128(%%rax), %%rcx; xor %%eax, %%eax; jmp *%%rcx"
       :
-      : "a"(registers.gregs), "c"(stack)
+      : "a"(registers.gregs), "c"(registers.gregs[REG_RSP])
       : "memory");
   __builtin_unreachable();
 }

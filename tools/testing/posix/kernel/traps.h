@@ -8,6 +8,7 @@
 // storage and a malloc arena of its own, and so never needs a lock that a waiting thread holds.
 
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include "tools/testing/posix/kernel/system_call.h"
@@ -19,7 +20,8 @@ class TrapHandler {
  public:
   virtual ~TrapHandler() = default;
 
-  virtual long on_system_call(const SystemCall& call) = 0;
+  // Sets the caller's registers to the result.
+  virtual void on_system_call(const SystemCall& call) = 0;
 
   // A thread is at a lock operation, for example "after an unlock".  `caller` may be null.
   virtual void on_lock(const char* when, const void* caller) = 0;
@@ -30,8 +32,12 @@ class TrapHandler {
   // Does not return.
   virtual void on_fault(std::string_view text) = 0;
 
-  // Called after each second of processor time.
-  virtual void on_second() = 0;
+  // Called after each kTickMs of processor time, and after each instruction while the trap flag is
+  // set.  `registers` are null if the user's code was not running; otherwise threads may switch.
+  virtual void on_tick(mcontext_t* registers) = 0;
+  virtual void on_instruction(mcontext_t& registers) = 0;
+
+  static constexpr int kTickMs = 10;
 };
 
 // Kernel mode lasts as long as this object.  Memory must be freed in the mode that allocated it.
@@ -43,9 +49,14 @@ class KernelMode {
   KernelMode(const KernelMode&) = delete;
   KernelMode& operator=(const KernelMode&) = delete;
 
+  bool has_left_user_code() const;
+
+  // The address of the thread-local storage to which the thread returns.
+  std::uintptr_t& storage() { return storage_; }
+
  private:
   const char selector_;
-  const std::uintptr_t storage_;
+  std::uintptr_t storage_;
 };
 
 // Returns what this machine or this build lacks, or an empty string.
@@ -57,8 +68,13 @@ void prepare_for_traps();
 // Turns the traps on, and creates the user's first thread.  The caller goes on in kernel mode.
 void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argument);
 
-// Leaves kernel mode as the child of a call of clone(), which was made with these registers.
-[[noreturn]] void enter_thread(const mcontext_t& registers, void* stack, std::uintptr_t storage);
+// Makes the next trap run on this stack.  Each thread has one, because it may wait within a trap,
+// and because some runtimes leave no room on a thread's own stack.  The return from a trap does the
+// same.
+void use_trap_stack(std::span<char> stack);
+
+// Leaves kernel mode with these registers, as the child of a call of clone() does.
+[[noreturn]] void enter_thread(const mcontext_t& registers, std::uintptr_t storage);
 
 bool is_user_code_running();
 

@@ -5,22 +5,21 @@
 
 #include <deque>
 
-#include "tools/testing/posix/kernel/file_calls.h"
+#include "tools/testing/posix/kernel/files/attribute_calls.h"
+#include "tools/testing/posix/kernel/files/file_calls.h"
+#include "tools/testing/posix/kernel/files/name_calls.h"
 #include "tools/testing/posix/kernel/polling.h"
 #include "tools/testing/posix/kernel/socket_calls.h"
+#include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/posix/kernel/traps.h"
+#include "tools/testing/posix/process_calls.h"
 
 namespace holdfast::posix {
 
 class Kernel final : public TrapHandler {
  public:
-  struct Options {
-    int machines = 1;
-    // Delays of threads and retransmissions scale with this time.
-    Duration timeout;
-  };
-
-  Kernel(Simulator& simulator, const Options& options);
+  // `program` must outlive the kernel.
+  Kernel(Simulator& simulator, const testing::Program& program);
 
   // Performs one step for each input, until the machine crashes.
   [[noreturn]] void run();
@@ -28,33 +27,52 @@ class Kernel final : public TrapHandler {
   // For a thread of the user: waits for a kCall.  The result is valid until the thread's next wait.
   const Message& next_call();
 
+  // The same for ProgramContext::run().
+  const testing::ProgramContext::Exit& run(const testing::ProgramContext::Command& command);
+
   bool disk_has_failed() const { return disk_.has_failed(); }
 
  private:
-  long on_system_call(const SystemCall& call) override;
+  void on_system_call(const SystemCall& call) override;
   void on_lock(const char* when, const void* caller) override;
   std::uint64_t ticks() override;
   void on_fault(std::string_view text) override;
-  void on_second() override;
+  void on_tick(mcontext_t* registers) override;
+  void on_instruction(mcontext_t& registers) override;
 
+  void perform(const SystemCall& call);
+  void let_others_run();
   long answer(const SystemCall& call);
+  long fail_or_refuse(const SystemCall& call);
   // Returns the time of the next alarm.
   Instant step(const Message& input);
 
   Simulator& simulator_;
+  const testing::Program& program_;
   Threads threads_;
   Memory memory_;
-  ProcessCalls process_;
+  MachineCalls machine_;
   Descriptors descriptors_;
+  Signals signals_;
   Polling polling_;
   RemoteDisk disk_;
+  RealFiles real_files_;
+  Paths paths_;
+  Mappings mappings_;
+  NameCalls names_;
+  AttributeCalls attributes_;
   FileCalls files_;
+  Loader loader_;
+  ProcessCalls processes_;
   Tcp tcp_;
   SocketCalls sockets_;
   std::deque<Message> calls_;
   Message call_;
+  testing::ProgramContext::Exit exit_;
   const std::function<bool()> has_call_ = [this] { return !calls_.empty(); };
-  int busy_seconds_ = 0;
+  // The ticks since the running thread's last call or lock, or since the step has begun.
+  unsigned busy_ticks_ = 0;
+  SpinWatch spin_watch_;
 };
 
 }  // namespace holdfast::posix

@@ -1,0 +1,259 @@
+#include "tools/testing/posix/kernel.h"
+
+#include <algorithm>
+#include <bit>
+
+#include <sys/syscall.h>
+
+#include "tools/testing/posix/kernel/call_names.h"
+#include "tools/testing/posix/kernel/pipes.h"
+
+namespace holdfast::posix {
+namespace {
+
+constexpr unsigned kBusyTicksMax = 5000 / TrapHandler::kTickMs;
+constexpr const char* kEndlessLoop =
+    "A thread has looped for seconds without a system call or a lock.  End the loop; if it waits "
+    "for\n"
+    "another thread, call sched_yield() in it.";
+constexpr int kSystemCallCost = 10;
+constexpr int kAheadParts = 50;
+
+const char* advice_for(const SystemCall& call, const Process& process) {
+  const bool is_fork = name_of(call) == "fork";
+  if (!process.is_first() && is_fork)
+    return "The program needs fork(), but a machine has one address space.  Turn off the feature "
+           "that\n"
+           "forks, or let the call fail: write fork = \"ENOMEM\" in the table [failing_calls].";
+  if (!process.is_first())
+    return "Turn off the feature that needs it, or let the call fail: name it in the table\n"
+           "[failing_calls].  docs/test/libraries.md lists what is modelled.";
+  if (is_fork || call.number == SYS_clone || call.number == SYS_vfork || call.number == SYS_execve)
+    return "Use a thread, another node, or ProgramContext::run().";
+  return "Turn off the feature that needs it, make the call before program_main(), or name it in\n"
+         "Program::failing_calls.  docs/test/libraries.md lists what is modelled.";
+}
+
+// Returns true for system calls at which the simulator never delays a thread.  The C library makes
+// them when a thread starts or ends, where further delays would add nothing, and in abort(), where
+// a delay could let a simulated crash of the machine hide the abort.
+bool is_never_delayed(long number) {
+  return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_clone3 ||
+         number == SYS_exit || number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;
+}
+
+// Returns true for the calls by which a process changes files, or speaks to others.
+bool is_write(long number) {
+  constexpr std::array kWrites{SYS_write,
+                               SYS_writev,
+                               SYS_pwrite64,
+                               SYS_pwritev,
+                               SYS_sendto,
+                               SYS_sendmsg,
+                               SYS_fsync,
+                               SYS_fdatasync,
+                               SYS_rename,
+                               SYS_renameat,
+                               SYS_renameat2,
+                               SYS_link,
+                               SYS_linkat,
+                               SYS_unlink,
+                               SYS_unlinkat,
+                               SYS_mkdir,
+                               SYS_mkdirat,
+                               SYS_ftruncate};
+  return std::ranges::count(kWrites, number) != 0;
+}
+
+}  // namespace
+
+Kernel::Kernel(Simulator& simulator, const testing::Program& program)
+    : simulator_(simulator),
+      program_(program),
+      threads_(simulator, program.timeout),
+      machine_(simulator, threads_),
+      descriptors_(simulator, threads_, machine_),
+      signals_(simulator, threads_, descriptors_),
+      polling_(threads_, descriptors_),
+      disk_(simulator, threads_),
+      real_files_(simulator, program.shown),
+      paths_(threads_, descriptors_, disk_, real_files_),
+      mappings_(threads_, memory_, descriptors_),
+      names_(threads_, descriptors_, disk_, paths_, real_files_),
+      attributes_(threads_, descriptors_, disk_, paths_),
+      files_({threads_, memory_, descriptors_, disk_, paths_, real_files_, mappings_}),
+      loader_(threads_, memory_, real_files_, machine_),
+      processes_({simulator, threads_, descriptors_, signals_, mappings_, loader_}),
+      tcp_(simulator, threads_, program.timeout),
+      sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients) {
+  simulator.foreign_stack = [this]() -> std::optional<std::string> {
+    const AddressSpace* const memory = threads_.process().memory.get();
+    return memory == nullptr ? std::nullopt : std::optional(stack_within(*memory));
+  };
+  simulator.flush_output = [this] { descriptors_.flush_output(); };
+}
+
+void Kernel::run() {
+  while (true)
+    simulator_.send({Message::Kind::kIdle, {step(simulator_.receive()).ns(), std::ssize(calls_)}});
+}
+
+Instant Kernel::step(const Message& input) {
+  if (input.kind == Message::Kind::kInspect) {
+    threads_.send_stacks(has_call_);
+    return Instant::never();
+  }
+  busy_ticks_ = 0;
+  threads_.begin_step(Instant::at(input.numbers[0]));
+  disk_.begin_step(input.numbers[3] != 0);
+  if (input.kind == Message::Kind::kFrame) tcp_.on_frame(input.text);
+  if (input.kind == Message::Kind::kDisconnect)
+    tcp_.on_disconnect(static_cast<int>(input.numbers[1]));
+  if (input.kind == Message::Kind::kDiskDone) disk_.on_done(input.numbers[1], input.numbers[2]);
+  if (input.kind == Message::Kind::kCall) calls_.push_back(input);
+  for (const std::shared_ptr<Process>& process : threads_.processes())
+    if (input.kind == Message::Kind::kSignal && process->takes_signals)
+      signals_.send(*process, static_cast<int>(input.numbers[1]), Process::kFirstId);
+  tcp_.on_time();
+  signals_.on_time();
+  // Some runtimes sleep for microseconds, fifty times in a row.  A step for each sleep would take
+  // most of a run's time, so the clock of a machine with executables may run a little ahead.
+  const Instant horizon = Instant::at(input.numbers[0]) + program_.timeout / kAheadParts;
+  Instant alarm = threads_.run();
+  for (;; alarm = threads_.run()) {
+    if (tcp_.deliver_own_frames()) continue;
+    if (alarm > horizon || threads_.processes().size() == 1) break;
+    threads_.skip_to(alarm);
+  }
+  mappings_.write_back();
+  simulator_.end_repeats();
+  return std::min({alarm, tcp_.next_timer(), signals_.on_time()});
+}
+
+const Message& Kernel::next_call() {
+  const KernelMode mode;
+  threads_.wait_uninterrupted(has_call_);
+  call_ = std::move(calls_.front());
+  calls_.pop_front();
+  threads_.rekey(static_cast<std::uint64_t>(call_.numbers[2]));
+  return call_;
+}
+
+const testing::ProgramContext::Exit& Kernel::run(const testing::ProgramContext::Command& command) {
+  const KernelMode mode;
+  return exit_ = processes_.run(command);
+}
+
+long Kernel::answer(const SystemCall& call) {
+  long result = mappings_.answer(call);
+  if (result != kNotModelled) return result;
+  if (!is_never_delayed(call.number)) {
+    busy_ticks_ = 0;
+    threads_.current().spins = 0;
+    // Go reads the clock so often that delays there would make it very slow.
+    if (call.number == SYS_clock_gettime && !threads_.process().is_first()) {
+      threads_.charge(1);
+    } else {
+      threads_.preempt(nullptr, nullptr, kSystemCallCost);
+    }
+  }
+  if (is_write(call.number)) {
+    // A thread that writes does not poll, so its pauses do not grow.
+    threads_.current().yields = 0;
+    processes_.before_write();
+  }
+  result = threads_.answer(call);
+  if (result == kNotModelled) result = files_.answer(call);
+  if (result == kNotModelled) result = descriptors_.answer(call);
+  if (result == kNotModelled) result = polling_.answer(call);
+  if (result == kNotModelled) result = signals_.answer(call);
+  if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
+  if (result == kNotModelled) result = names_.answer(call);
+  if (result == kNotModelled) result = attributes_.answer(call);
+  if (result == kNotModelled) result = sockets_.answer(call);
+  if (result == kNotModelled) result = machine_.answer(call);
+  if (result == kNotModelled) result = processes_.answer(call);
+  return result == kNotModelled ? fail_or_refuse(call) : result;
+}
+
+long Kernel::fail_or_refuse(const SystemCall& call) {
+  const std::string name = name_of(call);
+  const auto found = program_.failing_calls.find(name.substr(0, name.find('(')));
+  if (found != program_.failing_calls.end()) return threads_.decline(call, found->second);
+  simulator_.refuse(fmt::format("The system call {} is not modelled, and was refused.\n{}",
+                                name,
+                                advice_for(call, threads_.process())));
+}
+
+void Kernel::perform(const SystemCall& call) {
+  SpinWatch::end(call.context->uc_mcontext);
+  if (threads_.current().must_end) throw Threads::Ended();
+  greg_t& result = call.context->uc_mcontext.gregs[REG_RAX];
+  bool was_interrupted = false;
+  if (call.number == SYS_rt_sigreturn) {
+    signals_.return_from_handler(call);
+  } else {
+    try {
+      result = answer(call);
+    } catch (const Threads::Interrupted&) {
+      result = -EINTR;
+      was_interrupted = true;
+    }
+  }
+  signals_.deliver(call, was_interrupted);
+}
+
+void Kernel::on_system_call(const SystemCall& call) {
+  try {
+    return perform(call);
+  } catch (const Threads::Ended&) {
+    // The thread is left only after this block, because all threads share the kernel's exceptions.
+  }
+  processes_.end_thread();
+}
+
+void Kernel::on_lock(const char* when, const void* caller) {
+  busy_ticks_ = 0;
+  threads_.current().spins = 0;
+  threads_.preempt(when, caller, 1);
+}
+
+std::uint64_t Kernel::ticks() {
+  return static_cast<std::uint64_t>(threads_.read_clock().ns());
+}
+
+void Kernel::on_fault(std::string_view text) {
+  simulator_.crash(text);
+}
+
+void Kernel::on_tick(mcontext_t* registers) {
+  if (++busy_ticks_ > kBusyTicksMax) simulator_.crash(kEndlessLoop);
+  // A long computation is watched ever more rarely, because watching is slow.
+  if (registers != nullptr && busy_ticks_ > 1 && std::has_single_bit(busy_ticks_))
+    spin_watch_.begin(*registers);
+}
+
+void Kernel::on_instruction(mcontext_t& registers) {
+  if (!spin_watch_.after_instruction(registers)) return;
+  try {
+    return let_others_run();
+  } catch (const Threads::Ended&) {
+    // As in on_system_call().
+  }
+  processes_.end_thread();
+}
+
+// The pause doubles each time that the thread is found in its loop again.
+void Kernel::let_others_run() {
+  constexpr int kSpinsMax = 12;
+  const int spins = threads_.current().spins++;
+  if (spins == kSpinsMax) simulator_.crash(kEndlessLoop);
+  if (spins == 0) {
+    simulator_.send({Message::Kind::kCounted, {}, "a thread spins"});
+    threads_.note("spins without a system call, so the other threads run");
+  }
+  busy_ticks_ = 0;
+  threads_.sleep_for(program_.timeout / kAheadParts * (1 << spins));
+}
+
+}  // namespace holdfast::posix

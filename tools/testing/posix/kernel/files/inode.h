@@ -1,0 +1,140 @@
+#pragma once
+
+// A file or directory, as the process of a machine knows it.  No other process changes the disk.
+//
+// As with a page cache, a change is visible at once, and durable only after a sync.  A sync takes
+// the disk's time, and so do some changes; a crash can therefore fall between any two of them.
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <sys/stat.h>
+
+#include "tools/testing/posix/kernel/files/attributes.h"
+#include "tools/testing/posix/kernel/threads.h"
+
+namespace holdfast::posix {
+
+// Requests to the disk.  They return a negated errno, or 0.
+class RemoteDisk {
+ public:
+  RemoteDisk(Simulator& simulator, Threads& threads) : simulator_(simulator), threads_(threads) {}
+
+  void begin_step(bool may_fail) { may_fail_ = may_fail; }
+
+  // Returns false if no fault of the disk is active.
+  bool may_fail() const { return may_fail_; }
+
+  // These two do not let other threads run.  tell() is for a request without an answer.
+  long ask(const Message& request, Message* result = nullptr);
+
+  void tell(const Message& request) { simulator_.send(request); }
+
+  // Waits for the request's kDiskDone.
+  long await(Message request);
+
+  void on_done(std::int64_t ticket, long error) { done_[ticket] = error; }
+
+  // Notes an operation in the timeline, and returns `result`.
+  long noted(long result, std::string_view verb, std::string_view object);
+
+  // Like noted(), but also lets the operation take time in one of `odds` cases.
+  long changed(long result, std::string_view verb, std::string_view object, unsigned odds = 8);
+
+  // Returns the time that a change gets now.  As on Linux, it moves in steps.
+  std::int64_t file_time() const { return threads_.wall_ns() / 4'000'000 * 4'000'000; }
+
+  bool has_failed() const { return has_failed_; }
+
+ private:
+  long result_of(long error);
+
+  Simulator& simulator_;
+  Threads& threads_;
+  std::int64_t tickets_ = 0;
+  std::map<std::int64_t, long> done_;
+  bool may_fail_ = true;
+  bool has_failed_ = false;
+};
+
+class Inode {
+ public:
+  // The simulator keeps files in memory.
+  static constexpr off_t kSizeMax = 1 << 30;
+
+  // A lock of flock() or fcntl().  Locks of the two calls do not exclude each other.
+  struct Lock {
+    // A description, or for a classic record lock a process.
+    const void* owner = nullptr;
+    bool is_of_flock = false;
+    int process = -1;
+    bool is_exclusive = false;
+    off_t from = 0;
+    off_t to = INT64_MAX;
+  };
+
+  // `disk` is null for a real file, and for a folder that only leads to real files.
+  Inode(RemoteDisk* disk, std::string its_path) : path(std::move(its_path)), disk_(disk) {}
+
+  ~Inode();
+
+  Inode(const Inode&) = delete;
+  Inode& operator=(const Inode&) = delete;
+
+  bool is_real() const { return disk_ == nullptr; }
+
+  bool is_directory() const { return S_ISDIR(attributes.mode); }
+
+  bool is_link() const { return S_ISLNK(attributes.mode); }
+
+  std::int64_t number() const { return static_cast<std::int64_t>(attributes.number); }
+
+  void save_attributes();
+
+  // Sets the time of the last change to now.
+  void touch();
+
+  // --- These require a file of the simulated disk that has been opened.  Only sync() lets other
+  // threads run.
+
+  long read(off_t at, std::span<char> to);
+  // As on Linux, a write that fails after some bytes returns their number.
+  long write(off_t at, std::string_view bytes);
+  long resize(off_t new_size);
+  long sync();
+
+  // Returns a real descriptor of memory with the file's contents, for mapping it.  Reads and writes
+  // use that memory too, until drop_pages().
+  long pages();
+  void drop_pages();
+
+  // From now on, write_back() looks for changes in the pages.
+  void watch_pages();
+
+  // Writes the pages that have changed through a mapping, without making them durable.
+  long write_back();
+
+  // Of a file with several names, this is one that it has or had.
+  std::string path;
+  Attributes attributes;
+  std::string link_target;
+  std::string real_path;
+  off_t size = 0;
+  nlink_t links = 1;
+  std::vector<Lock> locks;
+
+ private:
+  long write_to_disk(off_t at, std::string_view bytes);
+  void set_size(off_t new_size);
+
+  RemoteDisk* const disk_;
+  int pages_ = -1;
+  char* view_ = nullptr;
+  // What the disk has of the pages, while they are watched.
+  std::optional<std::string> written_;
+};
+
+}  // namespace holdfast::posix

@@ -1,0 +1,42 @@
+#include "tools/testing/posix/kernel/spin_watch.h"
+
+#include <algorithm>
+#include <span>
+
+#include "protocol/env/hash.h"
+
+namespace holdfast::posix {
+namespace {
+
+constexpr greg_t kTrapFlag = 0x100;
+constexpr greg_t kArithmeticFlags = 0x8d5;
+// The watch compares two halves of at least, and at most, this many instructions together.
+constexpr std::size_t kStatesMin = 256;
+constexpr std::size_t kStatesMax = 8192;
+
+}  // namespace
+
+void SpinWatch::begin(mcontext_t& registers) {
+  states_.clear();
+  stop_.reset();
+  registers.gregs[REG_EFL] |= kTrapFlag;
+}
+
+void SpinWatch::end(mcontext_t& registers) {
+  registers.gregs[REG_EFL] &= ~kTrapFlag;
+}
+
+bool SpinWatch::after_instruction(mcontext_t& registers) {
+  auto state = static_cast<std::uint64_t>(registers.gregs[REG_EFL] & kArithmeticFlags);
+  for (const greg_t value : std::span(registers.gregs).first(REG_EFL))
+    state = mix(state, static_cast<std::uint64_t>(value));
+  states_.push_back(state);
+  const auto middle = states_.begin() + std::ssize(states_) / 2;
+  if (!stop_ && states_.size() >= kStatesMin &&
+      std::equal(states_.begin(), middle, middle, states_.end()))
+    stop_ = std::ranges::min(states_);
+  if (state == stop_ || states_.size() >= (stop_ ? 2 * kStatesMax : kStatesMax)) end(registers);
+  return state == stop_;
+}
+
+}  // namespace holdfast::posix
