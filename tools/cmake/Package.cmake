@@ -7,6 +7,9 @@ set(from ${PROJECT_SOURCE_DIR}/tools/package)
 
 # --- the programs: the daemon, the command line, and what reads flight records and recordings
 install(TARGETS holdfast holdfastd holdfast-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT holdfast)
+if(TARGET holdfast-sim-exec)
+  install(TARGETS holdfast-sim-exec RUNTIME DESTINATION libexec/holdfast COMPONENT holdfast)
+endif()
 set(manual ${PROJECT_BINARY_DIR}/manual)
 install(FILES ${manual}/holdfast.1.gz ${manual}/holdfast-sim.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT holdfast)
 install(FILES ${manual}/holdfastd.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 COMPONENT holdfast)

@@ -17,6 +17,7 @@ add_subdirectory(protocols)
 add_subdirectory(runner)
 if(HOLDFAST_HAS_PROGRAM)
   add_subdirectory(posix)
+  add_subdirectory(exec)
 endif()
 
 holdfast_rest_is_for_developers()

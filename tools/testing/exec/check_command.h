@@ -1,0 +1,16 @@
+#pragma once
+
+// A check of the history that is a command of the user's.  It runs on the real machine.
+
+#include "tools/testing/exec/server_test.h"
+
+namespace holdfast::exec {
+
+// Returns what stands for {input} in a write: the key and the call's number, such as "a_12_".
+std::string input_of(const testing::Call& call);
+
+// The command reads one line of JSON for each call.  It exits with 0 if the history is right.  If
+// not, it prints why and exits with 1.
+testing::Check check_by_command(const Words& words, const std::string& folder);
+
+}  // namespace holdfast::exec

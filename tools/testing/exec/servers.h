@@ -1,0 +1,13 @@
+#pragma once
+
+// Turns a test of servers into a Program.  Its nodes and calls run on the simulated machines, where
+// they fill the disk and start the executables.
+
+#include "tools/testing/exec/server_test.h"
+
+namespace holdfast::exec {
+
+// `test` must outlive the result.
+testing::Program program_of(const ServerTest& test);
+
+}  // namespace holdfast::exec
