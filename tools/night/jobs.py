@@ -44,6 +44,10 @@ JOBS = (
     Job("mutants", "the processor time until the named mutants are found has not risen much",
         ("./dev mutants --cost",),
         ("scenarios/catalog/swarm.cc",)),
+    Job("servers", "the shipped programs, etcd and NATS under many seeds of holdfast-sim exec",
+        ("./dev test --night servers",),
+        ("tools/testing/exec/*", "tools/testing/posix/*", "tools/tests/servers/*",
+         "tools/examples/servers/*")),
     Job("site", "the manual builds as a site, and a broken link fails that build",
         ("./dev docs", "./dev test --night site"),
         # ./dev check tests the links of every change.
