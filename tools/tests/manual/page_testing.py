@@ -54,8 +54,17 @@ def shows(shown, printed):
     """
     if not shown:
         return True
-    pattern = re.escape(re.sub(" +", " ", shown.strip())).replace(r"\.\.\.", ".*")
-    return re.fullmatch(pattern, re.sub(" +", " ", printed.strip()), re.S) is not None
+    first, *others = re.sub(" +", " ", shown.strip()).split("...")
+    rest = re.sub(" +", " ", printed.strip())
+    if not others or not rest.startswith(first):
+        return rest == first
+    rest = rest[len(first):]
+    # A regular expression with many gaps would need hours to find that it does not match.
+    for piece in others[:-1]:
+        if (at := rest.find(piece)) < 0:
+            return False
+        rest = rest[at + len(piece):]
+    return rest.endswith(others[-1])
 
 
 class Shell:

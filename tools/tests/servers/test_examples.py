@@ -7,7 +7,7 @@ import pytest
 
 from page_testing import ROOT, blocks_of, check_excerpt, commands_of, shows
 
-VARYING = re.compile(r"\d+|(?<=get )c|(?<=append )c| faults?| operations?")
+VARYING = re.compile(r"(?<!\.)\d+|(?<=get )c|(?<=append )c| faults?| operations?")
 
 
 def test_tutorial(shell):
