@@ -37,10 +37,12 @@ struct SettingText {
 };
 
 // Returns the settings that may be reset to their defaults.  The seed, the size and the length of
-// the run are left out.  So is the store, because the in-memory store is simpler than the default.
+// the run are left out.  So is the store, because the in-memory store is simpler than the default,
+// and the model of directories, because its default loses more than the other models.
 std::vector<SettingText> settings_of(const sim::WorldOptions& world,
                                      const ClusterOptions& cluster) {
-  constexpr std::array<std::string_view, 5> kFixed{"seed", "nodes", "quorum", "profile", "length"};
+  constexpr std::array<std::string_view, 6> kFixed{
+      "seed", "nodes", "quorum", "profile", "length", "disk.directories"};
   std::vector<SettingText> all;
   sim::visit_knobs(world, [&](const sim::Knob& knob, const auto& field) {
     if (std::ranges::find(kFixed, knob.name) != kFixed.end()) return;

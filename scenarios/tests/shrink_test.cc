@@ -74,6 +74,14 @@ TEST(Shrink, KeepsTheOneSettingThatMatters) {
   EXPECT_EQ(item_count(small), 0u);
 }
 
+// With stricter directories a program could fail for another reason than the one that was found.
+TEST(Shrink, KeepsTheModelOfDirectories) {
+  RunPlan plan = draw_members_only(3, sim::Profile::kDefault);
+  plan.world.disk.directories = sim::DirectoryModel::kJournaled;
+  const RunPlan small = shrink_by(plan, [](const RunPlan&) { return true; });
+  EXPECT_EQ(small.world.disk.directories, sim::DirectoryModel::kJournaled);
+}
+
 // When few items are left, the shrinker also finds two items that can only be removed together.
 TEST(Shrink, TakesOutPairs) {
   RunPlan plan;

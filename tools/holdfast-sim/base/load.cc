@@ -30,6 +30,11 @@ tl::expected<scenarios::PlanFile, std::string> load_run(const std::string& what,
   if (!std::filesystem::exists(what, ignored)) {
     return LoadError("'" + what + "' is neither a seed (a number) nor a file");
   }
+  if (!choice.settings.empty()) {
+    fmt::print(stderr,
+               "warning: --set changes only a seed, not the plan file '{}'; edit that file\n",
+               what);
+  }
   return load_plan_file(what, choice.subjects);
 }
 

@@ -19,6 +19,7 @@ constexpr std::size_t kLinesMax = 40;
 constexpr std::size_t kCauseSteps = 3;
 
 enum class Topic : std::uint8_t {
+  kLostOnDisk,
   kCrash,
   kFault,
   kObservation,
@@ -32,7 +33,7 @@ enum class Topic : std::uint8_t {
 
 // A timeline that is too long keeps the lines of lowest cost.  A line's cost is its Topic's factor
 // times its distance from a line that the violation cites, counted in lines of that Topic.
-constexpr std::array<std::size_t, 8> kCostFactors{3, 8, 3, 3, 3, 12, 12, 20};
+constexpr std::array<std::size_t, 9> kCostFactors{1, 3, 8, 3, 3, 3, 12, 12, 20};
 
 Topic topic_of(const StoryLine& line) {
   if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail))
@@ -50,7 +51,7 @@ Topic topic_of(const StoryLine& line) {
   if (event->call != 0) return Topic::kCall;
   if (event->kind == kUserNote) {
     if (line.what == "prints" || line.what == "ends") return Topic::kOutput;
-    return line.what == "crashed_disk" ? Topic::kCrash : Topic::kNote;
+    return line.what == "crashed_disk" ? Topic::kLostOnDisk : Topic::kNote;
   }
   if (event->kind == kNewRole) return Topic::kRole;
   if (event->kind == kRemarked) return line.what == "starts" ? Topic::kRole : Topic::kRoutine;

@@ -146,6 +146,8 @@ def test_a_failure_has_all_reports_and_knows_its_files(simulator, tmp_path):
 
     replay = ("replay", "holdfast-failures/t-1.small.plan")
     assert "has changed" not in play(simulator, text, *replay, exit_code=12)
+    assert "--set changes only a seed" in play(simulator, text, *replay, "--set", "nodes=2",
+                                               exit_code=12)
     with (tmp_path / "own").open("ab") as own:
         own.write(b"more")
     assert "./own has changed since" in play(simulator, text, *replay, exit_code=12)
