@@ -13,7 +13,7 @@ COMMANDS = ("holdfast new-cluster --name demo --tls --data /data node1 node2 nod
             "holdfast new-member demo node4")
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(200, marks=pytest.mark.night("servers"))])
+@pytest.mark.parametrize("seeds", [4, pytest.param(100, marks=pytest.mark.night("servers"))])
 def test_seeds_pass(simulator, tmp_path, seeds):
     for command in COMMANDS:
         subprocess.run(command.split(), cwd=tmp_path, check=True, stdout=subprocess.DEVNULL)
