@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 import page_testing
-from page_testing import ROOT, blocks_of, check, commands_of, new_shell
+from page_testing import ROOT, blocks_of, check, check_excerpt, commands_of, new_shell
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 TUTORIAL = "docs/start/first-simulation.md"
@@ -81,6 +81,8 @@ def follow(shell, text, *sources):
             code = re.sub(r"(?m)^ +", "", "".join((ROOT / one).read_text() for one in sources))
             for part in re.sub(r"(?m)^ +", "", block).split("\n\n"):
                 check(part in code, f"one of {sources} has these lines:\n{part}")
+        elif language == "toml":
+            check_excerpt(block, "tools/examples/servers/redis.toml")
         else:
             check(language == "sh", f"the test knows what to do with this block:\n{block}")
 

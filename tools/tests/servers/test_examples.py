@@ -24,12 +24,6 @@ def test_tutorial(shell):
             seed = (re.findall(r"seed (\d+) FAILED", printed) or [seed])[0]
 
 
-def test_readme_shows_the_example():
-    blocks = blocks_of((ROOT / "README.md").read_text())
-    [block] = [block for _, language, block in blocks if language == "toml"]
-    check_excerpt(block, "tools/examples/servers/redis.toml")
-
-
 def fingerprint(simulator, file, *arguments, exit_code=0):
     simulator("exec", file, "run", "--seed", 1, "--no-shrink", "--no-double-runs", *arguments,
               "--json", "run.json", exit_code=exit_code)
