@@ -4,7 +4,6 @@
 #include <cstring>
 #include <deque>
 #include <numeric>
-#include <ranges>
 #include <stdexcept>
 
 #include <fmt/format.h>
@@ -84,10 +83,10 @@ std::string problem_of(const testing::Program& program) {
   if (program.stack_bytes < 64 << 10 || program.stack_bytes > 1 << 30)
     return "stack_bytes is out of range; use 64 KiB to 1 GiB";
   for (const auto& [name, error] : program.failing_calls) {
-    const auto is_named = [&, &wanted = name](long number) {
-      return tools::system_call_name(number) == wanted;
-    };
-    if (std::ranges::none_of(std::views::iota(0L, 1000L), is_named) || name == "unknown")
+    bool is_known = false;
+    for (long number = 0; number < 1000; ++number)
+      is_known |= tools::system_call_name(number) == name;
+    if (!is_known || name == "unknown")
       return fmt::format("failing_calls: '{}' is no system call; use the name in the report", name);
     if (::strerrorname_np(error) == nullptr || error == 0)
       return fmt::format("failing_calls: {} is no errno; use a value such as EPERM", error);
@@ -95,7 +94,7 @@ std::string problem_of(const testing::Program& program) {
   for (const auto& [path, real_path] : program.shown)
     if (path == "/" || path != normal_path("/", path))
       return fmt::format("shown: '{}' is no absolute path below /; write it like /data/file", path);
-  if (std::ranges::count(program.signals | std::views::transform(request_for), "sig") != 0)
+  if (std::ranges::count(program.signals, "sig", request_for) != 0)
     return "signals: one of them is no signal; use values such as SIGTERM";
   testing::Protocol protocol = protocol_of(program);
   // The built-in properties can fail a program that has no check of its own.

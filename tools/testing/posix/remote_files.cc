@@ -47,7 +47,7 @@ RemoteFiles::Known& RemoteFiles::describe(const std::string& path, Message& resu
   result.text = attributes_of(entry);
   result.numbers[1] = entry.file ? static_cast<std::int64_t>(entry.file->size()) : 0;
   result.numbers[2] = entry.file ? entry.file->links : 1;
-  return known_.try_emplace(from_bytes<std::int64_t>(result.text), entry).first->second;
+  return known_.try_emplace(from_bytes<std::int64_t>(result.text), Known{entry}).first->second;
 }
 
 int RemoteFiles::answer(const Message& request, Message& result) {

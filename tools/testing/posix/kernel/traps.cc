@@ -38,13 +38,13 @@ std::uintptr_t thread_storage() {
   return base;
 }
 
-void set_mode(char new_selector, std::uintptr_t storage) {
+void switch_mode(char new_selector, std::uintptr_t storage) {
   asm volatile("wrfsbase %0" : : "r"(storage) : "memory");
   selector = new_selector;
 }
 
 // An executable may have no thread-local storage yet, where a stack protector keeps its value.
-[[gnu::no_stack_protector]] void trap_system_call(int, siginfo_t* info, void* context) {
+__attribute__((no_stack_protector)) void trap_system_call(int, siginfo_t* info, void* context) {
   KernelMode mode;
   const greg_t* const r = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
   // The system calls of 32-bit code have other numbers, so they get -1, which is not modelled.
@@ -68,7 +68,7 @@ bool emulate_rdtsc(greg_t* registers) {
   return true;
 }
 
-[[gnu::no_stack_protector]] void trap_fault(int signal, siginfo_t* info, void* context) {
+__attribute__((no_stack_protector)) void trap_fault(int signal, siginfo_t* info, void* context) {
   const KernelMode mode;
   mcontext_t& all = static_cast<ucontext_t*>(context)->uc_mcontext;
   if (signal == SIGPROF) return trap_handler->on_tick(mode.has_left_user_code() ? &all : nullptr);
@@ -107,11 +107,11 @@ void redirect_vdso() {
 }  // namespace
 
 [[gnu::noinline]] KernelMode::KernelMode() : selector_(selector), storage_(thread_storage()) {
-  set_mode(SYSCALL_DISPATCH_FILTER_ALLOW, kernel_storage);
+  switch_mode(SYSCALL_DISPATCH_FILTER_ALLOW, kernel_storage);
 }
 
 [[gnu::noinline]] KernelMode::~KernelMode() {
-  set_mode(selector_, storage_);
+  switch_mode(selector_, storage_);
 }
 
 bool KernelMode::has_left_user_code() const {
@@ -205,7 +205,7 @@ void use_trap_stack(std::span<char> stack) {
 
 void enter_thread(const mcontext_t& registers, std::uintptr_t storage) {
   static_assert(REG_R8 == 0 && REG_RDI == 8 && REG_RDX == 12 && REG_RIP == 16);
-  set_mode(SYSCALL_DISPATCH_FILTER_BLOCK, storage);
+  switch_mode(SYSCALL_DISPATCH_FILTER_BLOCK, storage);
   asm volatile(
       "mov %%rcx, %%rsp\n"
       "mov 0(%%rax), %%r8; mov 8(%%rax), %%r9; mov 16(%%rax), %%r10; mov 32(%%rax), %%r12\n"

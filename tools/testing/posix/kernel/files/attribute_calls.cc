@@ -10,7 +10,7 @@ namespace {
 
 constexpr timespec kNow{0, UTIME_NOW};
 
-Name open_file(int descriptor) {
+Name by_descriptor(int descriptor) {
   return {"", descriptor == AT_FDCWD ? -1 : descriptor, AT_EMPTY_PATH};
 }
 
@@ -33,7 +33,7 @@ long AttributeCalls::answer(const SystemCall& call) {
     case SYS_lstat:
       return status(link_itself(a[0]), a[1]);
     case SYS_fstat:
-      return status(open_file(a[0]), a[1]);
+      return status(by_descriptor(a[0]), a[1]);
     case SYS_newfstatat:
       return status({a[1].value == 0 ? "" : static_cast<const char*>(a[1]), a[0], a[3]}, a[2]);
     case SYS_access:
@@ -50,7 +50,7 @@ long AttributeCalls::answer(const SystemCall& call) {
     case SYS_statfs:
       return describe_disk({a[0]}, a[1]);
     case SYS_fstatfs:
-      return describe_disk(open_file(a[0]), a[1]);
+      return describe_disk(by_descriptor(a[0]), a[1]);
     // Not every file system has extended attributes.
     case SYS_setxattr:
     case SYS_lsetxattr:
@@ -76,7 +76,7 @@ long AttributeCalls::answer_about_changes(const SystemCall& call) {
     case SYS_chmod:
       return set_mode({a[0]}, a[1]);
     case SYS_fchmod:
-      return set_mode(open_file(a[0]), a[1]);
+      return set_mode(by_descriptor(a[0]), a[1]);
     case SYS_fchmodat:
       return set_mode({a[1], a[0]}, a[2]);
     case SYS_chown:
@@ -84,7 +84,7 @@ long AttributeCalls::answer_about_changes(const SystemCall& call) {
     case SYS_lchown:
       return set_owner(link_itself(a[0]), a[1], a[2]);
     case SYS_fchown:
-      return set_owner(open_file(a[0]), a[1], a[2]);
+      return set_owner(by_descriptor(a[0]), a[1], a[2]);
     case SYS_fchownat:
       return set_owner({a[1], a[0], a[4]}, a[2], a[3]);
     case SYS_utime: {
@@ -94,10 +94,11 @@ long AttributeCalls::answer_about_changes(const SystemCall& call) {
     case SYS_utimes:
       return set_time({a[0]}, time_of_change(a[1]));
     case SYS_futimesat:
-      return set_time(a[1].value == 0 ? open_file(a[0]) : Name{a[1], a[0]}, time_of_change(a[2]));
+      return set_time(a[1].value == 0 ? by_descriptor(a[0]) : Name{a[1], a[0]},
+                      time_of_change(a[2]));
     case SYS_utimensat: {
       const timespec* const times = a[2];
-      return set_time(a[1].value == 0 ? open_file(a[0]) : Name{a[1], a[0], a[3]},
+      return set_time(a[1].value == 0 ? by_descriptor(a[0]) : Name{a[1], a[0], a[3]},
                       times == nullptr ? kNow : times[1]);
     }
     default:
