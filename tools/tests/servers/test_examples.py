@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 
 import pytest
 
@@ -24,17 +25,24 @@ def test_tutorial(shell):
             seed = (re.findall(r"seed (\d+) FAILED", printed) or [seed])[0]
 
 
-def fingerprint(simulator, file, *arguments, exit_code=0):
-    simulator("exec", file, "run", "--seed", 1, "--no-shrink", "--no-double-runs", *arguments,
-              "--json", "run.json", exit_code=exit_code)
-    return json.loads((simulator.folder / "run.json").read_text())["fingerprint"]
+def failures_of_two_equal_runs(simulator, file, seeds):
+    reports = []
+    for report in ("first.json", "second.json"):
+        subprocess.run([simulator.program, "exec", file, "run", "--seed=1", f"--seeds={seeds}",
+                        f"--failures={seeds}", "--no-shrink", "--no-double-runs", "--json", report],
+                       cwd=simulator.folder, stdout=subprocess.DEVNULL, check=False)
+        reports.append(json.loads((simulator.folder / report).read_text()))
+    assert reports[0]["exit_code"] in (0, 11, 12)
+    assert reports[0]["fingerprint"] == reports[1]["fingerprint"]
+    return reports[0]["failures"]
 
 
 @pytest.mark.usefixtures("examples")
 @pytest.mark.parametrize("seeds", [2, pytest.param(100, marks=pytest.mark.night("servers"))])
-def test_etcd_passes_and_repeats(simulator, seeds):
-    first, second = (fingerprint(simulator, "etcd.toml", "--seeds", seeds) for _ in range(2))
-    assert first == second
+def test_etcd_fails_only_by_its_known_bug(simulator, seeds):
+    for failure in failures_of_two_equal_runs(simulator, "etcd.toml", seeds):
+        told = simulator("exec", "etcd.toml", "replay", failure["file"], "--trace", exit_code=12)
+        assert "cannot open database at /data/member/snap/db" in told.stdout, failure
 
 
 @pytest.mark.usefixtures("examples")
@@ -46,6 +54,6 @@ def test_nats_works_without_faults(simulator):
 @pytest.mark.night("servers")
 @pytest.mark.usefixtures("examples")
 def test_nats_loses_writes(simulator):
-    told = simulator("exec", "nats.toml", "run", "--seed", 1, "--seeds", 100, "--no-shrink",
-                     exit_code=12).stdout
-    assert "nothing_lost" in told
+    failures = failures_of_two_equal_runs(simulator, "nats.toml", 100)
+    assert any(each["property"] == "nothing_lost"
+               for failure in failures for each in failure["violations"])
