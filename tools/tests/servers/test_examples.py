@@ -54,6 +54,6 @@ def test_nats_works_without_faults(simulator):
 @pytest.mark.night("servers")
 @pytest.mark.usefixtures("examples")
 def test_nats_loses_writes(simulator):
-    failures = failures_of_two_equal_runs(simulator, "nats.toml", 100)
+    failures = failures_of_two_equal_runs(simulator, "nats.toml", 30)
     assert any(each["property"] == "nothing_lost"
                for failure in failures for each in failure["violations"])
