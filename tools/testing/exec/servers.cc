@@ -23,8 +23,8 @@ using testing::ProgramContext;
 using testing::Role;
 using Values = std::map<std::string, std::string>;
 
-// A command of a call is killed after this many of the test's timeouts.  Most clients wait for ever
-// for a server that has lost power.
+// The time limit of a client command, as a multiple of the test's `timeout`.  Without a limit, most
+// clients would hang on a server that has lost power.
 constexpr int kTimeoutsPerCommand = 100;
 constexpr int kKilled = 128 + SIGKILL;
 constexpr const char* kWrongExit = "wrong_exit";
