@@ -97,7 +97,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/examples/ DESTINATION ${CMAKE_INST
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libholdfast-dev COMPONENT dev)
 install(FILES ${from}/lintian-overrides-dev DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME libholdfast-dev COMPONENT dev)
 
-# --- the Debian packages holdfast and libholdfast-dev
+# --- the Debian packages holdfast, libholdfast-dev and python3-holdfast
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
@@ -141,5 +141,6 @@ set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "${needed}")
 # Only holdfast::serve needs these.
 set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "libgrpc++-dev, protobuf-compiler-grpc, zlib1g-dev")
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
+include(${CMAKE_CURRENT_LIST_DIR}/PythonPackage.cmake)
 set(CPACK_PACKAGE_DIRECTORY ${PROJECT_BINARY_DIR}/package)
 include(CPack)

@@ -295,8 +295,10 @@ def main():
         folder = pathlib.Path(folder)
         run("cpack", "--config", build / "CPackConfig.cmake", "-B", folder)
         packages = {path.name.split("_")[0]: path for path in folder.glob("*.deb")}
-        check(set(packages) == {"holdfast", "libholdfast-dev"}, f"two packages: {packages}")
+        check(set(packages) == {"holdfast", "libholdfast-dev", "python3-holdfast"}, f"three packages: {packages}")
         check_libraries(packages["libholdfast-dev"], folder / "dev")
+        # python/test_python_package.py looks at this package in detail.
+        check("dist-packages/holdfast/py.typed" in run("dpkg-deb", "-c", packages["python3-holdfast"]), "it has the client")
         package = packages["holdfast"]
         depends = run("dpkg-deb", "-f", package, "Depends")
         check(all(library in depends for library in LIBRARIES), f"it depends on what it links: {depends}")

@@ -14,7 +14,7 @@ def main():
         config = pathlib.Path(sys.argv[1], "CPackConfig.cmake")
         subprocess.run(["cpack", "--config", config, "-B", folder], check=True)
         packages = sorted(pathlib.Path(folder).glob("*.deb"))
-        check(len(packages) == 2, f"two packages: {packages}")
+        check(len(packages) == 3, f"three packages: {packages}")
         # With --show-overrides it would fail on what is overridden, too.
         flags = ["--no-cfg", "--allow-root", "--fail-on", "error,warning"]
         check(
