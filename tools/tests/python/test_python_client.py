@@ -1,0 +1,454 @@
+"""The Python client calls real members, while they and their links fail."""
+
+import codecs
+import concurrent.futures
+import contextlib
+import itertools
+import os
+import pathlib
+import queue
+import re
+import subprocess
+import sys
+import threading
+import time
+
+import pytest
+
+import holdfast
+from cluster_testing import PATIENCE, wait_until
+from links import Links
+from page_testing import ROOT, blocks_of
+from ports import free_ports
+from service_cluster import WAIT, Service
+from serving import lines_of
+from slow_proxy import SlowProxy
+
+pytestmark = pytest.mark.real
+# With this `silence` a client leaves a member soon.
+BRIEF = 0.6
+# With this one it sends no checks between the steps of a test, and waits for every answer.
+LONG = 10 * PATIENCE
+
+
+class ClientLinks(Links):
+    """The link (0, N) leads from clients to the gRPC port of member N."""
+
+    def lose_answers(self, pairs):
+        self._with(pairs, lambda link: link.passes[1].clear())
+
+    def close(self):
+        # The tasks of a link that is held would never end.
+        self.mend(self.of(0))
+        super().close()
+
+
+class Machines(Service):
+    """Members of the ledger, or of a plain log.  Clients call member 1 first."""
+
+    def __init__(self, programs, folder, stack):
+        super().__init__(str(programs), folder)
+        self.stack = stack
+        stack.callback(self.kill_all)
+
+    def found_log(self):
+        self.program = self.programs / "holdfastd"
+        self.found()
+
+    def behind_proxies(self):
+        """Returns the gRPC port that clients call, and the one that listens, for each member."""
+        port = "grpc_address"
+        for member, own in zip(self.members, free_ports(len(self.members))):
+            self.listens[member][port] = own
+        return {m: (self.called[m][port], self.listens[m][port]) for m in self.members}
+
+    def links(self):
+        ports = self.behind_proxies()
+        links = ClientLinks({(0, m): ports[m][0] for m in ports}, {m: ports[m][1] for m in ports})
+        return self.stack.enter_context(contextlib.closing(links))
+
+    def client(self, **options):
+        return self.stack.enter_context(holdfast.Client.open(self.client_config, **options))
+
+    def client_at(self, machine, **options):
+        client = holdfast.Client(self.address(machine, "grpc_address"), **options)
+        return self.stack.enter_context(client)
+
+    def hand_over(self, member):
+        wait_until(lambda: self.attempt("hand-over", "--to", member).returncode == 0
+                   and self.leader() == member, f"member {member} coordinates", self)
+
+    def in_background(self, function, *arguments, **options):
+        pool = concurrent.futures.ThreadPoolExecutor(1)
+        self.stack.callback(pool.shutdown, wait=False)
+        return pool.submit(function, *arguments, **options)
+
+    def follow(self, generator):
+        """Returns a function that gives the generator's next item, or raises its exception."""
+        items = queue.SimpleQueue()
+
+        def take_all():
+            try:
+                for item in generator:
+                    items.put(item)
+            except Exception as error:
+                items.put(error)
+
+        def take():
+            if isinstance(item := items.get(timeout=PATIENCE), Exception):
+                raise item
+            return item
+
+        self.in_background(take_all)
+        return take
+
+
+@pytest.fixture
+def machines(programs, tmp_path):
+    with contextlib.ExitStack() as stack:
+        yield Machines(programs, tmp_path, stack)
+
+
+def transfer(name):
+    return f"transfer {name} bank shop 1".encode()
+
+
+def data_of(entries):
+    return [entry.data for entry in entries]
+
+
+def write_during_faults(machines, write):
+    """Four threads call write(name) while members fail.  Returns the results by name."""
+    results, stop = {}, threading.Event()
+
+    def work(thread):
+        for number in itertools.count():
+            if stop.wait(0.005):
+                return
+            results[f"{thread}-{number}"] = write(f"{thread}-{number}")
+
+    def await_progress():
+        wanted = len(results) + 20
+        wait_until(lambda: len(results) >= wanted or any(done.done() for done in workers),
+                   "writes go on", machines)
+
+    workers = [machines.in_background(work, thread) for thread in range(4)]
+    try:
+        await_progress()
+        machines.hand_over(machines.leader() % 3 + 1)
+        for member, end in ((1, machines.kill), (2, machines.stop)):
+            await_progress()
+            end(member)
+            await_progress()
+            machines.up(member)
+        machines.hand_over(3)
+        machines.pause([3])
+        await_progress()
+        machines.resume([3])
+        await_progress()
+    finally:
+        stop.set()
+    for worker in workers:
+        worker.result(PATIENCE)
+    return results
+
+
+def test_each_entry_is_appended_and_followed_once_under_faults(machines):
+    machines.found_log()
+    client = machines.client(silence=BRIEF)
+    followed = machines.follow(client.tail())
+    positions = write_during_faults(
+        machines, lambda name: client.append(name.encode(), timeout=PATIENCE))
+    client.append(b"end", timeout=PATIENCE)
+    entries = list(client.read(timeout=PATIENCE))
+    assert [(entry.position, entry.data.decode()) for entry in entries[:-1]] == sorted(
+        (position, name) for name, position in positions.items())
+    assert [followed() for _ in entries] == entries
+    assert len({entry.key.client for entry in entries}) <= 4
+    client.close()
+    with pytest.raises(holdfast.Error, match="is closed"):
+        followed()
+
+
+def test_each_command_is_applied_once_under_faults(machines):
+    machines.found()
+    client = machines.client(silence=BRIEF)
+    answers = write_during_faults(
+        machines, lambda name: client.submit(transfer(name), timeout=PATIENCE).data)
+    assert set(answers.values()) == {b"1"}
+    applied = client.query(b"transfers", timeout=PATIENCE).data.decode().splitlines()
+    assert sorted(applied) == sorted(f"{name} 1" for name in answers)
+
+
+def test_ranges_truncation_and_keys_of_a_log(machines):
+    machines.found_log()
+    client = machines.client(silence=LONG)
+    assert list(client.read(timeout=PATIENCE)) == []
+    key = holdfast.Key(7, 1)
+    first = client.append(b"\0\xff", key=key, timeout=PATIENCE)
+    time.sleep(0.01)
+    second, third = client.append(b""), client.append(bytearray(b"three"))
+    assert client.append(b"\0\xff", key=key) == first
+    entries = list(client.read())
+    assert data_of(entries) == [b"\0\xff", b"", b"three"] and entries[0].key == key
+    assert list(client.read(second, second, stale=True)) == entries[1:2]
+    assert list(client.read(since_ms=entries[1].time_ms)) == entries[1:]
+    assert next(client.tail(since_ms=entries[1].time_ms)) == entries[1]
+    for call, kind in ((lambda: client.append(bytes(2 << 20)), "too_large"),
+                       (lambda: list(client.read(end=third + 1000)), "past_end"),
+                       (lambda: client.submit(b"echo"), "bad_request"),
+                       (lambda: machines.client_at(1, cluster=1).append(b"lost"), "refused")):
+        with pytest.raises(holdfast.Refused) as refusal:
+            call()
+        assert refusal.value.kind == kind
+
+    # A quiet log is no outage.
+    followed = machines.follow(machines.client().tail(timeout=1.4))
+    time.sleep(1.6)
+    other = machines.client()
+    begin = [other.append(b"more", timeout=PATIENCE) for _ in range(3)][-1]
+    assert data_of(followed() for _ in range(3)) == [b"more"] * 3
+    machines.run("truncate", "--to", begin, *WAIT)
+    machines.run("catchup", *WAIT)
+    # The client's `after` is truncated now, but no attempt has written, so it takes a newer one.
+    client.append(b"last")
+    for reader in (client.read(first), client.tail(first)):
+        with pytest.raises(holdfast.Truncated) as gone:
+            next(reader)
+        assert gone.value.begin == begin
+    with pytest.raises(holdfast.OutcomeUnknown) as unknown:
+        client.append(b"\0\xff", key=key, after=first - 1)
+    assert unknown.value.too_old
+    assert data_of(client.read()) == [b"more", b"last"]
+
+
+def test_lost_answers(machines):
+    links = machines.links()
+    machines.found()
+    client, witness = machines.client(silence=LONG), machines.client_at(3, follow_members=False)
+
+    def submit_and_lose_the_answer(name, member, timeout):
+        client.submit(b"echo", timeout=PATIENCE)
+        links.lose_answers([(0, member)])
+        call = machines.in_background(client.submit, transfer(name), timeout=timeout)
+        wait_until(lambda: f"{name} 1".encode() in witness.query(b"transfers").data,
+                   "the command is applied", machines)
+        return call
+
+    call = submit_and_lose_the_answer("a", 1, PATIENCE)
+    links.cut([(0, 1)])
+    assert call.result().data == b"1"
+
+    # The failures to connect that follow do not make the outcome known.
+    call = submit_and_lose_the_answer("b", 2, 2)
+    links.cut([(0, 2), (0, 3)])
+    with pytest.raises(holdfast.OutcomeUnknown) as raised:
+        call.result()
+    unknown = raised.value
+    assert not unknown.too_old
+    with pytest.raises(holdfast.OutcomeUnknown):
+        client.submit(transfer("b"), key=unknown.key, after=unknown.after, timeout=0.2)
+    with pytest.raises(holdfast.Unavailable):
+        client.submit(transfer("never"), timeout=0.2)
+    links.mend([(0, 1), (0, 2), (0, 3)])
+    client.submit(transfer("c"), timeout=PATIENCE)
+    assert client.submit(transfer("b"), key=unknown.key, after=unknown.after).data == b"1"
+    assert client.query(b"transfers").data == b"a 1\nb 1\nc 1\n"
+
+
+@pytest.mark.computes
+def test_expired_and_overtaken_sessions(machines):
+    machines.environment["LEDGER_SNAPSHOT_BYTES"] = str(1 << 30)
+    machines.found()
+    client, other = machines.client(silence=LONG), machines.client(silence=LONG)
+    after = client.submit(b"echo", timeout=PATIENCE).position
+    for sequence in (1, 2):
+        client.submit(transfer(f"s{sequence}"), key=holdfast.Key(7, sequence))
+    with pytest.raises(holdfast.OutcomeUnknown, match="later command") as overtaken:
+        client.submit(transfer("s1"), key=holdfast.Key(7, 1))
+    assert overtaken.value.too_old
+
+    # The service keeps 64 MiB of answers.
+    large = b"echo ".ljust((1 << 20) - 48)
+    for session in range(100, 168):
+        other.submit(large, key=holdfast.Key(session, 1), timeout=PATIENCE)
+    # The first attempt has an `after` from before the expiry, and is refused.
+    assert client.submit(transfer("new"), timeout=PATIENCE).data == b"1"
+    with pytest.raises(holdfast.OutcomeUnknown, match="too old") as expired:
+        client.submit(transfer("s2"), key=holdfast.Key(7, 2), after=after, timeout=PATIENCE)
+    assert expired.value.too_old
+    assert client.query(b"transfers", timeout=PATIENCE).data == b"new 1\ns1 1\ns2 1\n"
+
+
+def test_slow_transfers_are_not_repeated(machines):
+    proxies = [machines.stack.enter_context(contextlib.closing(SlowProxy(*ports)))
+               for ports in machines.behind_proxies().values()]
+    machines.found_log()
+    entry = os.urandom(400_000)
+    for proxy in proxies:
+        proxy.rate = len(entry) / 2.5
+    client = machines.client(silence=2)
+    client.append(entry, timeout=PATIENCE)
+    assert data_of(client.read(timeout=PATIENCE)) == [entry]
+    for direction in ("forth", "back"):
+        assert len(entry) < sum(proxy.count(direction) for proxy in proxies) < 1.3 * len(entry)
+
+
+def test_member_without_a_quorum(machines):
+    machines.found()
+    watched = machines.follow(machines.client(silence=BRIEF).watch(b"transfers"))
+    assert watched().data == b""
+    # As behind a firewall, no other member reaches member 1.
+    machines.stop(1)
+    machines.listens[1]["address"] = free_ports(1)[0]
+    machines.write_files()
+    machines.launch(1)
+    wait_until(lambda: machines.own_status(1), "member 1 is up", machines)
+    assert machines.client(silence=BRIEF).submit(transfer("a"), timeout=PATIENCE).data == b"1"
+    assert machines.client(silence=BRIEF).query(b"transfers", timeout=PATIENCE).data == b"a 1\n"
+    assert watched().data == b"a 1\n"
+
+    at_two = machines.client_at(2, follow_members=False, silence=BRIEF)
+    assert at_two.query(b"transfers", timeout=PATIENCE).data == b"a 1\n"
+    machines.kill(1)
+    machines.kill(3)
+    with pytest.raises(holdfast.Unavailable):
+        at_two.query(b"transfers", timeout=1)
+    assert at_two.query(b"transfers", stale=True, timeout=PATIENCE).data == b"a 1\n"
+
+
+def test_slow_query_stays_at_its_member(machines, tmp_path):
+    machines.found()
+    client = machines.client(silence=2)
+    client.query(b"size", timeout=PATIENCE)
+    call = machines.in_background(client.query, f"wait {tmp_path}/release".encode(),
+                                  timeout=PATIENCE)
+    wait_until(lambda: list(tmp_path.glob("release.*")), "the query begins", machines)
+    time.sleep(2.5)
+    (begun,) = tmp_path.glob("release.*")
+    machines.kill(next(member for member, process in machines.processes.items()
+                       if begun.suffix == f".{process.pid}"))
+    with pytest.raises(holdfast.Unavailable, match="not sent to another member"):
+        call.result()
+    assert list(tmp_path.glob("release.*")) == [begun]
+    assert client.query(b"size", timeout=PATIENCE).data == b"0"
+
+
+def test_crashing_queries_spare_other_members(machines, tmp_path):
+    machines.found()
+    client = machines.client(silence=LONG)
+    for ask in (lambda: client.query(b"abort", timeout=PATIENCE),
+                lambda: next(client.watch(b"abort"))):
+        with pytest.raises(holdfast.Refused, match="crashed"):
+            ask()
+        wait_until(machines.ended, "a member ends", machines)
+        (member,) = machines.ended()
+        machines.up(member)
+
+    # A machine that is killed for lack of memory gives no answer.
+    call = machines.in_background(client.query, f"wait {tmp_path}/release".encode(),
+                                  timeout=PATIENCE)
+    for _ in range(2):
+        def begun():
+            return [member for member, process in machines.processes.items()
+                    if (tmp_path / f"release.{process.pid}").exists()]
+        wait_until(begun, "the query begins", machines)
+        machines.kill(*begun())
+    with pytest.raises(holdfast.Unavailable, match="two connections ended"):
+        call.result()
+
+
+def test_watch_goes_on_at_other_members(machines):
+    links = machines.links()
+    machines.found()
+    writer = machines.client(silence=BRIEF)
+    watched = machines.follow(machines.client(silence=BRIEF).watch(b"balances"))
+    answers = [watched()]
+    assert answers[0].data == b""
+
+    def restart(member):
+        machines.kill(member)
+        machines.up(member)
+
+    faults = (lambda: None, lambda: restart(1), lambda: links.hold([(0, 2)]),
+              lambda: machines.stop(3))
+    for count, fault in enumerate(faults, 1):
+        fault()
+        writer.submit(b"echo changes nothing", timeout=PATIENCE)
+        position = writer.submit(transfer(count), timeout=PATIENCE).position
+        answers.append(watched())
+        assert answers[-1] == (position, f"bank -{count}\nshop {count}\n".encode())
+
+
+def test_client_follows_replaced_members(machines):
+    machines.found_log()
+    # Both clients know only member 1, and nothing but the list of members names machine 4.
+    writer, reader = (machines.client_at(1, silence=BRIEF) for _ in range(2))
+    fixed = machines.client_at(1, follow_members=False)
+    followed = machines.follow(reader.tail(timeout=PATIENCE))
+    writer.append(b"before", timeout=PATIENCE)
+    assert lines_of(machines.called[4]) not in machines.config(1).read_text()
+    machines.up(4)
+    machines.run("member", "replace", 3, machines.address(4, "address"), *WAIT)
+    machines.run("member", "remove", 1, 2, *WAIT)
+    newcomer = machines.address(4, "grpc_address")
+
+    def both_know_the_newcomer():
+        list(writer.read(stale=True))
+        return all(newcomer in client._machines.addresses() for client in (writer, reader))
+
+    wait_until(both_know_the_newcomer, "the clients learn of machine 4", machines)
+    fixed.append(b"between", timeout=PATIENCE)
+    for member in machines.members:
+        machines.kill(member)
+    writer.append(b"after", timeout=PATIENCE)
+    assert data_of(followed() for _ in range(3)) == [b"before", b"between", b"after"]
+    with pytest.raises(holdfast.Unavailable):
+        list(fixed.read(timeout=0.3))
+
+
+def start_with_tls(shell, daemon, *flags):
+    """Starts one member from the files of `new-cluster`.  Returns the folder of the cluster."""
+    shell.must('holdfast new-cluster --name orders --tls --port 7001 --grpc-port 7301 '
+               f'--data "$PWD/data" {" ".join(flags)} 127.0.0.1')
+    shell.must("mkdir -p data && holdfast init --config orders/member1")
+    shell.must(f"{daemon} --config orders/member1/*.toml 2> member.log &")
+    shell.must("holdfast status --config orders/member1")
+    return shell.folder / "orders"
+
+
+def test_tls_with_roles(shell):
+    folder = start_with_tls(shell, "holdfastd", "--client writer:append", "--client reader:read")
+    writing, reading = folder / "client-writer", folder / "client-reader"
+    # As an editor on Windows saves them.
+    for file in reading.iterdir():
+        file.write_bytes(codecs.BOM_UTF8 + file.read_bytes().replace(b"\n", b"\r\n"))
+    with holdfast.Client.open(writing) as writer, holdfast.Client.open(reading) as reader:
+        news = reader.tail(timeout=PATIENCE)
+        writer.append(b"paid", timeout=PATIENCE)
+        assert next(news).data == b"paid" and data_of(reader.read()) == [b"paid"]
+        for call in (lambda: reader.append(b"no"), lambda: list(writer.read()), writer.tail):
+            with pytest.raises(holdfast.Refused) as refusal:
+                call()
+            assert refusal.value.kind == "not_allowed"
+
+    address = shell.on_free_ports("127.0.0.1:7301")
+    own = [writing / f"orders-client.{ending}" for ending in ("pem", "key")]
+    for tls in (None, holdfast.Tls(folder / "authorities/clients.pem", *own)):
+        with holdfast.Client(address, tls=tls) as stranger:
+            with pytest.raises(holdfast.Unavailable, match="TLS settings"):
+                stranger.append(b"no", timeout=0.3)
+
+
+@pytest.mark.parametrize("block, daemon, expected", [
+    (0, "bin/holdfastd", r"(\d+) b'hello'\n\d+ b'news'\n"),
+    (1, "test/test_ledger", r"b'1'\nb'alice -5\\nbob 5\\n'\nb'alice -5\\nbob 5\\n'\n")],
+    ids=["log", "service"])
+def test_code_of_the_page(shell, programs, block, daemon, expected):
+    start_with_tls(shell, programs.parent / daemon)
+    page = (ROOT / "docs/program/python.md").read_text()
+    code = [code for _, language, code in blocks_of(page) if language == "python"][block]
+    done = subprocess.run([sys.executable, "-B", "-c", code], cwd=shell.folder, text=True,
+                          env={"PYTHONPATH": str(pathlib.Path(holdfast.__file__).parents[1])},
+                          capture_output=True, timeout=PATIENCE)
+    assert done.returncode == 0 and re.fullmatch(expected, done.stdout), done
