@@ -89,6 +89,13 @@ groups:
         annotations:
           summary: "the service at {{ $labels.instance }} of {{ $labels.cluster }} has not been ready for five minutes"
           runbook: "operate/services.md, Watching"
+      - alert: HoldfastServiceDiffers
+        expr: holdfast_service_differs == 1
+        for: 10s
+        labels: {severity: page}
+        annotations:
+          summary: "the service at {{ $labels.instance }} of {{ $labels.cluster }} differs from the others in its answers or its state"
+          runbook: "operate/services.md, When answers differ"
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (cluster, member, le) (rate(holdfast_disk_seconds_bucket{lane="commit"}[5m]))) > 0.25
         for: 10m

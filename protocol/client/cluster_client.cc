@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/env/check.h"
+#include "protocol/env/hash.h"
 
 #include "protocol/client/causes.h"
 #include "protocol/client/change_progress.h"
@@ -43,6 +44,9 @@ bool is_turned_away(const ClientResult<Response>& response) {
   return failed != nullptr && is_temporary_error(failed->kind) &&
          failed->kind != ErrorKind::kOverloaded;
 }
+
+// A watch is not renewed for a shorter time than this, which a machine may need to ask its service.
+constexpr Duration kWatchMin = Duration::milliseconds(100);
 
 std::size_t bytes_of(const AppendRequest& request) {
   return request.entry->size();
@@ -127,6 +131,63 @@ ClientResult<Answered> ClusterClient::query(const Address& at,
                                             Consistency consistency) {
   return answer_of<Answered>(
       ask(at, {.body = QueryRequest{std::move(question), consistency}}, patience));
+}
+
+// Waits at one machine for a limited time, because nothing arrives from a machine that is gone.
+ClientResult<Response> ClusterClient::watch_once(const Address& at,
+                                                 const std::string& question,
+                                                 const Answered& previous,
+                                                 Instant deadline) {
+  const Duration silence = options().silence;
+  const Request request{.body =
+                            WatchRequest{question, previous.position, hash_bytes(previous.answer)}};
+  const auto open = channel(at, std::min(deadline, dialer_->now() + silence));
+  if (!open) return tl::unexpected(open.error());
+  if (auto refusal = too_new_for((*open)->version(), request)) {
+    refusal->kind = ErrorKind::kNotReady;
+    return tl::unexpected(std::move(*refusal));
+  }
+  const Duration wait =
+      std::clamp(deadline - dialer_->now(), Duration::milliseconds(1), silence * 2);
+  auto response = ask(at, request, wait, silence);
+  const auto* const failed = response ? std::get_if<Failed>(&response->body) : nullptr;
+  if (failed != nullptr && failed->kind == ErrorKind::kNotCaughtUp) response->body = previous;
+  return response;
+}
+
+ClientResult<Answered> ClusterClient::watch(const std::string& question,
+                                            const Answered& previous,
+                                            Duration patience) {
+  const Instant deadline = dialer_->now() + patience;
+  const auto attempt = [&](const WriteCall&) {
+    return watch_once(route_.target().address, question, previous, deadline);
+  };
+  while (true) {
+    auto answered = retry<Answered>({route_, {.body = WatchRequest{}}, deadline}, attempt);
+    if (answered != previous || dialer_->now() + kWatchMin > deadline) return answered;
+  }
+}
+
+ClientResult<Answered> ClusterClient::watch(const Address& at,
+                                            const std::string& question,
+                                            const Answered& previous,
+                                            Duration patience) {
+  const Instant deadline = dialer_->now() + patience;
+  while (true) {
+    auto answered = answer_of<Answered>(watch_once(at, question, previous, deadline));
+    if (answered != previous || dialer_->now() + kWatchMin > deadline) return answered;
+  }
+}
+
+ClientResult<MemberStatus> ClusterClient::administer(const ServiceRequest& request,
+                                                     Duration patience) {
+  return ask_coordinator<MemberStatus>({.body = request}, patience, options().silence);
+}
+
+ClientResult<MemberStatus> ClusterClient::administer(const Address& at,
+                                                     const ServiceRequest& request,
+                                                     Duration patience) {
+  return answer_of<MemberStatus>(ask(at, {.body = request}, patience, options().silence));
 }
 
 template <typename Answer, typename Body>

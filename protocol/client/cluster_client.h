@@ -93,6 +93,24 @@ class ClusterClient {
                                Duration patience,
                                Consistency consistency = Consistency::kLinearizable);
 
+  // Waits until the answer to `question` differs from `previous`, which query() or watch() has
+  // returned, and returns it.  It is never from an older state.  If the answer is still the same
+  // after `patience`, returns `previous`.  The second overload asks only the machine at `at`.
+  ClientResult<Answered> watch(const std::string& question,
+                               const Answered& previous,
+                               Duration patience);
+  ClientResult<Answered> watch(const Address& at,
+                               const std::string& question,
+                               const Answered& previous,
+                               Duration patience);
+
+  // Sends an operator's request to the coordinator's service, or once to that of the member at
+  // `at`.  Returns the status of that member.
+  ClientResult<MemberStatus> administer(const ServiceRequest& request, Duration patience);
+  ClientResult<MemberStatus> administer(const Address& at,
+                                        const ServiceRequest& request,
+                                        Duration patience);
+
   // Asks the coordinator to finish the writes in flight and to step down in favour of `to`. Returns
   // the new coordinator.  After kUnknown the hand-over may have happened; repeating it is harmless.
   ClientResult<NodeId> hand_over(NodeId to, Duration patience);
@@ -224,6 +242,10 @@ class ClusterClient {
                              Duration patience,
                              Duration grace = {},
                              const WaitExtension& extension = {});
+  ClientResult<Response> watch_once(const Address& at,
+                                    const std::string& question,
+                                    const Answered& previous,
+                                    Instant deadline);
   ClientResult<Followed> read_on(const Address& at, Position from, Duration patience);
   const Address& address_of(NodeId member) const;
   void adopt(const ListOfMembers& list);

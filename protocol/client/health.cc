@@ -49,7 +49,9 @@ std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) 
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
-    staleness = "its service is restoring a snapshot, applying the log, or stuck in a call";
+    staleness = status.service->is_suspended
+                    ? "its service is suspended; see `holdfast status`"
+                    : "its service is restoring a snapshot, applying the log, or stuck in a call";
   // A depth above 0 means a listener, which has no vote and copies the log from another machine.
   // It only serves readers, so it is ready unless it is stale.
   if (branch.depth > 0) return staleness;

@@ -287,6 +287,9 @@ std::string_view name_of(HealthSummary::Level level) {
 HealthSummary health_summary_of(std::span<const SeenMember> members) {
   HealthSummary summary = summary_of_log(members);
   const bool is_of_service = is_log_of_service(members);
+  const auto is_ready = [](const SeenMember& member) {
+    return member.status && member.status->service && member.status->service->is_ready;
+  };
   for (const auto& [id, status, is_starting, trouble] : members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
@@ -297,10 +300,28 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
               "Run `holdfast hand-over --to MEMBER` for a member without a service."};
     }
     if (!is_of_service || (status->service && status->service->is_ready)) continue;
-    return {Level::kRefused,
-            "Commands do not work now: " + named({id}) +
-                " coordinates, and has no service that is ready.",
-            "Run `holdfast hand-over --to MEMBER` for a member whose service is ready, or wait."};
+    if (status->service && status->service->is_suspended) {
+      return {Level::kRefused,
+              "Commands do not work now: " + named({id}) + " coordinates, and is suspended.",
+              "See the notices about suspended members."};
+    }
+    return {
+        Level::kRefused,
+        "Commands do not work now: " + named({id}) +
+            " coordinates, and has no service that is ready.",
+        std::ranges::any_of(members, is_ready)
+            ? "Run `holdfast hand-over --to MEMBER` for a member whose service is ready, or wait."
+            : "No member's service is ready. If that lasts, see `service_slow` in their logs."};
+  }
+  std::vector<NodeId> differing;
+  for (const SeenMember& member : members) {
+    if (member.status && member.status->service && member.status->service->differs)
+      differing.push_back(member.id);
+  }
+  if (summary.level == Level::kWell && !differing.empty()) {
+    summary = {Level::kAtRisk,
+               "Commands work, but the members differ in their answers or states.",
+               "Restart no other member; see the notices about " + named(differing) + "."};
   }
   return is_of_service ? for_service(std::move(summary)) : summary;
 }

@@ -266,6 +266,29 @@ struct QueryRequest {
   Consistency consistency = Consistency::kLinearizable;
 };
 
+// Like QueryRequest, but waits until the answer differs from one that the client has.  The reply is
+// Answered, or the error kNotCaughtUp if the answer has stayed the same for Request::patience.
+struct WatchRequest {
+  std::string question;
+  // Answered::position of that answer, and hash_bytes() of its text.
+  Position position = {};
+  std::uint64_t hash = 0;
+};
+
+// An operator's request to the service of the coordinator.  The reply is that member's status.  It
+// can always be repeated.
+struct ServiceRequest {
+  enum class Purpose : std::uint8_t {
+    kSnapshot = 0,      // have a snapshot above `after`
+    kAccept = 1,        // the same, with this member's state even if the other members differ
+    kRaiseVersion = 2,  // apply later commands with `version`, unless the log has a higher one
+  };
+
+  Purpose purpose = Purpose::kSnapshot;
+  Position after = {};
+  std::uint32_t version = 0;
+};
+
 struct Request {
   // Chosen by the client, unique on its connection; the reply has the same id.
   std::uint64_t id = 0;
@@ -286,7 +309,9 @@ struct Request {
                FindRequest,
                RetentionRequest,
                SubmitRequest,
-               QueryRequest>
+               QueryRequest,
+               WatchRequest,
+               ServiceRequest>
       body;
   // Applies to writes.  If true, a member that is not the coordinator forwards the request to the
   // coordinator instead of refusing it.
@@ -400,12 +425,26 @@ struct DiskStatus {
 struct ServiceStatus {
   // The first position that is not applied.
   Position next;
-  // False while the service restores a snapshot, applies what its log had at the start, or hangs.
+  // False while the service restores a snapshot, applies what its log had at the start, hangs, or
+  // is suspended.
   bool is_ready = false;
   // The position and the size of the latest snapshot; both are 0 if there is none.
   Position snapshot;
   std::uint64_t snapshot_bytes = 0;
   std::uint64_t sessions = 0;
+  // The name and the versions of this machine's program.  The name is empty for release 0.3.0,
+  // which reports none of the following fields.
+  std::string name{};
+  std::uint32_t oldest = 1;
+  std::uint32_t newest = 1;
+  // The version with which the next command is applied.
+  std::uint32_t version = 1;
+  // False if this machine only warns of differences.
+  bool compares = false;
+  // Its answers or its state differ from the log's record, or the members do not agree.
+  bool differs = false;
+  // It answers nothing until the next snapshot.
+  bool is_suspended = false;
 
   bool operator==(const ServiceStatus&) const = default;
 };

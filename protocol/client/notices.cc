@@ -5,6 +5,7 @@
 #include <map>
 
 #include "protocol/client/health.h"
+#include "protocol/text/terminal_text.h"
 #include "protocol/text/units.h"
 
 namespace holdfast::protocol_client {
@@ -60,8 +61,41 @@ void note_lags(const Survey& found, Notices& notices) {
   }
 }
 
+Notice notice_of_difference(const Survey::Row& row) {
+  const ServiceStatus& service = *row.status->service;
+  if (!service.differs) {
+    return {"service",
+            "Member " + id_of(row) + " has skipped a command, and is suspended.",
+            "Start every member that has stopped with the same --skip; a snapshot then follows. If "
+            "a member has applied the command, or is gone, choose whose state holds with `holdfast "
+            "service snapshot --accept MEMBER`."};
+  }
+  return {"service",
+          "Member " + id_of(row) + " differs in its answers or its state" +
+              (service.is_suspended ? ", and is suspended." : "."),
+          "If its program is new, go back to the earlier one. Otherwise keep its file "
+          "log/state/answers.txt, and run `holdfast service snapshot`; if no quorum agrees, add "
+          "--accept MEMBER."};
+}
+
+void note_names(const Survey& found, Notices& notices) {
+  std::map<std::string, std::string> members_by_name;
+  for (const Survey::Row& row : found.rows) {
+    if (row.status && row.status->service && !row.status->service->name.empty())
+      members_by_name[terminal_text(row.status->service->name)] += " " + id_of(row);
+  }
+  if (members_by_name.size() < 2) return;
+  std::string text;
+  for (const auto& [name, ids] : members_by_name)
+    text += (text.empty() ? "" : "; ") + name + " at" + ids;
+  notices.push_back({"service",
+                     "The members run different services: " + text + ".",
+                     "Stop the wrong program at once, and start the right one."});
+}
+
 void note_services(const Survey& found, Notices& notices) {
   const bool is_of_service = is_log_of_service(found.rows);
+  note_names(found, notices);
   for (const Survey::Row& row : found.rows) {
     if (!row.status || (!is_of_service && !row.status->service)) continue;
     const std::uint64_t unapplied = unapplied_of(*row.status);
@@ -76,6 +110,8 @@ void note_services(const Survey& found, Notices& notices) {
                          "Member " + id_of(row) + " does not run the service that others run.",
                          "Start it with the service's program. As the coordinator it would refuse "
                          "commands, and let clients delete the service's state."});
+    } else if (row.status->service->differs || row.status->service->is_suspended) {
+      notices.push_back(notice_of_difference(row));
     } else if (!row.status->service->is_ready) {
       notices.push_back({"service",
                          "The service of member " + id_of(row) + " is not ready, at position " +

@@ -120,7 +120,9 @@ RequestTraits traits_of_kind(const ChangeMembersRequest& request) {
   return {.name = "change_members",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = has_newer_fields ? kAgesVersion : kMembersVersion,
+          .since = request.format >= kFormat4 ? kLinksVersion
+                   : has_newer_fields         ? kAgesVersion
+                                              : kMembersVersion,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kListenerRedirects,
@@ -222,6 +224,26 @@ RequestTraits traits_of_kind(const QueryRequest&) {
           .at_shutdown = AtShutdown::kStopped,
           .counts_as = CountsAs::kReader,
           .repeat = Repeat::kAsQuery};
+}
+
+RequestTraits traits_of_kind(const WatchRequest&) {
+  RequestTraits traits = traits_of_kind(QueryRequest{});
+  traits.name = "watch";
+  traits.since = kLinksVersion;
+  return traits;
+}
+
+RequestTraits traits_of_kind(const ServiceRequest&) {
+  return {.name = "service",
+          .role = Role::kAdminister,
+          .role_check = RoleCheck::kOnArrival,
+          .since = kLinksVersion,
+          .effect = Effect::kAdministers,
+          .entries = 0,
+          .forwarding = Forwarding::kListenerRedirects,
+          .at_shutdown = AtShutdown::kAwaited,
+          .counts_as = CountsAs::kNeither,
+          .repeat = Repeat::kAlways};
 }
 
 template <typename... Kinds>

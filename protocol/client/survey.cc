@@ -316,7 +316,7 @@ class Descent {
                                      .text = "it does not say where clients reach it"});
       if (branch && branch->votes) continue;
       const std::uint64_t lag = branch ? lag_of(found_, found_.begin, branch->learned) : 0;
-      found_.listeners.push_back({fed.address, name, depth, branch, lag});
+      found_.listeners.push_back({fed.address, name, depth, branch, lag, fed.client_address});
       if (branch) descend(*branch, fed.address, depth + 1);
     }
   }

@@ -49,6 +49,8 @@ struct Survey {
     std::uint32_t depth = 1;
     ClientResult<Branch> branch;
     std::uint64_t lag = 0;
+    // Empty if the listener does not tell it.
+    std::string client_address{};
   };
 
   // One row for each current member or, if no member answers, for each member in the configuration.

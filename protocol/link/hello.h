@@ -32,13 +32,16 @@ inline constexpr std::uint16_t kListsVersion = 3;
 inline constexpr std::uint16_t kFormat3Version = 4;
 // From this version on, large frames travel in pieces, and receivers confirm them (pacer.h).
 inline constexpr std::uint16_t kPacedVersion = 5;
+// From this version on, members read format 4, and their services exchange reports (mesh.h).
+inline constexpr std::uint16_t kFormat4Version = 5;
 
 // Versions of the protocol between clients and members.  kClientVersion is the newest.  From
 // kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
 // on, all other features that are newer than release 0.1.0 are supported, such as membership
 // changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
 // such as a machine's age in its status.  From kLinksVersion on, a member's status includes its
-// links to the other members, and a member reports the progress of slow requests.
+// links to the other members, a member reports the progress of slow requests, and services have
+// watches and versions.
 inline constexpr std::uint16_t kClientVersion = 6;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;

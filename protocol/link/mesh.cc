@@ -409,7 +409,7 @@ class Mesh::Caller {
     if (!stranger()) {
       const auto whole = pacer_->take(frame);
       if (!whole) return gone(whole.error());
-      if (*whole && !is_impostor()) mesh_.deliver(*whole);
+      if (*whole && !is_impostor()) mesh_.deliver(member_, *whole);
       return;
     }
     if (claimed_ != NodeId{}) {
@@ -550,8 +550,19 @@ void Mesh::send_labelled(NodeId to, Frame frame, FrameLabel label) {
   count(label.kind, sent ? &FrameCounts::sent : &FrameCounts::dropped);
 }
 
+void Mesh::send_report(NodeId to, std::string_view report) {
+  const auto link = links_.find(to);
+  if (link == links_.end() || link->second->state().version < kFormat4Version) return;
+  const auto frame = std::make_shared<const std::string>(std::string(kReportPrefix).append(report));
+  maybe(link->second->send(frame, {.is_urgent = true}));
+}
+
 // The frame is parsed for its kind only if the node has not decoded it.
-void Mesh::deliver(const Frame& frame) {
+void Mesh::deliver(NodeId from, const Frame& frame) {
+  if (frame->starts_with(kReportPrefix)) {
+    if (take_report_) take_report_(from, std::string_view(*frame).substr(kReportPrefix.size()));
+    return;
+  }
   noted_kind_ = 0;
   callbacks_.deliver(frame);
   count(noted_kind_ != 0 ? noted_kind_ : kind_of(frame), &FrameCounts::received);

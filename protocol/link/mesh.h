@@ -27,6 +27,9 @@
 
 namespace holdfast::protocol_link {
 
+// The first bytes of a report (Mesh::send_report()).  Other frames begin with a checksum.
+inline constexpr std::string_view kReportPrefix = "\xffreport:";
+
 struct MemberAddress {
   NodeId id;
   Address address;
@@ -153,6 +156,14 @@ class Mesh : public Network {
 
   void note_kind(std::uint8_t kind) override { noted_kind_ = kind; }
 
+  // A *report* is a short frame between the members' services, which the node never gets.  It is
+  // dropped unless the connection is up, and the member's release knows reports.
+  void send_report(NodeId to, std::string_view report);
+
+  void take_reports(std::function<void(NodeId from, std::string_view report)> take) {
+    take_report_ = std::move(take);
+  }
+
   LinkView view_of(NodeId member) override;
 
   // Switches to a new member list.  Connections to and from removed members stay allowed, so that
@@ -204,7 +215,7 @@ class Mesh : public Network {
   void make_room_for_stranger();
   void note_refusal(const Caller& caller, const std::string& sort, std::string_view why);
   void drop(Caller& caller);
-  void deliver(const Frame& frame);
+  void deliver(NodeId from, const Frame& frame);
   std::size_t kind_of(const Frame& frame) const;
   // Adds `change` to the counter `what`, in the totals and for frames of this `kind`.
   void count(std::size_t kind, std::uint64_t FrameCounts::*what, int change = 1);
@@ -216,6 +227,7 @@ class Mesh : public Network {
   NetworkOptions options_;
   Callbacks callbacks_;
   std::function<std::uint64_t()> wall_ms_;
+  std::function<void(NodeId, std::string_view)> take_report_;
   NetworkCounters counters_;
   // The kind of the frame that is being delivered, once the node has reported it.
   std::uint8_t noted_kind_ = 0;

@@ -75,10 +75,11 @@ struct Retention {
 };
 
 // The format of what members store and send (docs/operate/upgrading.md).  Release 0.2.0 reads
-// format 2 only.
+// format 2 only, and release 0.3.0 also format 3.
 inline constexpr std::uint32_t kFormat2 = 2;
 inline constexpr std::uint32_t kFormat3 = 3;
-inline constexpr std::uint32_t kNewestFormat = kFormat3;
+inline constexpr std::uint32_t kFormat4 = 4;
+inline constexpr std::uint32_t kNewestFormat = kFormat4;
 
 struct MemberList {
   // Rises by one with each new list.  Version 0 is the configured list of founders, which is not

@@ -67,6 +67,8 @@ std::string Dispatcher::unready_for(std::uint32_t format) const {
     }
     if (format >= kFormat3 && connected.at(id) < kFormat3Version)
       return name + " runs release 0.2.0, which cannot read format 3: upgrade it first";
+    if (format >= kFormat4 && connected.at(id) < kFormat4Version)
+      return name + " runs release 0.3.0, which cannot read format 4: upgrade it first";
   }
   return "";
 }
@@ -119,6 +121,8 @@ void Dispatcher::handle(Request request, Reply reply) {
   if (auto refusal = refusal_of(request)) return reply({request.id, std::move(*refusal)});
   if (waiting_reads_.must_wait(request))
     return waiting_reads_.add({std::move(request), std::move(reply)});
+  if (waiting_queries_ && std::holds_alternative<WatchRequest>(request.body))
+    return waiting_queries_->add({std::move(request), std::move(reply)});
   enqueue({std::move(request), std::move(reply)});
 }
 
@@ -150,7 +154,9 @@ std::optional<EntryTime> Dispatcher::entry_time() const {
   return time_source_ ? time_source_() : EntryTime{wall_ms()};
 }
 
-void Dispatcher::serve(Replicator& service, Journal& journal) {
+void Dispatcher::serve(Replicator& service,
+                       Journal& journal,
+                       std::function<void(NodeId, const std::string&)> send_report) {
   handler_.leave_log_to(&service);
   const auto time = [this]() -> std::optional<EntryTime> {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
@@ -164,7 +170,22 @@ void Dispatcher::serve(Replicator& service, Journal& journal) {
     return static_cast<std::int64_t>(std::min<std::uint64_t>(disk->free_bytes(), kAny)) -
            static_cast<std::int64_t>(disk->wanted_bytes().value_or(disk->reserve()));
   };
-  service.surround({time, [this] { return handler_.pinned(); }, &journal, room});
+  const auto ask = [this, &service](std::vector<RoundQuestion> questions, const auto& done) {
+    const auto round = [&service, questions = std::move(questions), done]() mutable {
+      done(service.ask_round(std::move(questions)));
+    };
+    host_.step([&] { node_.act([&] { node_.scheduler().spawn(round); }); });
+  };
+  const auto refusal = [this, &service] {
+    return staleness() ? staleness() : service.refusal_of_waiting();
+  };
+  waiting_queries_.emplace(loop_, WaitingQueries::Host{ask, refusal});
+  service.surround({.time = time,
+                    .pinned = [this] { return handler_.pinned(); },
+                    .journal = &journal,
+                    .room = room,
+                    .send_report = std::move(send_report),
+                    .changed = [this] { waiting_queries_->on_changed(); }});
 }
 
 void Dispatcher::set_turn() {

@@ -3,7 +3,7 @@
 // Starts the requests of clients on a member's Node (protocol/node.h), where RequestHandler answers
 // each on a fiber.  The dispatcher limits the number of requests in progress, refuses those that
 // the member cannot serve at present, and starts the others in groups.  Appends first wait in an
-// AppendBatcher, and reads of future positions in WaitingReads.
+// AppendBatcher, reads of future positions in WaitingReads, and watches in WaitingQueries.
 //
 // A *step* is one call into the node, which lasts until all of the node's fibers wait.  A position
 // is *learned* when this member knows its chosen value.
@@ -24,6 +24,7 @@
 #include "protocol/server/append_batcher.h"
 #include "protocol/server/disk_gauge.h"
 #include "protocol/server/request_handler.h"
+#include "protocol/server/waiting_queries.h"
 #include "protocol/server/waiting_reads.h"
 
 namespace holdfast::protocol_service {
@@ -85,6 +86,8 @@ class Dispatcher {
 
   std::size_t awaiting() const { return waiting_reads_.size(); }
 
+  std::size_t watches() const { return waiting_queries_ ? waiting_queries_->size() : 0; }
+
   // Must be called when this member becomes the coordinator or stops being it.
   void on_term();
 
@@ -92,7 +95,9 @@ class Dispatcher {
   void on_learned() { waiting_reads_.on_learned(); }
 
   // See the functions of Server (server.h) with these names.
-  void serve(Replicator& service, Journal& journal);
+  void serve(Replicator& service,
+             Journal& journal,
+             std::function<void(NodeId, const std::string&)> send_report);
 
   void leave_log_to_state_machine() { handler_.leave_log_to(nullptr); }
 
@@ -148,6 +153,8 @@ class Dispatcher {
   bool turn_set_ = false;
   AppendBatcher batcher_;
   WaitingReads waiting_reads_;
+  // Set if the member has a service.
+  std::optional<WaitingQueries> waiting_queries_;
   // Deferred tasks hold a weak pointer to this, and do nothing after this object is destroyed.
   const std::shared_ptr<Dispatcher*> self_ = std::make_shared<Dispatcher*>(this);
 };

@@ -133,6 +133,8 @@ class RequestHandler {
   // service_requests.cc
   Answer answer(const SubmitRequest& request, const StartingRequest& starting);
   Answer answer(const QueryRequest& request, Instant deadline);
+  Answer answer(const WatchRequest& request, Instant deadline);
+  Answer answer(const ServiceRequest& request, const StartingRequest& starting);
   std::optional<Failed> refusal_by_program(const Request& request) const;
 
   // Waits for a coordinator.  Returns nothing if that is this member, and it can take a new entry.

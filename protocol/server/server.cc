@@ -103,7 +103,11 @@ void Server::on_disk_checked() {
 
 void Server::serve(Replicator& service) {
   service_ = &service;
-  dispatcher_.serve(service, host_.journal);
+  const auto send_report = [this](NodeId to, const std::string& report) {
+    host_.mesh().send_report(to, report);
+  };
+  dispatcher_.serve(service, host_.journal, send_report);
+  host_.mesh().take_reports(std::bind_front(&Replicator::take_report, &service));
 }
 
 void Server::handle(Request request, Reply reply) {

@@ -147,6 +147,9 @@ class Server {
   // The parts of the server, for status pages, metrics and invariant checks in tests.
   const Dispatcher& dispatcher() const { return dispatcher_; }
 
+  // Null unless the member runs a service.
+  const Replicator* service() const { return service_; }
+
   const DiskGauge& disk() const { return disk_; }
 
   const Forwarder& forwarder() const { return forwarder_; }

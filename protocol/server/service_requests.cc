@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/client/roles.h"
 #include "protocol/server/request_handler.h"
 #include "protocol/service/replicator.h"
 
@@ -78,8 +79,12 @@ RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
                                               const StartingRequest& starting) {
   if (service_ == nullptr) return lacks_service(node_.options());
   const std::size_t bytes_max = node_.options().entry_bytes_max;
-  if (request.command->size() + kRecordOverheadBytes > bytes_max) {
-    const std::size_t room = bytes_max - std::min(bytes_max, kRecordOverheadBytes);
+  const std::string_view caller = service_->wants_caller() && starting.request.client
+                                      ? *starting.request.client
+                                      : std::string_view();
+  const std::size_t overhead = kRecordOverheadBytes + (caller.empty() ? 0 : caller.size() + 2);
+  if (request.command->size() + overhead > bytes_max) {
+    const std::size_t room = bytes_max - std::min(bytes_max, overhead);
     return Failed{
         .kind = ErrorKind::kTooLarge,
         .text = "nothing written: the command " + exceeds_entries(request.command->size(), room)};
@@ -89,14 +94,18 @@ RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
     return Failed{.kind = ErrorKind::kOverloaded,
                   .text = "nothing written: the service is far behind its log; retry"};
   }
-  const ServiceRecord command{
-      ServiceRecord::Kind::kCommand, *request.command, request.key, request.after};
+  const ServiceRecord command{.kind = ServiceRecord::Kind::kCommand,
+                              .bytes = *request.command,
+                              .key = request.key,
+                              .after = request.after,
+                              .caller = caller};
   Replicator::Submitted submitted;
   Answer written = write(starting, [&](Log::Writer& writer) {
     submitted = service_->submit(writer, command, starting.entry_time(), starting.deadline);
     return submitted.written;
   });
   if (submitted.result) return response_to(*submitted.result, bytes_max);
+  if (submitted.refusal) return std::move(*submitted.refusal);
   if (!submitted.written.ok()) return written;
   return Failed{.kind = ErrorKind::kUnknown,
                 .text = "outcome unknown: the last attempt is at position " +
@@ -113,6 +122,23 @@ RequestHandler::Answer RequestHandler::answer(const QueryRequest& request, Insta
   return Failed{.kind = ErrorKind::kTooLarge,
                 .text = "the answer " + exceeds_entries(answered->answer.size(), bytes_max) +
                         "; ask for less"};
+}
+
+// Dispatcher gives a watch to WaitingQueries if this machine has a service.
+RequestHandler::Answer RequestHandler::answer(const WatchRequest&, Instant) {
+  return lacks_service(node_.options());
+}
+
+RequestHandler::Answer RequestHandler::answer(const ServiceRequest& request,
+                                              const StartingRequest& starting) {
+  if (service_ == nullptr) return lacks_service(node_.options());
+  if (request.purpose != ServiceRequest::Purpose::kAccept) {
+    if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
+  }
+  if (auto failed = refusal_by_list(node_.members().list(), starting.request))
+    return std::move(*failed);
+  if (auto failed = service_->administer(request, starting.deadline)) return std::move(*failed);
+  return status();
 }
 
 }  // namespace holdfast::protocol_service

@@ -1,14 +1,58 @@
 #include "protocol/service/records.h"
 
+#include <algorithm>
+#include <initializer_list>
+#include <limits>
 #include <memory>
 #include <utility>
 
 namespace holdfast::protocol_service {
 namespace {
 
+using StoredKind = ServiceRecord::Kind;
+
 // The log entries that a replicated service writes begin with these bytes.  No valid UTF-8 text
 // does, so a client's text entry is never taken for one of them.
 constexpr std::string_view kServiceMagic = "\x89hfs";
+
+// These bytes stand in the place of the kind.  The last two precede an origin and another kind.
+constexpr std::uint8_t kCheckedEnd = 9;
+constexpr std::uint8_t kCommandWithCaller = 10;
+constexpr std::uint8_t kMoved = 11;
+constexpr std::uint8_t kMovedFirst = 12;
+
+std::uint8_t tag_of(const ServiceRecord& record) {
+  if (record.kind == StoredKind::kEnd && record.version != 0) return kCheckedEnd;
+  if (record.kind == StoredKind::kCommand && !record.caller.empty()) return kCommandWithCaller;
+  return static_cast<std::uint8_t>(record.kind);
+}
+
+// Reads the fields that follow `tag`.  Returns false if bytes must not follow them.
+bool read_fields(std::uint8_t tag, FieldReader& in, ServiceRecord& record) {
+  if (record.kind == StoredKind::kCommand) {
+    record.key = {in.number(), in.number()};
+    if (const std::uint64_t after = in.number(); after != 0) record.after = Position{after - 1};
+    if (tag == kCommandWithCaller) record.caller = in.text();
+  } else if (record.kind == StoredKind::kIdentity) {
+    record.version = in.version();
+  } else if (record.kind == StoredKind::kCheck) {
+    record.mark = Position{in.number()};
+    record.history = in.number();
+    record.answers = in.number();
+    return false;
+  } else if (record.kind == StoredKind::kEnd) {
+    record.mark = Position{in.number()};
+    record.size = in.number();
+    record.checksum = in.number();
+    record.history = in.number();
+    if (tag != kCheckedEnd) return false;
+    record.version = in.version();
+    record.answers = in.number();
+    record.state = in.number();
+    record.resumed_ms = in.number();
+  }
+  return record.kind != StoredKind::kMark && record.kind != StoredKind::kResume;
+}
 
 }  // namespace
 
@@ -21,45 +65,82 @@ void put_varint(std::uint64_t number, std::string& out) {
 Payload encode_service_record(const ServiceRecord& record) {
   std::string out;
   out.reserve(kRecordOverheadBytes + record.bytes.size());
-  out.append(kServiceMagic) += static_cast<char>(record.kind);
-  if (record.kind == ServiceRecord::Kind::kCommand) {
-    put_varint(record.key.client, out);
-    put_varint(record.key.sequence, out);
-    put_varint(record.after ? record.after->value + 1 : 0, out);
-  } else if (record.kind == ServiceRecord::Kind::kEnd) {
-    for (const auto number : {record.mark.value, record.size, record.checksum, record.history})
+  const auto put = [&out](std::initializer_list<std::uint64_t> numbers) {
+    for (const std::uint64_t number : numbers)
       put_varint(number, out);
+  };
+  out.append(kServiceMagic);
+  if (record.origin) put({record.is_first ? kMovedFirst : kMoved, record.origin->value});
+  const std::uint8_t tag = tag_of(record);
+  put({tag});
+  if (record.kind == StoredKind::kCommand)
+    put({record.key.client, record.key.sequence, record.after ? record.after->value + 1 : 0});
+  if (tag == kCommandWithCaller) {
+    put({record.caller.size()});
+    out += record.caller;
   }
+  if (record.kind == StoredKind::kIdentity) put({record.version});
+  if (record.kind == StoredKind::kCheck) put({record.mark.value, record.history, record.answers});
+  if (record.kind == StoredKind::kEnd)
+    put({record.mark.value, record.size, record.checksum, record.history});
+  if (tag == kCheckedEnd) put({record.version, record.answers, record.state, record.resumed_ms});
   return std::make_shared<const std::string>(std::move(out.append(record.bytes)));
 }
 
 ServiceRecord decode_service_record(std::string_view entry) {
-  using Kind = ServiceRecord::Kind;
-  if (!entry.starts_with(kServiceMagic)) return {.kind = Kind::kForeign};
-  entry.remove_prefix(kServiceMagic.size());
-  const auto next_byte = [&]() -> std::optional<std::uint8_t> {
-    if (entry.empty()) return std::nullopt;
-    return static_cast<std::uint8_t>(std::exchange(entry, entry.substr(1)).front());
-  };
-  ServiceRecord record{.kind = static_cast<Kind>(next_byte().value_or(0))};
-  bool is_whole = record.kind >= Kind::kCommand && record.kind <= Kind::kEnd;
-  const auto number = [&] {
-    const std::optional<std::uint64_t> taken = take_varint(next_byte);
-    is_whole = is_whole && taken;
-    return taken.value_or(0);
-  };
-  if (record.kind == Kind::kCommand) {
-    record.key = {number(), number()};
-    if (const std::uint64_t after = number(); after != 0) record.after = Position{after - 1};
-  } else if (record.kind == Kind::kEnd) {
-    record.mark = Position{number()};
-    record.size = number();
-    record.checksum = number();
-    record.history = number();
+  if (!entry.starts_with(kServiceMagic)) return {.kind = StoredKind::kForeign};
+  FieldReader in(entry.substr(kServiceMagic.size()));
+  ServiceRecord record;
+  std::uint8_t tag = in.byte();
+  if (tag == kMoved || tag == kMovedFirst) {
+    record.is_first = tag == kMovedFirst;
+    record.origin = Position{in.number(Position::max().value)};
+    tag = in.byte();
   }
-  record.bytes = entry;
-  if (record.kind == Kind::kMark || record.kind == Kind::kEnd) is_whole = is_whole && entry.empty();
-  return is_whole ? record : ServiceRecord{.kind = Kind::kUnreadable};
+  record.kind = tag == kCheckedEnd          ? StoredKind::kEnd
+                : tag == kCommandWithCaller ? StoredKind::kCommand
+                                            : static_cast<StoredKind>(tag);
+  const bool has_bytes = read_fields(tag, in, record);
+  record.bytes = in.rest();
+  const bool is_known = record.kind >= StoredKind::kCommand && record.kind <= StoredKind::kResume &&
+                        in.is_whole() && (has_bytes || record.bytes.empty());
+  return is_known && tag == tag_of(record) ? record
+                                           : ServiceRecord{.kind = StoredKind::kUnreadable};
+}
+
+Position EntryMover::moved(Position position) const {
+  return to_ + (std::max(position, from_).value - from_.value);
+}
+
+Payload EntryMover::move(Position position, const Payload& entry) {
+  ServiceRecord record = decode_service_record(*entry);
+  if (record.kind >= StoredKind::kForeign) return entry;
+  record.origin = record.origin.value_or(position);
+  record.is_first |= std::exchange(is_first_, false);
+  return encode_service_record(record);
+}
+
+std::uint8_t FieldReader::byte() {
+  is_whole_ = is_whole_ && !rest_.empty();
+  return is_whole_ ? static_cast<std::uint8_t>(std::exchange(rest_, rest_.substr(1)).front()) : 0;
+}
+
+std::uint64_t FieldReader::number(std::uint64_t max) {
+  const auto taken = take_varint([this] { return std::optional(byte()); });
+  is_whole_ = is_whole_ && taken && *taken <= max;
+  return is_whole_ ? *taken : 0;
+}
+
+std::uint32_t FieldReader::version() {
+  const std::uint64_t taken = number(std::numeric_limits<std::uint32_t>::max());
+  is_whole_ = is_whole_ && taken != 0;
+  return static_cast<std::uint32_t>(taken);
+}
+
+std::string_view FieldReader::text() {
+  const std::uint64_t size = number();
+  is_whole_ = is_whole_ && size <= rest_.size();
+  return is_whole_ ? std::exchange(rest_, rest_.substr(size)).substr(0, size) : "";
 }
 
 }  // namespace holdfast::protocol_service

@@ -12,7 +12,8 @@
 
 namespace holdfast::protocol_service {
 
-// The most bytes that an entry needs besides its command, or besides its piece of a snapshot.
+// The most bytes that an entry needs besides its command and caller, or besides its piece of a
+// snapshot.
 inline constexpr std::size_t kRecordOverheadBytes = 48;
 
 struct ServiceRecord {
@@ -22,13 +23,16 @@ struct ServiceRecord {
     kMark = 3,     // the snapshot that follows has the state before this position
     kPiece = 4,
     kEnd = 5,
+    kIdentity = 6,  // the service's name, and its version from here on
+    kCheck = 7,     // machines compare their answers up to this position
+    kResume = 8,    // the service works again after an outage
     // These two are only results of decode_service_record().
     kForeign = 100,  // a plain append, which no service wrote
     kUnreadable = 101,
   };
 
   Kind kind = Kind::kForeign;
-  // The command or the piece.  After decoding, it refers to the entry.
+  // The command, the piece, or the service's name.  After decoding, it refers to the entry.
   std::string_view bytes = {};
 
   // For kCommand, like the fields of SubmitRequest (protocol/client/messages.h).
@@ -36,17 +40,57 @@ struct ServiceRecord {
   std::optional<Position> after = {};
 
   // For kEnd: the position of its mark, the size and the checksum of all pieces, and the digest of
-  // the positions of all commands before the mark.
+  // the positions of all commands before the mark.  For kCheck, `mark` is the previous check, on
+  // which a quorum has agreed, or 0.  `history` and `answers` are then the digests at that check.
   Position mark = {};
   std::uint64_t size = 0;
   std::uint64_t checksum = 0;
   std::uint64_t history = 0;
+
+  // The following fields need format 4.
+
+  // For kIdentity and kEnd.  An end has version 0, and no further fields, if no identity precedes
+  // its mark.
+  std::uint32_t version = 0;
+  // The digest of all answers, a hash of the saved values or 0, and the time of the last kResume.
+  std::uint64_t answers = 0;
+  std::uint64_t state = 0;
+  std::uint64_t resumed_ms = 0;
+  // For kCommand: the name in the client's certificate.
+  std::string_view caller = {};
+  // Set if a restore has moved the entry: the position that it had at first.  `is_first` then says
+  // that no entry of the service ever preceded it.
+  std::optional<Position> origin = {};
+  bool is_first = false;
 
   bool operator==(const ServiceRecord&) const = default;
 };
 
 Payload encode_service_record(const ServiceRecord& record);
 ServiceRecord decode_service_record(std::string_view entry);
+
+// Returns the first position of a service's log that is restored at the Unix time `seconds`.  It is
+// above all positions of a log that has taken fewer than a million entries per second.
+constexpr Position raised_begin(std::uint64_t seconds) {
+  return Position{seconds << 20};
+}
+
+// Rewrites the entries of a backup for higher positions.
+class EntryMover {
+ public:
+  // The backup begins at `from`, and the new log at `to`.
+  EntryMover(Position from, Position to) : from_(from), to_(to), is_first_(from == Position{}) {}
+
+  Position moved(Position position) const;
+
+  // Call it for all entries, in their order.
+  Payload move(Position position, const Payload& entry);
+
+ private:
+  const Position from_;
+  const Position to_;
+  bool is_first_;
+};
 
 // Numbers have seven bits in each byte, the lowest first.
 void put_varint(std::uint64_t number, std::string& out);
@@ -63,5 +107,26 @@ std::optional<std::uint64_t> take_varint(const NextByte& next_byte) {
   }
   return std::nullopt;
 }
+
+// Takes fields from the front of a text.  After a field is missing or too large, is_whole() stays
+// false, and the results are 0 or empty.
+class FieldReader {
+ public:
+  explicit FieldReader(std::string_view text) : rest_(text) {}
+
+  std::uint8_t byte();
+  std::uint64_t number(std::uint64_t max = ~std::uint64_t{0});
+  std::uint32_t version();
+  // Takes a number, and as many bytes.
+  std::string_view text();
+
+  std::string_view rest() const { return rest_; }
+
+  bool is_whole() const { return is_whole_; }
+
+ private:
+  std::string_view rest_;
+  bool is_whole_ = true;
+};
 
 }  // namespace holdfast::protocol_service

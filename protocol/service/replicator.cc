@@ -1,5 +1,4 @@
-// The part of Replicator that runs on every machine: it follows the log, restores snapshots, and
-// answers commands and queries.
+// The part of Replicator that runs on every machine: it follows the log, and restores snapshots.
 
 #include "protocol/service/replicator.h"
 
@@ -7,8 +6,6 @@
 #include <utility>
 
 #include "protocol/env/hash.h"
-
-#include "protocol/text/terminal_text.h"
 
 namespace holdfast::protocol_service {
 namespace {
@@ -18,27 +15,21 @@ using RecordKind = ServiceRecord::Kind;
 // An entry takes roughly this many bytes in the log in addition to its contents.
 constexpr std::uint64_t kStoredOverheadBytes = 32;
 
-// Registers a waiting call of submit().  The destructor removes it, also when the fiber is
-// cancelled.
-class WaitingCall {
- public:
-  WaitingCall(std::multiset<Position>& all, Position since) : all_(all), own_(all.insert(since)) {}
+// A service may log this many lines in a second, each of this size.
+constexpr std::size_t kLinesPerSecondMax = 100;
+constexpr std::size_t kLineBytesMax = 2000;
 
-  ~WaitingCall() { all_.erase(own_); }
+// What a job has made of its commands.
+struct AppliedBatch {
+  struct One {
+    GivenAnswer given;
+    std::uint64_t hash = 0;
+    std::vector<std::string> lines = {};
+  };
 
-  WaitingCall(const WaitingCall&) = delete;
-  WaitingCall& operator=(const WaitingCall&) = delete;
-
- private:
-  std::multiset<Position>& all_;
-  const std::multiset<Position>::iterator own_;
+  std::vector<One> commands;
+  std::size_t sessions = 0;
 };
-
-// The text is shortened and escaped, because an exception may quote a client's bytes, and gRPC
-// accepts only a short text in UTF-8.
-tl::unexpected<Failed> query_failure(ErrorKind kind, std::string_view text) {
-  return tl::unexpected(Failed{.kind = kind, .text = terminal_text(text.substr(0, 500))});
-}
 
 }  // namespace
 
@@ -49,15 +40,26 @@ Replicator::Replicator(Host& host,
     : host_(host),
       settings_(settings),
       has_tick_(type.has_tick),
+      has_report_(type.has_report),
+      info_(type.info),
+      has_info_(type.has_info),
+      compares_(type.has_info || settings.compares),
       worker_({std::move(type), settings.sessions}, settings.spool_memory_bytes, queue),
       follower_(host.node()),
       advanced_(host.scheduler()),
       answered_(host.scheduler()),
-      ready_after_(host.log().reader().learned().value_or(Position{})) {}
+      ready_after_(host.log().reader().learned().value_or(Position{})),
+      logged_upto_(ready_after_.next()),
+      context_{.version = settings.first_version} {}
 
-void Replicator::fail(const std::string& why, std::string_view next) {
-  say(Level::kError, "service_failed", {{"why", why}, {"next", std::string(next)}});
+void Replicator::fail(const std::string& why, std::string_view next, const Journal::Fields& more) {
+  say(Level::kError, "service_failed", with({{"why", why}, {"next", std::string(next)}}, more));
   host_.stop(why);
+}
+
+Journal::Fields Replicator::with(Journal::Fields fields, const Journal::Fields& more) {
+  fields.insert(fields.end() - 1, more.begin(), more.end());
+  return fields;
 }
 
 void Replicator::say(Level level, std::string_view event, const Journal::Fields& fields) const {
@@ -67,12 +69,15 @@ void Replicator::say(Level level, std::string_view event, const Journal::Fields&
 void Replicator::run() {
   work(ServiceCall::kConstructor,
        [](ServiceWorkspace& workspace) { return workspace.state.reset(); });
+  if (settings_.is_automatic) host_.scheduler().spawn([this] { exchange_reports(); });
+  if (settings_.is_automatic && has_report_) host_.scheduler().spawn([this] { report_metrics(); });
   while (true) {
     Follower::Batch batch = follower_.next();
     if (batch.kind == Follower::Kind::kTruncated) {
       begin_search(batch.next);
     } else if (is_searching_) {
       search(batch);
+      fail_if_too_old();
     } else {
       applying_since_ = host_.scheduler().now();
       follow(std::move(batch));
@@ -125,13 +130,19 @@ std::optional<Interval> Replicator::plain_entries() const {
 // A snapshot is stored in the log as a mark, pieces and an end record.  This adds `record` to the
 // snapshot being read (`unfinished_`), and returns true if that snapshot is now complete.
 bool Replicator::completes_snapshot(const ServiceRecord& record, Position position) {
-  if (record.kind == RecordKind::kMark) unfinished_ = {position, {}, history_, command_bytes_};
+  if (record.kind == RecordKind::kMark) {
+    unfinished_ = {position,
+                   {},
+                   answers_.pass_mark(record.origin.value_or(position)),
+                   command_bytes_,
+                   has_identity() ? std::optional(context_) : std::nullopt};
+  }
   if (!unfinished_) return false;
   if (record.kind == RecordKind::kMark || record.kind == RecordKind::kPiece)
     attempted_at_ = host_.scheduler().now();
   if (record.kind == RecordKind::kPiece)
     unfinished_->sum.add(record.bytes.size(), hash_bytes(record.bytes));
-  return record.kind == RecordKind::kEnd && record.mark == unfinished_->mark &&
+  return record.kind == RecordKind::kEnd && record.mark == unfinished_->vote.at &&
          unfinished_->sum == PieceSum{record.size, record.checksum};
 }
 
@@ -139,47 +150,157 @@ void Replicator::follow(Follower::Batch batch) {
   std::vector<Entry> commands;
   for (Entry& entry : batch.entries) {
     const ServiceRecord record = read(entry);
-    if (record.kind == RecordKind::kCommand || record.kind == RecordKind::kTick) {
-      history_ = mix(history_, entry.position.value);
+    const Position origin = record.origin.value_or(entry.position);
+    const bool is_command = record.kind == RecordKind::kCommand || record.kind == RecordKind::kTick;
+    if ((is_command || record.kind == RecordKind::kMark) && context_.version < info_.oldest) {
+      has_passed_over_ = true;
+      return begin_search(entry.position);
+    }
+    if (!is_command) {
+      if (record.kind != RecordKind::kPiece) apply(std::exchange(commands, {}), entry.position);
+      if (!take_record(record, entry)) return;
+    } else if (!is_skipped(record, origin)) {
+      answers_.add_position(origin);
       command_bytes_ += entry.bytes->size() + kStoredOverheadBytes;
       commands.push_back(std::move(entry));
-    } else if (completes_snapshot(record, entry.position)) {
-      // `history` is a digest of the positions of all commands.  It differs if a rescue (the
-      // rebuilding of a cluster that lost its majority) has dropped a command that the snapshot
-      // includes.  The state is then restored from that snapshot.
-      if (record.history != unfinished_->history) return begin_search(record.mark);
-      adopt_snapshot();
-    } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
-      apply(std::exchange(commands, {}), entry.position);
-      save();
     }
   }
   apply(std::move(commands), batch.next);
 }
 
+// Takes an entry that is no command.  Returns false if a search for a snapshot has begun.
+bool Replicator::take_record(const ServiceRecord& record, const Entry& entry) {
+  const Position origin = record.origin.value_or(entry.position);
+  if (completes_snapshot(record, entry.position)) return take_end(record);
+  if (record.kind == RecordKind::kIdentity) {
+    if (!is_new_log()) raised_at_ = entry.position;
+    take_identity(record, entry.position);
+    answers_.add_position(origin);
+  } else if (record.kind == RecordKind::kResume) {
+    context_.resumed_ms = entry.stamp.time_ms;
+    answers_.add_position(origin);
+  } else if (record.kind == RecordKind::kCheck) {
+    if (const auto positions = answers_.pass_check(record, origin, skipped_.has_value()))
+      note_difference(*positions, "a check in the log");
+    send_report();
+  } else if (record.kind == RecordKind::kMark && is_writing_snapshot_ && !saved_) {
+    save();
+  } else if (record.kind == RecordKind::kMark && hashes_state() &&
+             entry.position != snapshot_.mark) {
+    unfinished_->vote.state = *work(ServiceCall::kSave, [](ServiceWorkspace& workspace) {
+      return workspace.state.save(nullptr);
+    });
+    send_report();
+  }
+  return true;
+}
+
+// The state is restored from the snapshot if it has other commands, which a rescue or a skip
+// causes, or if its answers or values differ.
+bool Replicator::take_end(const ServiceRecord& end) {
+  const ServiceVote own = unfinished_->vote;
+  const bool has_same_commands = end.history == own.history;
+  const bool is_same =
+      end.answers == own.answers && (end.state == own.state || end.state == 0 || own.state == 0);
+  if (has_same_commands && !is_same)
+    note_difference(answers_.unagreed_upto(own.at.previous()), "a snapshot in the log");
+  if (!has_same_commands || (!is_same && compares_)) {
+    begin_search(unfinished_->mark);
+    return false;
+  }
+  adopt_snapshot();
+  answers_.adopt(end, own);
+  if (differs_ && differs_->last < own.at) differs_.reset();
+  if (skipped_ && *skipped_ < own.at) skipped_.reset();
+  return true;
+}
+
+// Takes the name and the version of an identity, or of the end of a snapshot.
+void Replicator::take_identity(const ServiceRecord& record, Position position) {
+  if (record.bytes != info_.name) refuse_name(record.bytes, "the log belongs to");
+  if (record.version > info_.newest) {
+    fail("the log has version " + std::to_string(record.version) + " of the service at position " +
+             std::to_string(position.value) + ", and this program supports versions up to " +
+             std::to_string(info_.newest),
+         "start a program that supports that version; an older one needs a backup from before "
+         "`holdfast upgrade --finish`");
+  }
+  log_name_ = record.bytes;
+  context_.version = std::max(context_.version, record.version);
+}
+
+// A flag also covers the later copies of its command, until a snapshot above that command has
+// decided.
+bool Replicator::is_skipped(const ServiceRecord& command, Position origin) {
+  const auto covers = [&](const CommandSkip& skip) {
+    return (origin == skip.position || (skipped_ && origin > skip.position)) &&
+           snapshot_.vote.at < skip.position && hash_bytes(command.bytes) == skip.hash;
+  };
+  if (std::ranges::none_of(settings_.skips, covers)) return false;
+  if (!std::exchange(skipped_, origin)) {
+    host_.note("skips the command at position " + std::to_string(origin.value));
+    say(Level::kWarning,
+        "command_skipped",
+        {{"position", std::to_string(origin.value)},
+         {"command", quoted_bytes(command.bytes)},
+         {"next", "this machine answers nothing until a snapshot decides; see `holdfast status`"}});
+  }
+  results_.clear();
+  return true;
+}
+
 void Replicator::apply(std::vector<Entry> commands, Position next) {
   if (!commands.empty()) {
-    using Results = std::map<Position, CommandResult>;
-    auto done =
-        work(ServiceCall::kApply,
-             [commands = std::move(commands)](
-                 ServiceWorkspace& workspace) -> StateResult<std::pair<Results, std::size_t>> {
-               Results results;
-               for (const Entry& entry : commands) {
-                 auto result = workspace.state.apply(
-                     decode_service_record(*entry.bytes), entry.position, entry.stamp.time_ms);
-                 if (!result) return tl::unexpected(result.error());
-                 results.emplace_hint(results.end(), entry.position, std::move(*result));
-               }
-               return std::pair(std::move(results), workspace.state.sessions());
-             });
-    sessions_ = done->second;
-    if (!waiting_since_.empty()) results_.merge(done->first);
+    const auto applying = applying_ = std::make_shared<const Applying>(
+        Applying{std::make_shared<ServiceCall>(ServiceCall::kApply), std::move(commands)});
+    auto done = work(applying->call, [applying](ServiceWorkspace& workspace) {
+      StateResult<AppliedBatch> batch;
+      batch->commands.reserve(applying->commands.size());
+      for (const Entry& entry : applying->commands) {
+        applying->call->reach(batch->commands.size());
+        const ServiceRecord record = decode_service_record(*entry.bytes);
+        const Position origin = record.origin.value_or(entry.position);
+        std::vector<std::string> lines;
+        auto result = workspace.state.apply(record, origin, entry.stamp.time_ms, &lines);
+        if (!result) return StateResult<AppliedBatch>(tl::unexpect, result.error());
+        const GivenAnswer given{origin, entry.bytes, std::move(*result)};
+        batch->commands.push_back({given, given.hash(), std::move(lines)});
+      }
+      batch->sessions = workspace.state.sessions();
+      return batch;
+    });
+    applying_.reset();
+    sessions_ = done->sessions;
+    for (auto& [given, hash, lines] : done->commands) {
+      if (given.position >= logged_upto_) log_lines(given.position, lines);
+      if (!waiting_since_.empty() && !is_suspended())
+        results_.emplace_hint(results_.end(), given.position, given.result);
+      if (has_identity()) answers_.add_answer(std::move(given), hash);
+    }
+    surroundings_.changed();
   }
   applied_ = next;
+  logged_upto_ = std::max(logged_upto_, next);
   std::erase_if(late_, [this](const auto& late) { return late.second.position < applied_; });
   const Position wanted = waiting_since_.empty() ? applied_ : *waiting_since_.begin();
   results_.erase(results_.begin(), results_.lower_bound(wanted));
+}
+
+void Replicator::log_lines(Position position, const std::vector<std::string>& lines) {
+  for (const std::string& line : lines) {
+    if (const Instant now = host_.scheduler().now(); now >= lines_until_) {
+      lines_until_ = now + Duration::seconds(1);
+      lines_ = 0;
+    }
+    if (++lines_ > kLinesPerSecondMax + 1) return;
+    const bool is_last = lines_ > kLinesPerSecondMax;
+    say(Level::kInfo,
+        "service_says",
+        {{"position", std::to_string(position.value)},
+         {"text",
+          is_last ? "(further lines of this second are left out)"
+                  : line.substr(0, kLineBytesMax)}});
+  }
 }
 
 void Replicator::adopt_snapshot() {
@@ -201,14 +322,16 @@ void Replicator::save() {
               place.bytes_max = free / kSnapshotCopies;
               Spool& spool = workspace.outgoing = Spool(std::move(place));
               SpoolSink sink(spool, first, std::min(kPieceBytesMax, room));
-              return workspace.state.save(sink).map([&] {
+              return workspace.state.save(&sink).map([&](std::uint64_t state) {
                 sink.finish();
+                snapshot.vote.state = state;
                 snapshot.sum = spool.sum();
                 if (spool.error().empty()) return Saved{snapshot, spool.pieces()};
                 const std::uint64_t needed = kSnapshotCopies * snapshot.sum.size;
                 return Saved{snapshot, 0, Setback{spool.error(), needed - std::min(needed, free)}};
               });
             });
+  unfinished_->vote = saved_->snapshot.vote;
 }
 
 void Replicator::begin_search(Position from) {
@@ -222,7 +345,17 @@ void Replicator::begin_search(Position from) {
 void Replicator::search(const Follower::Batch& batch) {
   for (const Entry& entry : batch.entries) {
     const ServiceRecord record = read(entry);
-    if (completes_snapshot(record, entry.position)) return restore(record);
+    if (record.is_first && is_new_log() && !has_passed_over_) {
+      // A restore has moved a log that was never truncated, so that log needs no snapshot.
+      is_searching_ = false;
+      first_ = applied_ = entry.position;
+      return follower_.seek(first_);
+    }
+    if (record.version != 0) take_identity(record, entry.position);
+    if (completes_snapshot(record, entry.position)) {
+      if (std::max(record.version, settings_.first_version) >= info_.oldest) return restore(record);
+      has_passed_over_ = true;
+    }
     const bool begins = record.kind == RecordKind::kMark;
     if (!begins && (record.kind != RecordKind::kPiece || !unfinished_)) continue;
     const auto error =
@@ -237,8 +370,25 @@ void Replicator::search(const Follower::Batch& batch) {
   searched_ = batch.next;
 }
 
+// A machine that lags cannot know whether the log has a later version, so a barrier comes first.
+void Replicator::fail_if_too_old() {
+  while (is_searching_ && has_passed_over_ && context_.version < info_.oldest &&
+         searched_ >= host_.node().image().first_missing(Position{})) {
+    const auto upto = host_.log().reader().barrier(settings_.retry_interval);
+    if (upto && *upto < searched_) {
+      fail("the log has version " + std::to_string(context_.version) +
+               " of the service, and this program supports versions from " +
+               std::to_string(info_.oldest) + " on",
+           "start a program that supports both versions, and run `holdfast upgrade --finish`");
+    }
+    host_.scheduler().sleep_for(settings_.check_interval);
+  }
+}
+
 void Replicator::restore(const ServiceRecord& end) {
-  sessions_ = *work(ServiceCall::kRestore, [mark = end.mark](ServiceWorkspace& workspace) {
+  context_ = {std::max(end.version, settings_.first_version), end.resumed_ms};
+  log_name_ = end.bytes;
+  sessions_ = *work(ServiceCall::kRestore, [mark = unfinished_->mark](ServiceWorkspace& workspace) {
     Spool spool = std::exchange(workspace.incoming, {});
     SpoolSource source(spool);
     return workspace.state.restore(source)
@@ -248,122 +398,22 @@ void Replicator::restore(const ServiceRecord& end) {
         });
   });
   adopt_snapshot();
-  history_ = end.history;
-  is_searching_ = false;
+  answers_.restore(end);
+  differs_.reset();
+  skipped_.reset();
+  is_searching_ = has_passed_over_ = false;
   ready_after_ = std::max(ready_after_, follower_.position().previous());
-  applied_ = end.mark;
+  applied_ = snapshot_.mark;
   follower_.seek(applied_);
-  host_.note("restored the snapshot at position " + std::to_string(end.mark.value));
+  surroundings_.changed();
+  host_.note("restored the snapshot at position " + std::to_string(applied_.value));
   say(Level::kInfo,
       "snapshot_restored",
-      {{"position", std::to_string(end.mark.value)}, {"bytes", std::to_string(end.size)}});
+      {{"position", std::to_string(applied_.value)}, {"bytes", std::to_string(end.size)}});
 }
 
 bool Replicator::await_applied(Position position, Instant deadline) {
   return advanced_.await_until(deadline, [&] { return applied_ > position; });
-}
-
-std::optional<Position> Replicator::late_copy_of(const ServiceRecord& command) const {
-  const auto late = late_.find({command.key.client, command.key.sequence});
-  if (late == late_.end() || late->second.position < applied_ ||
-      late->second.hash != hash_bytes(command.bytes))
-    return std::nullopt;
-  return late->second.position;
-}
-
-Replicator::Submitted Replicator::submit(Log::Writer& writer,
-                                         const ServiceRecord& command,
-                                         EntryTime time,
-                                         Instant deadline) {
-  // The call is registered before the append, because the command may be applied before the append
-  // returns.
-  const WaitingCall waiting(waiting_since_, applied_);
-  const std::optional<Position> copy = late_copy_of(command);
-  const Instant began = host_.scheduler().now();
-  Submitted submitted{copy ? WriteResult{Outcome::kOk, Failure::kNone, *copy}
-                           : writer.append_timed(time, encode_service_record(command))};
-  if (!submitted.written.ok()) return submitted;
-  const Position position = submitted.written.position;
-  // On a slow link the append may have used up the time.  The service then still gets an eighth of
-  // that time, so that the client need not send the command again.
-  const Instant now = host_.scheduler().now();
-  if (!await_applied(position, std::max(deadline, now + (now - began) / 8))) {
-    // A command that is not applied in time is remembered, so that a retry waits for the same
-    // entry.  The exception is an invalid `after` (the client's position that must lie below the
-    // entry): a retry may correct that, and then needs an entry of its own.
-    if (command.key != IdempotencyKey{} && command.after.value_or(Position{}) < position)
-      late_[{command.key.client, command.key.sequence}] = {position, hash_bytes(command.bytes)};
-    return submitted;
-  }
-  if (const auto result = results_.find(position); result != results_.end()) {
-    submitted.result = result->second;
-    // `copy` is set if this call retries a command that timed out earlier.  Its result is then
-    // kept, because several retries may wait for it.
-    if (!copy) results_.erase(result);
-  }
-  host_.moment("before_answer");
-  return submitted;
-}
-
-tl::expected<Answered, Failed> Replicator::query(const QueryRequest& request, Instant deadline) {
-  Position wanted = ready_after_;
-  if (request.consistency == Consistency::kLinearizable) {
-    const auto upto = host_.log().reader().barrier(deadline - host_.scheduler().now());
-    if (!upto) {
-      return query_failure(
-          ErrorKind::kDeadline,
-          "this machine cannot confirm that it is current: " + upto.error().text());
-    }
-    wanted = upto->value_or(Position{});
-  }
-  if (!await_applied(wanted, deadline)) {
-    return query_failure(ErrorKind::kNotReady,
-                         "the service on this machine has not applied position " +
-                             std::to_string(wanted.value) + " yet; retry");
-  }
-  if (worker_.has_queue()) return ask_by(deadline, request.question);
-  return ask(std::make_shared<ServiceCall>(ServiceCall::kQuery), request.question);
-}
-
-Replicator::QueryResult Replicator::ask(const ServiceCallPtr& call, const std::string& question) {
-  return *work(call, [question](ServiceWorkspace& workspace) {
-    auto answer = workspace.state.query(question);
-    return StateResult<QueryResult>(
-        tl::in_place,
-        answer ? QueryResult(Answered{workspace.state.last_command(), std::move(*answer)})
-               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error()));
-  });
-}
-
-// A query that is refused must never run later, because the client takes it to another member.
-Replicator::QueryResult Replicator::ask_by(Instant deadline, const std::string& question) {
-  Scheduler& scheduler = host_.scheduler();
-  const auto busy = [] {
-    return query_failure(ErrorKind::kNotReady,
-                         "the service on this machine is busy with earlier calls; retry");
-  };
-  // No query is queued while a call into the service is slow.  Queries that time out stay in the
-  // worker's queue, and would pile up if that call never ends.
-  while (has_slow_call()) {
-    if (scheduler.now() >= deadline) return busy();
-    scheduler.sleep_until(std::min(deadline, scheduler.now() + settings_.check_interval));
-  }
-  const auto call = std::make_shared<ServiceCall>(ServiceCall::kQuery);
-  const auto result = std::make_shared<std::optional<QueryResult>>();
-  Fiber asking = scheduler.spawn([this, call, result, question] {
-    *result = ask(call, question);
-    answered_.notify_all();
-  });
-  const auto has_ended = [&] { return result->has_value() || crashed_ == call; };
-  if (!answered_.await_until(deadline, has_ended) && call->withdraw()) {
-    asking.cancel();
-    return busy();
-  }
-  answered_.await(has_ended);
-  if (*result) return std::move(**result);
-  return query_failure(ErrorKind::kBadRequest,
-                       "the service's query() crashed, and stops this machine; do not repeat the "
-                       "question until the program is corrected");
 }
 
 bool Replicator::is_overloaded() const {
@@ -375,10 +425,18 @@ ServiceStatus Replicator::status() const {
       has_slow_call() ||
       (applying_since_ && host_.scheduler().now() - *applying_since_ > settings_.stuck_after);
   return {.next = applied_,
-          .is_ready = !is_searching_ && !is_stuck && applied_ > ready_after_,
+          .is_ready = !is_searching_ && !is_stuck && applied_ > ready_after_ && !is_suspended() &&
+                      !awaits_identity(),
           .snapshot = snapshot_.mark,
           .snapshot_bytes = snapshot_.sum.size,
-          .sessions = sessions_};
+          .sessions = sessions_,
+          .name = std::string(info_.name),
+          .oldest = info_.oldest,
+          .newest = info_.newest,
+          .version = context_.version,
+          .compares = compares_,
+          .differs = differs_ || is_split_ || (failed_.lacks_votes && !skipped_),
+          .is_suspended = is_suspended()};
 }
 
 std::string Replicator::digest() const {
@@ -387,13 +445,17 @@ std::string Replicator::digest() const {
     for (const std::uint64_t number : numbers)
       put_varint(number, out);
   };
-  add({applied_.value, ready_after_.value, follower_.position().value, history_, command_bytes_});
+  add({applied_.value,
+       ready_after_.value,
+       follower_.position().value,
+       answers_.history(),
+       command_bytes_});
   add({is_searching_, searched_.value, has_taken_over_, is_writing_snapshot_, has_spooled_});
   for (const auto& one : {std::optional(snapshot_),
                           unfinished_,
                           saved_ ? std::optional(saved_->snapshot) : std::nullopt}) {
     add({one.has_value()});
-    if (one) add({one->mark.value, one->sum.checksum, one->history, one->command_bytes});
+    if (one) add({one->mark.value, one->sum.checksum, one->vote.history, one->command_bytes});
   }
   if (const auto plain = plain_entries()) add({plain->first.value, plain->last.value});
   for (const auto& [key, late] : late_)

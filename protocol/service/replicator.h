@@ -2,13 +2,19 @@
 
 // Runs a service (service_class.h) on a member or listener: applies the commands of the log, finds
 // and restores a snapshot after a truncation, and at the coordinator ticks, writes snapshots and
-// truncates.  ADR 0025 has the design and says why it is safe.
+// truncates.  The members compare their answers and states.  ADR 0025 and ADR 0030 have the design,
+// and say why it is safe.
+//
+// A restore may have moved entries to higher positions.  Commands, checks and the fields of records
+// go by the *origin* of an entry, which is the position that it had at first.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,11 +26,23 @@
 #include "protocol/follower.h"
 #include "protocol/host.h"
 #include "protocol/link/journal.h"
+#include "protocol/service/query_round.h"
+#include "protocol/service/reports.h"
 #include "protocol/service/service_worker.h"
 
 namespace holdfast::protocol_service {
 
 inline constexpr std::size_t kPieceBytesMax = 512 << 10;
+
+// Names a command that stops every member: its position, and the hash of its bytes.
+struct CommandSkip {
+  Position position;
+  std::uint64_t hash = 0;
+
+  // The value of the flag --skip.
+  std::string text() const;
+  static std::optional<CommandSkip> parse(std::string_view text);
+};
 
 struct ReplicatorSettings {
   ServiceOptions options = {};
@@ -43,6 +61,18 @@ struct ReplicatorSettings {
   Duration stuck_after = Duration::seconds(10);
   // If false, only calls of compact() and tick() start that work.
   bool is_automatic = true;
+  // The key service.compare.  With it, or with `info` in the class, a machine that differs is
+  // suspended, and another name is refused.  Otherwise both only cause warnings.
+  bool compares = false;
+  std::vector<CommandSkip> skips = {};
+  // The shortest time between two checks.
+  Duration compare_interval = Duration::seconds(1);
+  // A longer time without a working service is an outage.  Reports go out eight times as often.
+  Duration outage = Duration::seconds(2);
+  // Reads a steady clock on the worker's thread.  Without it, calls of the service take no time.
+  std::function<Instant()> worker_clock = [] { return Instant(); };
+  // The version of commands before the first identity.  Only the model checker changes it.
+  std::uint32_t first_version = 1;
 };
 
 // Call the functions that may wait on a fiber of the member.
@@ -57,6 +87,10 @@ class Replicator final : public StateMachine {
     Journal* journal = nullptr;
     // Returns how many bytes may be written before the disk is nearly full.  It may be negative.
     std::function<std::int64_t()> room = [] { return std::numeric_limits<std::int64_t>::max(); };
+    // Sends a report to another member, which passes it to take_report().
+    std::function<void(NodeId, const std::string&)> send_report = {};
+    // Called when the answers to queries may have changed.
+    std::function<void()> changed = [] {};
   };
 
   // `queue` is that of ServiceWorker.
@@ -71,10 +105,12 @@ class Replicator final : public StateMachine {
     WriteResult written;
     // Unset if the write has failed, or this machine has not applied it by the deadline.
     std::optional<CommandResult> result = {};
+    // Set if nothing was written, because the service takes no such command now.
+    std::optional<Failed> refusal = {};
   };
 
-  // Appends a command, and waits until it is applied.  If an earlier attempt has timed out here and
-  // is not applied yet, it waits for that one instead.
+  // Appends a command, and waits until it is applied.  If an earlier attempt is under way here,
+  // or has timed out and is not applied yet, it waits for that one instead.
   Submitted submit(Log::Writer& writer,
                    const ServiceRecord& command,
                    EntryTime time,
@@ -85,13 +121,31 @@ class Replicator final : public StateMachine {
   // awaited without a limit.
   tl::expected<Answered, Failed> query(const QueryRequest& request, Instant deadline);
 
+  // Asks the questions one after the other, between two commands.
+  QueryRound ask_round(std::vector<RoundQuestion> questions);
+
+  // Returns the error for a query that wants to wait here, or nullopt if the service is ready.
+  std::optional<Failed> refusal_of_waiting() const;
+
+  // Does what `request` says, or returns the reason why it is not done by the deadline.  Requires:
+  // this member coordinates, unless the request accepts its state.
+  std::optional<Failed> administer(const ServiceRequest& request, Instant deadline);
+
+  // May be called outside a step of the node.
+  void take_report(NodeId member, std::string_view bytes);
+
+  bool wants_caller() const { return info_.wants_caller; }
+
+  // The last result of the service's report().
+  const ServiceMetrics& metrics() const { return metrics_; }
+
   // compact() writes a snapshot and truncates the log; tick() calls the service's tick(), and waits
   // until its commands are applied.  Both return false unless they got that far.
   bool compact();
   bool tick();
 
   // The log must keep this position and all later ones.
-  Position needs_from() const { return snapshot_.mark; }
+  Position needs_from() const { return std::max(snapshot_.mark, first_); }
 
   bool is_overloaded() const;
 
@@ -100,7 +154,8 @@ class Replicator final : public StateMachine {
   // Call this several times a second.  It notices and logs slow calls.
   void watch();
 
-  // True if another member should coordinate, because the service here is stuck or restoring.
+  // True if another member should coordinate, because the service here is stuck, restoring or
+  // suspended.
   bool is_unfit() const;
 
   // Call this in a step of the node if the running call has got this signal, and cannot go on.  A
@@ -120,9 +175,10 @@ class Replicator final : public StateMachine {
   struct Snapshot {
     Position mark = {};
     PieceSum sum = {};
-    // The values of history_ and command_bytes_ at the mark.
-    std::uint64_t history = 0;
+    // What this machine had at the mark.  The context is unset before the first identity.
+    ServiceVote vote = {};
     std::uint64_t command_bytes = 0;
+    std::optional<ServiceContext> context = {};
   };
 
   // A snapshot needs room twice: in the temporary file, and in the log.
@@ -132,6 +188,23 @@ class Replicator final : public StateMachine {
   struct Setback {
     std::string why;
     std::uint64_t missing_bytes = 0;
+    bool lacks_votes = false;
+    // True if the next attempt will probably fail too.
+    bool is_lasting = false;
+  };
+
+  // An operator's request for a snapshot whose mark lies above `after`.
+  struct WantedSnapshot {
+    Position after;
+    // If true, it needs no votes.
+    bool is_accepted = false;
+    Instant until;
+  };
+
+  // The commands that one job applies.
+  struct Applying {
+    ServiceCallPtr call;
+    std::vector<Entry> commands;
   };
 
   // A snapshot in ServiceWorkspace::outgoing.
@@ -147,12 +220,22 @@ class Replicator final : public StateMachine {
     // The room that the last one lacked in all, or else why it failed.
     std::uint64_t needed_bytes = 0;
     std::string why = {};
+    bool lacks_votes = false;
+    bool is_lasting = false;
   };
 
   // A command that is chosen, and was not applied by its deadline.
   struct LateCommand {
     Position position;
     std::uint64_t hash = 0;
+  };
+
+  // A call of submit() for a command with a key.
+  struct OpenAttempt {
+    explicit OpenAttempt(std::uint64_t of_command) : hash(of_command) {}
+
+    std::uint64_t hash;
+    std::optional<Submitted> ended;
   };
 
   // The call that watch() last saw at the head of the worker's queue.
@@ -169,33 +252,93 @@ class Replicator final : public StateMachine {
   auto work(const ServiceCallPtr& call, Job job);
   template <typename Job>
   auto work(std::string_view name, Job job);
-  [[noreturn]] void fail(const std::string& why, std::string_view next);
+  [[noreturn]] void fail(const std::string& why,
+                         std::string_view next,
+                         const Journal::Fields& more = {});
+  // Puts `more` before the last of `fields`, which is the advice.
+  static Journal::Fields with(Journal::Fields fields, const Journal::Fields& more);
   void say(Level level, std::string_view event, const Journal::Fields& fields) const;
   ServiceRecord read(const Entry& entry);
   void note_plain_entry(Position position);
   std::optional<Interval> plain_entries() const;
   bool completes_snapshot(const ServiceRecord& record, Position position);
   void follow(Follower::Batch batch);
+  bool take_record(const ServiceRecord& record, const Entry& entry);
+  bool take_end(const ServiceRecord& end);
+  void take_identity(const ServiceRecord& record, Position position);
+  bool is_skipped(const ServiceRecord& command, Position origin);
   void apply(std::vector<Entry> commands, Position next);
+  void log_lines(Position position, const std::vector<std::string>& lines);
   void adopt_snapshot();
   void save();
   void begin_search(Position from);
   void search(const Follower::Batch& batch);
+  void fail_if_too_old();
   void restore(const ServiceRecord& end);
   bool await_applied(Position position, Instant deadline);
+
+  bool has_identity() const { return !log_name_.empty(); }
+
+  bool is_new_log() const {
+    return !answers_.has_history() && !skipped_ && snapshot_.mark == Position{};
+  }
+
+  bool is_starting() const { return is_searching_ || applied_ < ready_after_; }
+
+  // replicator_calls.cc
+  Submitted submit_once(Log::Writer& writer,
+                        const ServiceRecord& command,
+                        EntryTime time,
+                        Instant deadline);
+  std::optional<Failed> refusal_of_command(std::string_view command) const;
+  std::optional<Failed> refusal_of_suspended() const;
+  bool is_named_by_skip(std::string_view command) const;
   std::optional<Position> late_copy_of(const ServiceRecord& command) const;
   QueryResult ask(const ServiceCallPtr& call, const std::string& question);
   QueryResult ask_by(Instant deadline, const std::string& question);
+  void report_metrics();
+
+  // replicator_votes.cc
+  bool is_suspended() const { return skipped_ || (differs_ && compares_); }
+
+  // Queries wait while save() runs, so a machine that only warns of differences does not call it.
+  bool hashes_state() const { return skipped_ || (has_identity() && compares_); }
+
+  ServiceReports::Voters voters() const;
+  ServiceReport own_report() const;
+  ServiceReports::Result votes_on_check() const;
+  void send_report();
+  void exchange_reports();
+  void note_difference(Interval positions, std::string_view from);
+  void note_votes();
+  void write_trail();
+  std::optional<std::string> name_of_others() const;
+  void refuse_name(std::string_view name, std::string_view whose);
+  bool awaits_identity() const;
+  void append_identity();
+  void append_check();
+  bool follows_outage(EntryTime time) const;
+  void note_working();
+  bool is_open(EntryTime time) const;
+  void append_resume();
+  std::optional<Failed> raise_version(std::uint32_t version, Instant deadline);
 
   // replicator_lead.cc
   void take_over();
   bool may_lead() const;
+  bool is_wanted() const;
+  bool is_accepted() const;
+  bool is_snapshot_due() const;
   bool write_snapshot();
+  std::optional<Setback> await_votes(Snapshot& snapshot);
+  std::optional<Setback> lack_of_room_at_quorum(std::uint64_t bytes) const;
   std::optional<Setback> append_pieces(Log::Writer& writer, const Saved& saved);
+  ServiceRecord end_of(const Snapshot& snapshot) const;
   void note_setback(const Setback& setback, const Saved& saved);
   bool is_pausing() const;
   std::uint64_t missing_for(std::uint64_t bytes) const;
   std::optional<Position> append(Log::Writer& writer, const ServiceRecord& record);
+  bool append_and_apply(const ServiceRecord& record);
   bool truncate();
 
   // replicator_watch.cc
@@ -203,6 +346,11 @@ class Replicator final : public StateMachine {
 
   bool has_slow_call() const { return age_of_call() > settings_.stuck_after; }
 
+  Journal::Fields command_of(const ServiceCallPtr& call) const;
+  std::string advice_for(const ServiceCallPtr& call, const std::string& why) const;
+  std::string trouble_with_answers() const;
+  std::string trouble_with_skips() const;
+  std::string trouble_with_identity() const;
   std::string trouble_with_calls() const;
   std::string trouble_with_snapshots() const;
   std::string trouble_with_plain_entries() const;
@@ -210,6 +358,10 @@ class Replicator final : public StateMachine {
   Host& host_;
   const ReplicatorSettings settings_;
   const bool has_tick_;
+  const bool has_report_;
+  const ServiceInfo info_;
+  const bool has_info_;
+  const bool compares_;
   Surroundings surroundings_;
   ServiceWorker worker_;
   Follower follower_;
@@ -224,8 +376,13 @@ class Replicator final : public StateMachine {
   Position ready_after_;
   // Set while a batch of the log is being applied.
   std::optional<Instant> applying_since_;
-  // A digest of the positions of all commands, and the size of those since this machine's start.
-  std::uint64_t history_ = 0;
+  // This process has logged the lines of the commands below this position, or is to leave them out.
+  Position logged_upto_;
+  // The number of lines that the service has logged in the second that ends at `lines_until_`.
+  std::size_t lines_ = 0;
+  Instant lines_until_;
+  std::shared_ptr<const Applying> applying_;
+  // The size of the commands since this machine's start.
   std::uint64_t command_bytes_ = 0;
   std::size_t sessions_ = 0;
   // The latest whole snapshot, and the one whose end has not come yet.
@@ -238,14 +395,41 @@ class Replicator final : public StateMachine {
   // `searched_`.
   bool is_searching_ = false;
   Position searched_;
+  // True if the search has passed over a version that the program no longer supports.
+  bool has_passed_over_ = false;
+  // The position of the service's very first entry, if a restore has moved it.
+  Position first_;
   // Includes every plain entry that this machine has read, and that is not truncated.
   std::optional<Interval> plain_;
+
+  // The name in the log, which is empty before the first identity.
+  std::string log_name_;
+  ServiceContext context_;
+  // The position of the last identity that followed commands.  A snapshot is due after it.
+  Position raised_at_;
+  Answers answers_;
+  ServiceReports reports_;
+  // Where this machine's answers first differ, and the last command that it has skipped.  A
+  // snapshot above them ends both.
+  std::optional<Interval> differs_;
+  std::optional<Position> skipped_;
+  // The check at which this machine last saw a differing vote, and whether no vote had a quorum.
+  Position disputed_;
+  bool is_split_ = false;
+  bool has_warned_of_name_ = false;
+  Instant next_check_;
+  // The time of the log at which the service last worked, and the number of outages before that
+  // time for which this member has yet to append a resume.
+  std::uint64_t worked_ms_ = 0;
+  std::uint64_t outages_ = 0;
+  ServiceMetrics metrics_;
 
   // For each call of submit() that waits, applied_ at its start; and the results that they may
   // want.
   std::multiset<Position> waiting_since_;
   std::map<Position, CommandResult> results_;
-  // The late commands, by their client and sequence number.
+  // The open attempts and the late commands, by their client and sequence number.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::shared_ptr<OpenAttempt>> attempts_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, LateCommand> late_;
 
   WatchedCall watched_;
@@ -257,6 +441,7 @@ class Replicator final : public StateMachine {
   // True while write_snapshot() runs.  The state is then saved at the next mark.
   bool is_writing_snapshot_ = false;
   std::optional<Saved> saved_;
+  std::optional<WantedSnapshot> wanted_;
   // True if ServiceWorkspace::outgoing is not empty.
   bool has_spooled_ = false;
 };
@@ -264,8 +449,12 @@ class Replicator final : public StateMachine {
 // Runs a job of the worker.  Stops the member if the service has failed.
 template <typename Job>
 auto Replicator::work(const ServiceCallPtr& call, Job job) {
-  auto result = worker_.run(call, std::move(job));
-  if (!result) fail(result.error(), "correct the service's program, and start it again");
+  auto result = worker_.run(
+      call, [context = context_, job = std::move(job)](ServiceWorkspace& workspace) mutable {
+        workspace.state.enter(context);
+        return job(workspace);
+      });
+  if (!result) fail(result.error(), advice_for(call, result.error()), command_of(call));
   return result;
 }
 

@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/replica/member_lists.h"
 #include "protocol/service/replicator.h"
+#include "protocol/text/units.h"
 
 namespace holdfast::protocol_service {
 namespace {
 
-// The longest pause between two attempts at a snapshot that does not fit on the disk, in multiples
+// The longest pause between two attempts at a snapshot that lacks room or votes, in multiples
 // of `retry_interval`.
 constexpr std::int64_t kPauseIntervalsMax = 60;
 
@@ -42,16 +44,23 @@ void Replicator::lead() {
       tick();
     }
   });
-  const AtScopeEnd stop_ticking([&] { ticking.cancel(); });
+  Fiber checking = scheduler.spawn([this] {
+    for (;; host_.scheduler().sleep_for(settings_.check_interval)) {
+      if (is_suspended()) continue;
+      append_identity();
+      note_working();
+      advanced_.notify_all();
+      append_resume();
+      append_check();
+    }
+  });
+  const AtScopeEnd stop_both([&] {
+    ticking.cancel();
+    checking.cancel();
+    has_taken_over_ = false;
+  });
   for (;; scheduler.sleep_for(settings_.check_interval)) {
-    // An earlier coordinator that does not run the replicated service may have truncated the log
-    // past the start of the latest snapshot.  The service's state then exists only in memory, so a
-    // new snapshot is due at once.
-    const bool is_lost = host_.log().reader().beginning() > snapshot_.mark;
-    const bool is_due =
-        is_lost || command_bytes_ - snapshot_.command_bytes >=
-                       std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
-    if (is_due && !is_pausing() && surroundings_.time() && !write_snapshot())
+    if (is_snapshot_due() && surroundings_.time() && !write_snapshot())
       attempted_at_ = scheduler.now();
     // The log is truncated even without a new snapshot, because an earlier coordinator may not have
     // done so, or a reader may have released positions that it kept from being truncated.
@@ -59,13 +68,67 @@ void Replicator::lead() {
   }
 }
 
+bool Replicator::is_wanted() const {
+  return wanted_ && snapshot_.mark <= wanted_->after &&
+         (is_writing_snapshot_ || host_.scheduler().now() < wanted_->until);
+}
+
+bool Replicator::is_accepted() const {
+  return is_wanted() && wanted_->is_accepted;
+}
+
+bool Replicator::is_snapshot_due() const {
+  if (awaits_identity() || context_.version < info_.oldest) return false;
+  if (is_accepted()) return true;
+  if (differs_ && compares_) return false;
+  if (skipped_) {
+    const auto has_skipped = [](const ServiceReport& report) {
+      return report.standing == ServiceReport::Standing::kSkipped;
+    };
+    return !is_pausing() && reports_.failing(voters(), has_skipped).empty();
+  }
+  if (is_wanted()) return true;
+  if (is_pausing()) return false;
+  // An earlier coordinator that does not run the replicated service may have truncated the log past
+  // the start of the latest snapshot.  The service's state then exists only in memory, so a new
+  // snapshot is due at once.
+  if (host_.log().reader().beginning() > needs_from()) return true;
+  if (is_split_ && compares_) return false;
+  return raised_at_ > snapshot_.mark ||
+         command_bytes_ - snapshot_.command_bytes >=
+             std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
+}
+
+std::optional<Failed> Replicator::administer(const ServiceRequest& request, Instant deadline) {
+  if (request.purpose == ServiceRequest::Purpose::kRaiseVersion)
+    return raise_version(request.version, deadline);
+  const auto is_done = [&] { return snapshot_.mark > request.after; };
+  const bool accepts = request.purpose == ServiceRequest::Purpose::kAccept;
+  const auto refuse = [](ErrorKind kind, const std::string& why) {
+    return Failed{.kind = kind, .text = "there is no new snapshot: " + why};
+  };
+  if (request.after > host_.node().image().first_missing(Position{}))
+    return refuse(ErrorKind::kNotReady, "this member is behind; retry");
+  if (is_done()) return std::nullopt;
+  if (!accepts && is_suspended()) return refuse(ErrorKind::kChangeRefused, trouble());
+  wanted_ = {request.after, accepts || is_accepted(), deadline + settings_.retry_interval};
+  const auto has_ended = [&] { return is_done() || !wanted_ || !host_.node().coordinating(); };
+  if (!advanced_.await_until(deadline, has_ended))
+    return refuse(ErrorKind::kDeadline, "it is being written, or waits for the members' votes");
+  if (is_done()) return std::nullopt;
+  if (!wanted_) return refuse(ErrorKind::kChangeRefused, trouble_with_snapshots());
+  Failed failed = refuse(ErrorKind::kNotCoordinator, "this member does not coordinate");
+  failed.coordinator = host_.node().coordinator();
+  return failed;
+}
+
 // Returns true during the pause after a failed snapshot.  Commands wait while the state is saved,
-// so the pause doubles as long as the last snapshot would still not fit on the disk.  Attempts
-// never stop, because the state may have shrunk.
+// so the pause doubles as long as the last snapshot would still not fit on the disk, or lacked
+// votes.  Attempts never stop, because the state may have shrunk.
 bool Replicator::is_pausing() const {
   if (!attempted_at_) return false;
-  const bool lacks_room = missing_for(failed_.needed_bytes) > 0;
-  const std::int64_t doublings = lacks_room ? std::min<std::int64_t>(failed_.count - 1, 32) : 0;
+  const bool will_fail = missing_for(failed_.needed_bytes) > 0 || failed_.is_lasting;
+  const std::int64_t doublings = will_fail ? std::min<std::int64_t>(failed_.count - 1, 32) : 0;
   const std::int64_t intervals = std::min(std::int64_t{1} << doublings, kPauseIntervalsMax);
   return host_.scheduler().now() < *attempted_at_ + settings_.retry_interval * intervals;
 }
@@ -89,6 +152,12 @@ void Replicator::take_over() {
     return is_searching_ && searched_ >= end && image.begin().position == begin;
   };
   advanced_.await([&] { return (!is_searching_ && applied_ >= end) || lacks_snapshot(); });
+  if (is_searching_ && has_passed_over_) {
+    fail("the log has no snapshot of version " + std::to_string(info_.oldest) +
+             " or later of the service, and this program supports no earlier one",
+         "start a program that supports the earlier version too, run `holdfast upgrade --finish`, "
+         "and wait for a snapshot");
+  }
   if (is_searching_) {
     fail("the log begins at position " + std::to_string(begin.value) +
              ", and has no whole snapshot of a service",
@@ -102,7 +171,7 @@ bool Replicator::may_lead() const {
 }
 
 bool Replicator::compact() {
-  return write_snapshot() && truncate();
+  return !is_suspended() && !awaits_identity() && write_snapshot() && truncate();
 }
 
 bool Replicator::write_snapshot() {
@@ -116,19 +185,17 @@ bool Replicator::write_snapshot() {
   // `saved_` holds the service's saved state.  This attempt at a snapshot fails if that state is
   // missing, or belongs to an earlier attempt that was cancelled while the state was being saved.
   if (!saved_ || saved_->snapshot.mark != *mark) return false;
-  const Saved saved = *saved_;
-  if (const auto setback = saved.setback ? saved.setback : append_pieces(writer, saved)) {
+  Saved saved = *saved_;
+  std::optional<Setback> setback = saved.setback ? saved.setback : await_votes(saved.snapshot);
+  if (!setback) setback = lack_of_room_at_quorum(saved.snapshot.sum.size);
+  if (!setback) setback = append_pieces(writer, saved);
+  if (setback) {
     note_setback(*setback, saved);
     return false;
   }
   host_.moment("before_snapshot_end");
   const Snapshot& snapshot = saved.snapshot;
-  const std::optional<Position> end = append(writer,
-                                             {.kind = ServiceRecord::Kind::kEnd,
-                                              .mark = *mark,
-                                              .size = snapshot.sum.size,
-                                              .checksum = snapshot.sum.checksum,
-                                              .history = snapshot.history});
+  const std::optional<Position> end = append(writer, end_of(snapshot));
   if (!end || !await_applied(*end, Instant::never())) return false;
   host_.note("wrote the snapshot at position " + std::to_string(mark->value));
   say(Level::kInfo,
@@ -137,17 +204,81 @@ bool Replicator::write_snapshot() {
   return true;
 }
 
+// Waits until a quorum has the same answers and state at the mark.  A class without `info` may
+// change save() during an upgrade, so its state is left out if only the states differ.
+std::optional<Replicator::Setback> Replicator::await_votes(Snapshot& snapshot) {
+  using Result = ServiceReports::Result;
+  const bool is_lost = host_.log().reader().beginning() > needs_from();
+  if (!skipped_ && (!compares_ || !snapshot.context || is_lost)) return std::nullopt;
+  for (; may_lead(); host_.scheduler().sleep_for(settings_.check_interval / 4)) {
+    if (is_accepted()) return std::nullopt;
+    if (differs_) break;
+    ServiceReport own = own_report();
+    own.mark = snapshot.vote;
+    const Result votes = reports_.count(voters(), own, &ServiceReport::mark);
+    if (votes == Result::kAgreed) return std::nullopt;
+    if (votes == Result::kOpen) continue;
+    if (votes == Result::kOutvoted)
+      note_difference(answers_.unagreed_upto(own.mark.at.previous()), "a quorum");
+    if (votes == Result::kOutvoted || has_info_ || std::exchange(snapshot.vote.state, 0) == 0)
+      break;
+    say(Level::kWarning,
+        "service_states_differ",
+        {{"position", std::to_string(snapshot.mark.value)},
+         {"next", "unless save() is being changed, make it write equal values for equal states"}});
+  }
+  if (!may_lead()) return Setback{"this member no longer coordinates"};
+  return Setback{.why = "the members' answers or states differ at position " +
+                        std::to_string(snapshot.mark.value) +
+                        "; choose a member with `holdfast service snapshot --accept MEMBER`",
+                 .lacks_votes = true,
+                 .is_lasting = true};
+}
+
+ServiceRecord Replicator::end_of(const Snapshot& snapshot) const {
+  ServiceRecord end{.kind = ServiceRecord::Kind::kEnd,
+                    .mark = snapshot.mark,
+                    .size = snapshot.sum.size,
+                    .checksum = snapshot.sum.checksum,
+                    .history = snapshot.vote.history};
+  if (!snapshot.context) return end;
+  end.bytes = log_name_;
+  end.version = snapshot.context->version;
+  end.answers = snapshot.vote.answers;
+  end.state = snapshot.vote.state;
+  end.resumed_ms = snapshot.context->resumed_ms;
+  return end;
+}
+
 void Replicator::note_setback(const Setback& setback, const Saved& saved) {
   const bool lacks_room = setback.missing_bytes > 0;
   failed_ = {.count = failed_.count + 1,
              .needed_bytes = lacks_room ? kSnapshotCopies * saved.snapshot.sum.size : 0,
-             .why = lacks_room ? "" : setback.why};
+             .why = lacks_room ? "" : setback.why,
+             .lacks_votes = setback.lacks_votes,
+             .is_lasting = setback.is_lasting};
+  wanted_.reset();
   const std::string remedy = lacks_room ? "free that much space on this disk; " : "";
   say(Level::kWarning,
       "snapshot_failed",
       {{"why", setback.why},
        {"missing_bytes", std::to_string(setback.missing_bytes)},
        {"next", remedy + "the log grows until a later attempt succeeds"}});
+}
+
+// A member that does not report its room counts as having enough.
+std::optional<Replicator::Setback> Replicator::lack_of_room_at_quorum(std::uint64_t bytes) const {
+  const ServiceReports::Voters all = voters();
+  std::vector<NodeId> lacking;
+  for (const NodeId id : all.members.members) {
+    const ServiceReport* const report = reports_.of(id, all.now);
+    if (report != nullptr && report->room < bytes) lacking.push_back(id);
+  }
+  if (all.members.quorum().reached(all.members.members.size() - lacking.size()))
+    return std::nullopt;
+  return Setback{.why = "it needs " + size_text(bytes) +
+                        " free above store.reserve at the members " + to_text(lacking),
+                 .is_lasting = true};
 }
 
 // Only one piece is in flight at a time, so that the snapshot does not crowd out commands.
@@ -185,6 +316,12 @@ std::optional<Position> Replicator::append(Log::Writer& writer, const ServiceRec
   return written.ok() ? std::optional(written.position) : std::nullopt;
 }
 
+bool Replicator::append_and_apply(const ServiceRecord& record) {
+  Log::Writer writer = host_.log().current_writer();
+  const std::optional<Position> position = append(writer, record);
+  return position && await_applied(*position, Instant::never());
+}
+
 bool Replicator::truncate() {
   // The fiber must not wait between reading the holds (readers' claims against truncation) and the
   // write, or it could miss a new hold.
@@ -202,13 +339,14 @@ bool Replicator::truncate() {
 
 bool Replicator::tick() {
   const std::optional<EntryTime> time = may_lead() ? surroundings_.time() : std::nullopt;
-  if (!time) return false;
-  const Leader leader =
-      *work(ServiceCall::kTick, [now = Leader(time->ms)](ServiceWorkspace& workspace) mutable {
-        return workspace.state.tick(now).map([&] { return std::move(now); });
-      });
+  if (!time || !is_open(*time)) return false;
+  Leader now(time->ms, context_.version, context_.resumed_ms);
+  const Leader leader = *work(ServiceCall::kTick, [now](ServiceWorkspace& workspace) mutable {
+    return workspace.state.tick(now).map([&] { return std::move(now); });
+  });
   std::vector<KeyedEntry> entries;
   for (const std::string& command : leader.commands()) {
+    if (is_named_by_skip(command)) continue;
     entries.push_back(
         {encode_service_record({.kind = ServiceRecord::Kind::kTick, .bytes = command}), {}});
     if (entries.back().bytes->size() <= host_.node().options().entry_bytes_max) continue;
@@ -218,10 +356,10 @@ bool Replicator::tick() {
   if (entries.empty()) return true;
   // Whether this member still coordinates, and the time, are checked again, because the service's
   // tick() may have taken long.
-  const std::optional<EntryTime> now = may_lead() ? surroundings_.time() : std::nullopt;
-  if (!now) return false;
+  const std::optional<EntryTime> later = may_lead() ? surroundings_.time() : std::nullopt;
+  if (!later || !is_open(*later) || leader.resumed_ms() != context_.resumed_ms) return false;
   const WriteResult last =
-      host_.log().current_writer().append_many(*now, std::move(entries)).back();
+      host_.log().current_writer().append_many(*later, std::move(entries)).back();
   return last.ok() && await_applied(last.position, Instant::never());
 }
 

@@ -7,25 +7,46 @@
 //     std::string query(std::string_view question) const;   // only answers
 //     void save(holdfast::Sink& out) const;
 //     void restore(holdfast::Source& in);                   // called on a new object
-//     void tick(holdfast::Leader& leader) const;            // optional
+//
+//     // These are optional.
+//     static constexpr holdfast::ServiceInfo info{.name = "counter", .newest = 2};
+//     void tick(holdfast::Leader& leader) const;
+//     void report(holdfast::ServiceMetrics& metrics) const;
 //   };
 //
 // The library calls one function at a time.  The state must depend only on the commands.
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "protocol/env/time.h"
 
+#include "protocol/service/service_metrics.h"
 #include "protocol/service/snapshot_streams.h"
 
 namespace holdfast {
+
+// What a class says about itself, as `static constexpr holdfast::ServiceInfo info`.
+struct ServiceInfo {
+  static constexpr std::size_t kNameBytesMax = 64;
+
+  // The log keeps this name, and refuses programs with another.  The default is the class's name.
+  std::string_view name = {};
+  // The versions whose commands and snapshots the class understands.
+  std::uint32_t oldest = 1;
+  std::uint32_t newest = 1;
+  // If true, commands have Command::caller.
+  bool wants_caller = false;
+};
 
 struct Command {
   // Valid until apply() returns.
@@ -36,15 +57,41 @@ struct Command {
   std::uint64_t time_ms = 0;
   // True if tick() submitted the command, which no client can pretend.
   bool is_from_tick = false;
+  // The version of the service by which the command must be applied.  It comes from the log.
+  std::uint32_t version = 1;
+  // The time at which the service last began to work after an outage, or 0.
+  std::uint64_t resumed_ms = 0;
+  // With ServiceInfo::wants_caller: the name in the client's certificate, or empty.
+  std::string_view caller = {};
+  // Receives the lines of log(), unless it is null.
+  std::vector<std::string>* lines = nullptr;
+
+  // Writes a line to the machine's log, except when the machine applies the command again.
+  void log(std::string_view text) const {
+    if (lines != nullptr) lines->emplace_back(text);
+  }
+
+  // Keeps structured bindings at the four fields of release 0.3.0.
+  template <std::size_t kField>
+  auto get() const {
+    return std::get<kField>(std::tuple(bytes, position, time_ms, is_from_tick));
+  }
 };
 
 // What tick() may do.  It runs only at the coordinator, so it must not change the state itself.
 class Leader {
  public:
-  explicit Leader(std::uint64_t time_ms) : time_ms_(time_ms) {}
+  explicit Leader(std::uint64_t time_ms, std::uint32_t version = 1, std::uint64_t resumed_ms = 0)
+      : time_ms_(time_ms),
+        version_(version),
+        resumed_ms_(resumed_ms) {}
 
-  // The time that a command would get now.
+  // These are the values that a command would get now.
   std::uint64_t time_ms() const { return time_ms_; }
+
+  std::uint32_t version() const { return version_; }
+
+  std::uint64_t resumed_ms() const { return resumed_ms_; }
 
   // Appends a command after tick() has returned.  Other commands may be applied first, and a change
   // of the coordinator may drop it.  The next tick() sees its effect, if it has one.
@@ -54,6 +101,8 @@ class Leader {
 
  private:
   std::uint64_t time_ms_;
+  std::uint32_t version_;
+  std::uint64_t resumed_ms_;
   std::vector<std::string> commands_;
 };
 
@@ -76,13 +125,44 @@ class ServiceObject {
   virtual void save(Sink& out) const = 0;
   virtual void restore(Source& in) = 0;
   virtual void tick(Leader& leader) = 0;
+
+  virtual void report(ServiceMetrics&) const {}
 };
 
 struct ServiceType {
   // Returns an object in the state before the first command.
   std::function<std::unique_ptr<ServiceObject>()> make;
   bool has_tick = false;
+  ServiceInfo info = {.name = "service"};
+  // True if the class has an `info` of its own, and report().
+  bool has_info = false;
+  bool has_report = false;
 };
+
+namespace internal {
+
+// Returns the name of T without namespaces and template arguments, which compilers print
+// differently.
+template <typename T>
+constexpr std::string_view name_of_class() {
+  std::string_view name = __PRETTY_FUNCTION__;
+  name.remove_prefix(name.find("T = ") + 4);
+  name = name.substr(0, name.find_first_of("<;]"));
+  return name.substr(name.rfind(':') + 1, ServiceInfo::kNameBytesMax);
+}
+
+template <typename T>
+concept HasServiceInfo = std::same_as<std::remove_cv_t<decltype(T::info)>, ServiceInfo>;
+
+template <typename T>
+constexpr ServiceInfo info_of_class() {
+  ServiceInfo info;
+  if constexpr (HasServiceInfo<T>) info = T::info;
+  if (info.name.empty()) info.name = name_of_class<T>();
+  return info;
+}
+
+}  // namespace internal
 
 template <typename T>
 concept ServiceClass = requires(T& service, const T& constant, Sink& out, Source& in) {
@@ -97,6 +177,11 @@ class ServiceObjectOf final : public ServiceObject {
  public:
   // Any public member of that name counts, so that a wrong signature fails to compile.
   static constexpr bool kHasTick = requires { &T::tick; };
+  // Classes that are older than report() may have another member of that name.
+  static constexpr bool kHasReport = requires(const T& service, ServiceMetrics& metrics) {
+    &T::report;
+    service.report(metrics);
+  };
 
   template <typename... Arguments>
   explicit ServiceObjectOf(const Arguments&... arguments) : service_(arguments...) {}
@@ -115,6 +200,10 @@ class ServiceObjectOf final : public ServiceObject {
     if constexpr (kHasTick) service_.tick(leader);
   }
 
+  void report([[maybe_unused]] ServiceMetrics& metrics) const override {
+    if constexpr (kHasReport) service_.report(metrics);
+  }
+
  private:
   T service_;
 };
@@ -122,8 +211,24 @@ class ServiceObjectOf final : public ServiceObject {
 // Each object is constructed as T(arguments...).
 template <ServiceClass T, typename... Arguments>
 ServiceType service_type(Arguments... arguments) {
+  constexpr ServiceInfo kInfo = internal::info_of_class<T>();
+  static_assert(kInfo.name.size() <= ServiceInfo::kNameBytesMax, "info.name has over 64 bytes");
+  static_assert(1 <= kInfo.oldest && kInfo.oldest <= kInfo.newest,
+                "info needs 1 <= oldest <= newest");
   return {[arguments...] { return std::make_unique<ServiceObjectOf<T>>(arguments...); },
-          ServiceObjectOf<T>::kHasTick};
+          ServiceObjectOf<T>::kHasTick,
+          kInfo,
+          internal::HasServiceInfo<T>,
+          ServiceObjectOf<T>::kHasReport};
 }
 
 }  // namespace holdfast
+
+template <>
+struct std::tuple_size<holdfast::Command> : std::integral_constant<std::size_t, 4> {};
+
+template <std::size_t kField>
+struct std::tuple_element<kField, holdfast::Command> {
+  // NOLINTNEXTLINE(readability-identifier-naming): the standard library asks for this name.
+  using type = decltype(holdfast::Command().get<kField>());
+};

@@ -23,6 +23,27 @@ StateResult<> catching(std::string_view function, const Call& call) {
   }
 }
 
+class HashingSink final : public Sink {
+ public:
+  explicit HashingSink(Sink* next) : next_(next) {}
+
+  std::uint64_t hash() const { return hash_ | 1; }
+
+ private:
+  void write_number(std::uint64_t number) override {
+    hash_ = mix(hash_, number);
+    if (next_ != nullptr) next_->write(number);
+  }
+
+  void write_text(std::string_view text) override {
+    hash_ = mix(hash_, hash_bytes(text));
+    if (next_ != nullptr) next_->write(text);
+  }
+
+  Sink* const next_;
+  std::uint64_t hash_ = 0;
+};
+
 }  // namespace
 
 StateResult<> ServiceState::reset() {
@@ -35,13 +56,20 @@ StateResult<> ServiceState::reset() {
 
 StateResult<CommandResult> ServiceState::apply(const ServiceRecord& command,
                                                Position position,
-                                               std::uint64_t time_ms) {
+                                               std::uint64_t time_ms,
+                                               std::vector<std::string>* lines) {
   if (auto known = sessions_.find(command, position)) return std::move(*known);
   const bool is_from_tick = command.kind == ServiceRecord::Kind::kTick;
   Payload answer;
   const StateResult<> applied = catching("apply()", [&] {
-    answer = std::make_shared<const std::string>(
-        object_->apply({command.bytes, position.value, time_ms, is_from_tick}));
+    answer = std::make_shared<const std::string>(object_->apply({command.bytes,
+                                                                 position.value,
+                                                                 time_ms,
+                                                                 is_from_tick,
+                                                                 context_.version,
+                                                                 context_.resumed_ms,
+                                                                 command.caller,
+                                                                 lines}));
   });
   if (!applied)
     return tl::unexpected("at position " + std::to_string(position.value) + ", " + applied.error());
@@ -61,11 +89,23 @@ StateResult<> ServiceState::tick(Leader& leader) {
   return catching("tick()", [&] { object_->tick(leader); });
 }
 
-StateResult<> ServiceState::save(Sink& out) const {
-  return catching("save()", [&] { out.write(last_command_.value, sessions_, *object_); });
+StateResult<ServiceMetrics> ServiceState::report() const {
+  ServiceMetrics metrics;
+  return catching("report()", [&] { object_->report(metrics); }).map([&] {
+    return std::move(metrics);
+  });
+}
+
+StateResult<std::uint64_t> ServiceState::save(Sink* out) const {
+  HashingSink sink(out);
+  sink.set_version(context_.version);
+  return catching("save()", [&] { sink.write(last_command_.value, sessions_, *object_); }).map([&] {
+    return sink.hash();
+  });
 }
 
 StateResult<> ServiceState::restore(Source& in) {
+  in.set_version(context_.version);
   StateResult<> restored = reset().and_then([&] {
     return catching("restore()", [&] { in.read(last_command_.value, sessions_, *object_); });
   });

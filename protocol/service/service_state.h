@@ -2,13 +2,15 @@
 
 // The replicated state of a service: the user's object and the clients' sessions.  This is the only
 // code that calls that object.  Its calls may block, and never overlap.  An exception of the object
-// becomes an error text, after which the state is unusable, except for one from query().
+// becomes an error text, after which the state is unusable, except for one from query()
+// or report().
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <tl/expected.hpp>
 
@@ -21,6 +23,12 @@ namespace holdfast::protocol_service {
 template <typename T = void>
 using StateResult = tl::expected<T, std::string>;
 
+// What the log says about the commands that follow, in its identities and resumes.
+struct ServiceContext {
+  std::uint32_t version = 1;
+  std::uint64_t resumed_ms = 0;
+};
+
 class ServiceState {
  public:
   ServiceState(ServiceType type, SessionLimits limits)
@@ -31,13 +39,21 @@ class ServiceState {
   // Starts over with a new object.  Call it before the other functions.
   StateResult<> reset();
 
+  // Sets the context of the following calls.
+  void enter(ServiceContext context) { context_ = context; }
+
+  // `lines` is Command::lines.
   StateResult<CommandResult> apply(const ServiceRecord& command,
                                    Position position,
-                                   std::uint64_t time_ms);
+                                   std::uint64_t time_ms,
+                                   std::vector<std::string>* lines = nullptr);
   StateResult<std::string> query(std::string_view question) const;
   StateResult<> tick(Leader& leader);
 
-  StateResult<> save(Sink& out) const;
+  StateResult<ServiceMetrics> report() const;
+
+  // Returns a hash of the saved values, which is never 0.  If `out` is null, they are only hashed.
+  StateResult<std::uint64_t> save(Sink* out) const;
   StateResult<> restore(Source& in);
 
   // The position of the last command that the object has applied, or 0.
@@ -53,6 +69,7 @@ class ServiceState {
   std::unique_ptr<ServiceObject> object_;
   Sessions sessions_;
   Position last_command_;
+  ServiceContext context_;
 };
 
 }  // namespace holdfast::protocol_service

@@ -4,6 +4,7 @@
 // thread of their own, so that a slow service cannot delay its member.
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -41,6 +42,7 @@ class ServiceCall {
   static constexpr std::string_view kSave = "save()";
   static constexpr std::string_view kRestore = "restore()";
   static constexpr std::string_view kTick = "tick()";
+  static constexpr std::string_view kReport = "report()";
   static constexpr std::string_view kSpool = "the temporary file";
 
   // `name` must outlive this object.
@@ -57,6 +59,14 @@ class ServiceCall {
 
   bool is_over() const { return stage_ == Stage::kOver; }
 
+  // The index of the command or the question at which the job is.  It is unset before the first.
+  void reach(std::size_t index) { reached_.store(index + 1, std::memory_order_relaxed); }
+
+  std::optional<std::size_t> reached() const {
+    const std::size_t count = reached_;
+    return count == 0 ? std::nullopt : std::optional(count - 1);
+  }
+
  private:
   enum class Stage : std::uint8_t { kQueued, kRunning, kOver };
 
@@ -67,6 +77,7 @@ class ServiceCall {
 
   const std::string_view name_;
   std::atomic<Stage> stage_ = Stage::kQueued;
+  std::atomic<std::size_t> reached_ = 0;
 };
 
 using ServiceCallPtr = std::shared_ptr<ServiceCall>;

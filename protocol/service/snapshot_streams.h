@@ -58,6 +58,12 @@ class Sink {
     (write_one(values), ...);
   }
 
+  // The version of the service whose layout save() must write.
+  std::uint32_t version() const { return version_; }
+
+  // The library calls this before save().
+  void set_version(std::uint32_t version) { version_ = version; }
+
  protected:
   virtual void write_number(std::uint64_t number) = 0;
   virtual void write_text(std::string_view text) = 0;
@@ -106,6 +112,8 @@ class Sink {
     for (const auto* element : elements)
       write(*element);
   }
+
+  std::uint32_t version_ = 1;
 };
 
 class Source {
@@ -121,6 +129,12 @@ class Source {
 
   // True if everything has been read.  A newer class can so accept an older, shorter snapshot.
   virtual bool at_end() const = 0;
+
+  // The value that Sink::version() had when the snapshot was written.
+  std::uint32_t version() const { return version_; }
+
+  // The library calls this before restore().
+  void set_version(std::uint32_t version) { version_ = version; }
 
  protected:
   virtual std::uint64_t read_number() = 0;
@@ -166,6 +180,8 @@ class Source {
       return take<typename T::value_type>();
     }
   }
+
+  std::uint32_t version_ = 1;
 };
 
 }  // namespace holdfast

@@ -5,6 +5,9 @@
 //
 //   int main(int argc, char** argv) { return holdfast::serve<Ledger>(argc, argv); }
 
+#include <map>
+#include <string>
+
 #include "protocol/service/service_class.h"
 
 namespace holdfast {
@@ -14,7 +17,11 @@ namespace holdfast {
 // that code instead, and runs no destructors.
 int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& options = {});
 
-// The same for the class T, whose objects are constructed as T(arguments...).
+// Returns the table [settings] of the file that --config names, with each NAME=VALUE that follows
+// the argument `--` in its place.  Pass what the class needs to serve().
+std::map<std::string, std::string> service_settings(int argc, char** argv);
+
+// The same as the first serve() for the class T, whose objects are constructed as T(arguments...).
 template <ServiceClass T, typename... Arguments>
 int serve(int argc, char** argv, const ServiceOptions& options = {}, Arguments... arguments) {
   return serve(argc, argv, service_type<T>(arguments...), options);

@@ -26,8 +26,17 @@ class ConfigReader {
  public:
   static constexpr std::size_t kMembersMax = 255;
   // The top-level keys that a file may have.
-  static inline const std::vector<std::string_view> kTables{
-      "cluster", "listen", "log", "member", "members", "roles", "store", "tls", "tunables"};
+  static inline const std::vector<std::string_view> kTables{"cluster",
+                                                            "listen",
+                                                            "log",
+                                                            "member",
+                                                            "members",
+                                                            "roles",
+                                                            "service",
+                                                            "settings",
+                                                            "store",
+                                                            "tls",
+                                                            "tunables"};
 
   // `root` and `file` must outlive the reader.
   ConfigReader(const toml::table& root, const std::string& file) : root_(root), file_(file) {}

@@ -1,6 +1,7 @@
 #include "real/config/config.h"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 #include "protocol/env/check.h"
@@ -71,6 +72,8 @@ class Loader : public ConfigReader {
     if (const auto* roles = table("roles", Need::kOptional)) load_roles(*roles);
     if (const auto* log = table("log", Need::kOptional)) load_log(*log);
     if (const auto* tunables = table("tunables", Need::kOptional)) load_tunables(*tunables);
+    if (const auto* service = table("service", Need::kOptional)) load_service(*service);
+    if (const auto* settings = table("settings", Need::kOptional)) load_settings(*settings);
     if (errors().empty()) finish();
     if (errors().empty()) return std::move(config_);
     return tl::unexpected(take_errors());
@@ -194,7 +197,7 @@ class Loader : public ConfigReader {
     if (const toml::node* const format = member.get("format")) {
       config_.node.first_format = format->value_or(std::uint32_t{0});
       if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)
-        fail(*format, "member.format", "must be 2 or 3");
+        fail(*format, "member.format", "must be 2, 3 or 4");
     }
     const bool has_id = member.contains("id");
     if (!has_id && !member.contains("address")) {
@@ -365,6 +368,28 @@ class Loader : public ConfigReader {
       config_.logging.lowest = Level::kError;
     } else if (level && *level != "info") {
       fail(*log.get("level"), "log.level", "must be " + levels);
+    }
+  }
+
+  void load_service(const toml::table& service) {
+    enter("service");
+    known(service, {"compare"});
+    const toml::node* const compare = service.get("compare");
+    if (compare == nullptr) return;
+    if (!compare->is_boolean()) return fail(*compare, "service.compare", "must be true or false");
+    config_.service_compares = compare->value_or(false);
+  }
+
+  void load_settings(const toml::table& settings) {
+    for (const auto& [key, value] : settings) {
+      const std::string name(key.str());
+      if (!value.is_value()) {
+        fail(value, "settings." + name, "must be a string, a number, true or false");
+        continue;
+      }
+      std::ostringstream printed;
+      printed << toml::toml_formatter(value, toml::format_flags::none);
+      config_.service_settings[name] = value.value_exact<std::string>().value_or(printed.str());
     }
   }
 

@@ -3,6 +3,7 @@
 // The configuration file of a member; clients can read it as well
 // (docs/reference/configuration.md).
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -92,6 +93,9 @@ struct Config {
   bool listener_refuses_writes = false;
   // The origins of the web pages that may read the HTTP port's answers, or "*" for all.
   std::vector<std::string> http_origins = {};
+  // The key service.compare, and the table [settings], which only a service's program reads.
+  bool service_compares = false;
+  std::map<std::string, std::string> service_settings = {};
 
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;

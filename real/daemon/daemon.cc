@@ -15,6 +15,7 @@
 #include "protocol/link/refusal_log.h"
 #include "protocol/server/follow_members.h"
 #include "protocol/server/server.h"
+#include "protocol/service/replicator.h"
 
 #include "real/config/changed_keys.h"
 #include "real/config/descriptors.h"
@@ -348,7 +349,10 @@ class Daemon final : public MemberPorts {
             .manifest_bytes = manifest_bytes(config_),
             .events_left_out = member_.machine().tracer().left_out(),
             .read_memory_bytes = client_port_.page_budget()->bytes(),
-            .reads_waiting_for_memory = client_port_.page_budget()->waiting()};
+            .reads_waiting_for_memory = client_port_.page_budget()->waiting(),
+            .watches = server_.dispatcher().watches(),
+            .of_service =
+                server_.service() == nullptr ? ServiceMetrics() : server_.service()->metrics()};
   }
 
   bool has_open_change() const {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -153,11 +154,39 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
         static_cast<double>(now.jobs_pending));
 }
 
-void add_service(const AddGauge& gauge, const MemberStatus& status) {
+// Adds the samples of the service's report().  Returns the number that had to be left out.
+std::size_t add_reported(prometheus::Registry& scrape,
+                         const prometheus::Labels& labels,
+                         const ServiceMetrics& reported) {
+  constexpr std::size_t kSamplesMax = 10'000;
+  std::size_t added = 0;
+  for (const ServiceMetrics::Sample& sample : reported.samples()) {
+    const std::string& name = sample.name;
+    if (added == kSamplesMax || name.starts_with("holdfast_") || name.starts_with("process_"))
+      continue;
+    const auto family = [&](auto builder) -> auto& {
+      return builder.Name(name).Help(terminal_text(sample.help)).Labels(labels).Register(scrape);
+    };
+    prometheus::Labels own;
+    for (const auto& [key, value] : sample.labels)
+      own[key] = terminal_text(value);
+    try {
+      sample.is_counter ? family(prometheus::BuildCounter()).Add(own).Increment(sample.value)
+                        : family(prometheus::BuildGauge()).Add(own).Set(sample.value);
+      ++added;
+    } catch (const std::invalid_argument&) {
+      continue;
+    }
+  }
+  return reported.samples().size() - added;
+}
+
+void add_service(const AddGauge& gauge, const MetricsSnapshot& now, std::size_t left_out) {
+  const MemberStatus& status = now.status;
   const ServiceStatus& service = *status.service;
   gauge("holdfast_service_ready",
-        "0 while the service restores a snapshot, applies what its log had at the start, or is "
-        "stuck in a call",
+        "0 while the service restores a snapshot, applies what its log had at the start, is "
+        "stuck in a call, or is suspended",
         service.is_ready ? 1 : 0);
   gauge("holdfast_service_unapplied",
         "Positions that this machine has learned and its service has not applied",
@@ -171,6 +200,23 @@ void add_service(const AddGauge& gauge, const MemberStatus& status) {
   gauge("holdfast_service_sessions",
         "Clients whose last answer the service keeps",
         static_cast<double>(service.sessions));
+  gauge("holdfast_service_version",
+        "The version with which the service applies the next command",
+        service.version);
+  gauge("holdfast_service_differs",
+        "1 while this machine's answers or state differ from the log's record, or the members do "
+        "not agree",
+        service.differs ? 1 : 0);
+  gauge("holdfast_service_suspended",
+        "1 while the service answers nothing, because it differs or has skipped a command",
+        service.is_suspended ? 1 : 0);
+  gauge("holdfast_service_watches",
+        "Queries that wait for their answer to change",
+        static_cast<double>(now.watches));
+  gauge("holdfast_service_metrics_left_out",
+        "Samples of the service's report() with an invalid or reserved name or label, or beyond "
+        "10000",
+        static_cast<double>(left_out));
 }
 
 void add_retention(prometheus::Registry& scrape,
@@ -519,7 +565,7 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
   add_certificates(scrape, impl_->labels, now);
   add_disk(gauge, now);
   if (status.service) {
-    add_service(gauge, status);
+    add_service(gauge, now, add_reported(scrape, impl_->labels, now.of_service));
     impl_->begin_series_of({.body = SubmitRequest{}});
   }
   add_retention(scrape, impl_->labels, gauge, now);

@@ -13,6 +13,7 @@
 #include "protocol/env/time.h"
 
 #include "protocol/client/messages.h"
+#include "protocol/service/service_metrics.h"
 
 #include "real/ports/member_network.h"
 #include "real/record/recording.h"
@@ -65,6 +66,9 @@ struct MetricsSnapshot {
   // See PageBudget.
   std::size_t read_memory_bytes = 0;
   std::size_t reads_waiting_for_memory = 0;
+  // The waiting queries of a service, and the result of its report().
+  std::size_t watches = 0;
+  ServiceMetrics of_service{};
 };
 
 // Reads the counts of discarded frames from the member's tracer.

@@ -7,16 +7,15 @@
 #include <pthread.h>
 #include <signal.h>
 
-#include "protocol/service/replicator.h"
-
 #include "real/disk/machine_files.h"
 #include "real/trace/stack_overflow.h"
+#include "real/wire/monotonic.h"
 
 namespace holdfast::real {
 
 ServiceRunner::ServiceRunner(ServiceType type, const ServiceOptions& options)
     : type_(std::move(type)),
-      options_(options) {
+      settings_{.options = options, .worker_clock = monotonic_now} {
   // The new thread inherits this mask, so an operator's signal never interrupts the service's code.
   sigset_t blocked;
   sigset_t before;
@@ -38,6 +37,12 @@ ServiceRunner::~ServiceRunner() {
   thread_.join();
 }
 
+void ServiceRunner::configure(const Config& config,
+                              std::vector<protocol_service::CommandSkip> skips) {
+  settings_.compares = config.service_compares;
+  settings_.skips = std::move(skips);
+}
+
 Host& ServiceRunner::attach(Member& member, Server& server, const std::string& folder) {
   {
     const std::lock_guard lock(mutex_);
@@ -45,8 +50,8 @@ Host& ServiceRunner::attach(Member& member, Server& server, const std::string& f
   }
   queue_.emplace(member.node().scheduler(), static_cast<Disk&>(*this), machine_files(), folder);
   return host_.emplace(member.node(), machine_files(), folder, [this, &server](Host& host) {
-    auto replicator = std::make_unique<protocol_service::Replicator>(
-        host, type_, protocol_service::ReplicatorSettings{.options = options_}, &*queue_);
+    auto replicator =
+        std::make_unique<protocol_service::Replicator>(host, type_, settings_, &*queue_);
     server.serve(*replicator);
     return replicator;
   });

@@ -11,12 +11,13 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "protocol/env/disk.h"
 
 #include "protocol/host.h"
 #include "protocol/server/server.h"
-#include "protocol/service/service_class.h"
+#include "protocol/service/replicator.h"
 
 #include "real/daemon/crash_watch.h"
 #include "real/member/member.h"
@@ -31,6 +32,11 @@ class ServiceRunner final : private Disk {
 
   // Waits for the running job.  Requires: no member is attached.
   ~ServiceRunner() override;
+
+  const ServiceType& type() const { return type_; }
+
+  // Sets what the configuration and the command line say.  Call it before attach().
+  void configure(const Config& config, std::vector<protocol_service::CommandSkip> skips);
 
   // Returns the host of a new instance of the service, which gets the commands and queries of
   // `server`.  Temporary files go into `folder`.
@@ -53,7 +59,7 @@ class ServiceRunner final : private Disk {
   void complete();
 
   const ServiceType type_;
-  const ServiceOptions options_;
+  protocol_service::ReplicatorSettings settings_;
   std::optional<OwnFiles> queue_;
   std::optional<Host> host_;
   std::optional<CrashWatch> crashes_;

@@ -64,7 +64,13 @@ ordered_json status_json(const MemberStatus& status) {
                       {"unapplied", unapplied_of(status)},
                       {"snapshot", service->snapshot.value},
                       {"snapshot_bytes", service->snapshot_bytes},
-                      {"sessions", service->sessions}};
+                      {"sessions", service->sessions},
+                      {"name", service->name},
+                      {"version", service->version},
+                      {"oldest", service->oldest},
+                      {"newest", service->newest},
+                      {"differs", service->differs},
+                      {"suspended", service->is_suspended}};
   }
   return out;
 }

@@ -110,10 +110,21 @@ StoreResult<void> make_directory(const std::string& path) {
 // A directory of version 1 is converted to version 2 when a member opens it.
 constexpr std::string_view kVersion = "holdfast 2\n";
 constexpr std::string_view kVersionBefore = "holdfast 1\n";
-// Version 3 marks a directory whose log may have records in holdfast's newer storage format 3.  The
-// mark makes release 0.2.0 refuse the directory, rather than report those records as damaged.
-constexpr std::string_view kVersion3 = "holdfast 3\n";
-constexpr std::uint64_t kLatestVersion = 3;
+// A later version marks a directory whose log may have records in the format of that number.  The
+// mark makes earlier releases refuse the directory, rather than report those records as damaged.
+constexpr std::uint64_t kLatestVersion = kNewestFormat;
+
+std::string version_line(std::uint32_t version) {
+  return "holdfast " + std::to_string(version) + "\n";
+}
+
+// Returns the format that the first line of `identity` names, or 2 if that is no later one.
+std::uint32_t format_in(const std::string& identity) {
+  std::uint32_t format = kNewestFormat;
+  while (format > kFormat2 && !identity.starts_with(version_line(format)))
+    --format;
+  return format;
+}
 
 // The `identity` of a cluster with 255 members has about 1 KiB.
 constexpr std::uint64_t kIdentityBytesMax = 64 << 10;
@@ -200,7 +211,7 @@ StoreResult<bool> check_identity(const std::string& path,
   if (!*read) return false;
   std::string found = **read;
   const bool before = found.starts_with(kVersionBefore);
-  if (before || found.starts_with(kVersion3)) found.replace(0, kVersionBefore.size(), kVersion);
+  if (before || format_in(found) > kFormat2) found.replace(0, kVersionBefore.size(), kVersion);
   const bool is_same = without_founders(found) == without_founders(own);
   if (found == own || (is_same && is_newcomer)) return before;
   if (!found.starts_with(kVersion)) {
@@ -208,7 +219,7 @@ StoreResult<bool> check_identity(const std::string& path,
                 path + "/identity: its first line is \"" + found.substr(0, found.find('\n')) +
                     "\", this release expects \"" +
                     std::string(kVersion.substr(0, kVersion.size() - 1)) +
-                    "\" or \"holdfast 3\"; start the release that created this directory or, if "
+                    "\" to \"holdfast 4\"; start the release that created this directory or, if "
                     "the file is damaged, "
                     "start the member with an empty directory");
   }
@@ -311,21 +322,22 @@ StoreResult<void> edit_identity(const std::string& path,
   return {};
 }
 
-std::string as_version_3(const std::string& identity) {
-  return std::string(kVersion3) + identity.substr(identity.find('\n') + 1);
+std::string with_format(const std::string& identity, std::uint32_t format) {
+  return version_line(format) + identity.substr(identity.find('\n') + 1);
 }
 
-bool has_format_3(const WriteBatch& batch) {
-  const auto is_new = [](const MemberListPtr& list) { return list && list->format >= kFormat3; };
+std::uint32_t format_of(const WriteBatch& batch) {
+  const auto of_list = [](const MemberListPtr& list) { return list ? list->format : kFormat2; };
   const auto& metadata = batch.metadata;
-  return (metadata && (metadata->confirmed_format >= kFormat3 || is_new(metadata->list))) ||
-         std::ranges::any_of(batch.actions, [&](const Action& action) {
-           return action.value && is_new(action.value->list);
-         });
+  std::uint32_t format =
+      metadata ? std::max(metadata->confirmed_format, of_list(metadata->list)) : 0;
+  for (const Action& action : batch.actions)
+    if (action.value) format = std::max(format, of_list(action.value->list));
+  return format;
 }
 
 // The store of a data directory.  It raises the version in the file `identity` before the first
-// write in storage format 3, includes that file in the background check for damage (the scrub), and
+// write in a later format, includes that file in the background check for damage (the scrub), and
 // syncs `log/SYNCED` once a second.
 class DirectoryStore final : public ReplicaStore {
  public:
@@ -342,9 +354,13 @@ class DirectoryStore final : public ReplicaStore {
   }
 
   StoreResult<void> write(const WriteBatch& batch) override {
-    if (!is_raised_ && has_format_3(batch)) {
-      if (auto raised = edit_identity(path_, identity_, as_version_3); !raised) return raised;
-      is_raised_ = true;
+    if (const std::uint32_t format = format_ < kNewestFormat ? format_of(batch) : 0;
+        format > format_) {
+      const auto raise = [format](const std::string& found) {
+        return with_format(found, std::max(format, format_in(found)));
+      };
+      if (auto raised = edit_identity(path_, identity_, raise); !raised) return raised;
+      format_ = format;
     }
     if (const int code = synced_.error(); code != 0)
       return fail(code, synced_.path() + ": cannot be synced");
@@ -379,7 +395,8 @@ class DirectoryStore final : public ReplicaStore {
   const std::shared_ptr<ReplicaStore> store_;
   const std::string path_;
   const std::string identity_;
-  bool is_raised_ = false;
+  // The file `identity` is known to name at least this format.
+  std::uint32_t format_ = kFormat2;
   PeriodicSync synced_;
 };
 
@@ -501,7 +518,7 @@ StoreResult<void> DataDirectory::mark() const {
 
 StoreResult<void> DataDirectory::write_identity() const {
   return edit_identity(path_, identity_, [this](const std::string& found) {
-    return found.starts_with(kVersion3) ? as_version_3(identity_) : identity_;
+    return with_format(identity_, format_in(found));
   });
 }
 

@@ -139,7 +139,8 @@ std::vector<BadRequest> invalid_commands(int machines) {
            kAll,
            SubmitRequest{.command = text, .key = {1, 1}},
            kBadRequest},
-          {"a query without a service", kAll, QueryRequest{.question = "x"}, kBadRequest}};
+          {"a query without a service", kAll, QueryRequest{.question = "x"}, kBadRequest},
+          {"a watch without a service", kAll, WatchRequest{.question = "x"}, kBadRequest}};
 }
 
 std::vector<BadRequest> requests_that_a_service_refuses(std::size_t entry_bytes_max) {

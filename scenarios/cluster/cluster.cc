@@ -313,7 +313,9 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
   sim::NodeFactory& node_factory = *this;
   sim::Observer& observer = *this;
   world_ = std::make_unique<sim::World>(world_options, node_factory, observer);
-  if (options_.clients.on != 0 && options_.clients.restored_entries != 0) {
+  if (state_machines_ != nullptr && state_machines_->restored_from() != nullptr) {
+    restored_ = *state_machines_->restored_from();
+  } else if (options_.clients.on != 0 && options_.clients.restored_entries != 0) {
     restored_ = draw_backup(
         seed_, Position{options_.first_position}, options_.clients.restored_entries, kWallAtZeroMs);
   }

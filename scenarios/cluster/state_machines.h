@@ -22,6 +22,7 @@ class Server;
 namespace holdfast::scenarios {
 
 class Cluster;
+struct Backup;
 
 // The state machine instances of one run, and the clients that call them.  This object outlives the
 // cluster, and observes all of the cluster's events.
@@ -34,6 +35,9 @@ class StateMachines : public sim::Observer {
 
   // In a run with clients: called when a member's state machine has been created.
   virtual void connect(Host&, protocol_service::Server&) {}
+
+  // If this is not null, the founders are restored from it.  May be called before begin().
+  virtual const Backup* restored_from() const { return nullptr; }
 
   // Called before the first event of the simulated world.
   virtual void begin(Cluster& cluster) = 0;

@@ -107,6 +107,14 @@ void visit_clients(Options& o, Visit& visit) {
   of_service("class.backlog_max",
              "positions that may wait to be applied; 0: as in production",
              o.backlog_max);
+  visit(count("class.compares", 0, 1, "1: the members' files have service.compare = true"),
+        o.compares);
+  of_service(
+      "class.check_ms", "time between two checks of the answers; 0: as in production", o.check_ms);
+  of_service(
+      "class.outage_ms", "time after which a service resumes; 0: as in production", o.outage_ms);
+  visit(count("class.upgrades", 0, 1, "1: the machines begin with the class's earlier release"),
+        o.upgrades);
 }
 
 struct LimitRow {

@@ -65,6 +65,11 @@ struct ClientSettings {
   std::int64_t spool_memory_bytes = 0;
   std::int64_t sessions = 0;
   std::int64_t backlog_max = 0;
+  std::int64_t compares = 0;
+  std::int64_t check_ms = 0;
+  std::int64_t outage_ms = 0;
+  // If 1, the machines begin with the earlier release of the class, if the test has one.
+  std::int64_t upgrades = 0;
 
   // If 1, stores, links, servers and clients have the limits and timeouts of production, and not
   // those that follow from the fields above.

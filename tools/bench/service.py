@@ -4,6 +4,8 @@
 The service is the ledger of tools/tests/services, on three members.
 
   rate      commands per second, beside plain appends to holdfastd of the same size
+  checks    commands per second with the comparison of answers, beside a log in format 3 without it
+  watches   commands per second with and without 10,000 watches, and the delay of one watch
   snapshot  a snapshot of a large state under load: elections, memory, and the wait of commands;
             then a member loses its disk, and its return is compared with a copy of its files
 
@@ -20,14 +22,16 @@ import shutil
 import signal
 import statistics
 import subprocess
+import sys
 import time
 from collections.abc import Iterator
 
 import harness
-from harness import MB, BenchCluster, Failed, Json, Load
+from harness import MB, BenchCluster, Failed, Json, Load, free_ports
 
 COMMAND = "transfer bench bank client 1 ".ljust(100, "x")
 CONNECTIONS = (1, 64, 256)
+WATCHES = 10_000
 SNAPSHOT_MEMORY_MAX = 300 * MB
 
 
@@ -67,13 +71,15 @@ class ServiceCluster(BenchCluster):
 
 @contextlib.contextmanager
 def running(arguments: argparse.Namespace, kind: str) -> Iterator[ServiceCluster]:
+    """`kind` is log, service, or unchecked, which is a service in format 3."""
     with harness.temporary_cluster(arguments.build.resolve() / "bin", arguments.dir) as empty:
         cluster = ServiceCluster(empty.programs, empty.folder)
         cluster.processes = empty.processes
-        if kind == "service":
+        if kind != "log":
             cluster.run_ledger()
-        cluster.configure_three()
-        cluster.found()
+        cluster.configure(free_ports(4 * len(cluster.members)),
+                          tables=lambda bearer: "\n[service]\ncompare = true\n")
+        cluster.found(log_format=3 if kind == "unchecked" else None)
         yield cluster
 
 
@@ -97,6 +103,58 @@ def rate(arguments: argparse.Namespace) -> None:
             plain, own = statistics.median(appends), statistics.median(commands)
             print(f"{connections} connections: {own:,.0f} commands/s, {plain:,.0f} appends/s, "
                   f"ratio {own / plain:.2f}", flush=True)
+
+
+def rate_of(cluster: ServiceCluster, connections: int) -> float:
+    with cluster.bench(connections, 2, f"--submit={COMMAND}") as load:
+        return float(report_of(load)["throughput"])
+
+
+def print_cost(what: str, pairs: list[tuple[float, float]]) -> None:
+    without, loaded = (statistics.median(rates) for rates in zip(*pairs))
+    print(f"{what}: {loaded:,.0f} commands/s, {without:,.0f} without, "
+          f"cost {1 - loaded / without:.1%}", flush=True)
+
+
+def checks(arguments: argparse.Namespace) -> None:
+    with running(arguments, "unchecked") as unchecked, running(arguments, "service") as checked:
+        for connections in CONNECTIONS[:2]:
+            print_cost(f"checks, {connections} connections",
+                       [(rate_of(unchecked, connections), rate_of(checked, connections))
+                        for _ in range(5)])
+
+
+def watches(arguments: argparse.Namespace) -> None:
+    # Only this step needs gRPC for Python.
+    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "python"))
+    import grpc
+    import holdfast
+
+    with running(arguments, "service") as plain, running(arguments, "service") as watched:
+        with holdfast.Client.open(plain.client_config) as client:
+            answers, delays = client.watch(b"balances"), []
+            next(answers)
+            for _ in range(200):
+                began = time.monotonic()
+                client.submit(COMMAND.encode())
+                next(answers)
+                delays.append(1000 * (time.monotonic() - began))
+                time.sleep(0.01)
+        print(f"one watch, from the start of a command to its answer: median "
+              f"{statistics.median(delays):.1f} ms, p99 {sorted(delays)[-2]:.1f} ms", flush=True)
+
+        leader = next(m for m in watched.members if watched.status(m)["role"] == "coordinator")
+        address = re.findall('grpc_address = "(.*)"', watched.client_config.read_text())[leader - 1]
+        with grpc.insecure_channel(address) as channel:
+            start = channel.unary_stream("/holdfast.v1.Log/Watch")
+            # A WatchRequest with only its first field, a question of ten bytes.
+            streams = [start(b"\x0a\x0aecho %05d" % number) for number in range(WATCHES)]
+            for stream in streams:
+                next(stream)
+            print_cost(f"{WATCHES:,} different watches at the coordinator, 64 connections",
+                       [(rate_of(plain, 64), rate_of(watched, 64)) for _ in range(5)])
+            if any(stream.done() for stream in streams):
+                raise Failed("a watch has ended")
 
 
 def write_snapshot(cluster: ServiceCluster) -> None:
@@ -165,7 +223,7 @@ def snapshot(arguments: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    steps = {"rate": rate, "snapshot": snapshot}
+    steps = {"rate": rate, "checks": checks, "watches": watches, "snapshot": snapshot}
     parser = harness.parser_of(__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the build folder, such as build/release")
     parser.add_argument("--megabytes", type=harness.positive_integer, default=1000,

@@ -4,14 +4,14 @@ holdfast_layer(commands PARSED tool
           setup/additions.h setup/cluster_folder.h setup/config_text.h setup/renewal.h setup/restored.h setup/steps.h
           backup.h call.h catchup.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h input/line_reader.h
-          many_lines.h members.h input/mistyped.h new_cluster.h new_cluster_check.h output.h page_reader.h read.h rescue.h retention.h roles.h status.h times.h wrapped.h
+          many_lines.h members.h input/mistyped.h new_cluster.h new_cluster_check.h output.h page_reader.h read.h rescue.h retention.h roles.h service.h status.h times.h wrapped.h
           program/command_line.h
   SOURCES setup/authority.cc setup/files.cc setup/layout.cc setup/names.cc
           setup/additions.cc setup/cluster_folder.cc setup/config_text.cc setup/renewal.cc setup/restored.cc setup/steps.cc
           backup.cc call.cc catchup.cc client.cc config.cc directory.cc doctor.cc
           examine/cluster.cc input/line_reader.cc
           listeners.cc load.cc load_run.cc many_lines.cc members.cc input/mistyped.cc new_cluster.cc new_cluster_check.cc output.cc
-          page_reader.cc read.cc rescue.cc retention.cc roles.cc status.cc times.cc wrapped.cc program/command_line.cc
+          page_reader.cc read.cc rescue.cc retention.cc roles.cc service.cc status.cc times.cc wrapped.cc program/command_line.cc
           # Includes the headers of the core.
           NEXT_UNIT examine/machine.cc
   DEPS tool_common real_server

@@ -55,6 +55,7 @@ struct QueryArguments : CommonArguments {
   std::string question;
   std::string at;
   bool is_stale = false;
+  bool watches = false;
 };
 
 struct TruncateArguments : WriteArguments {
@@ -292,7 +293,7 @@ int run_submit(const AppendArguments& arguments, const CLI::App& command, Output
 
 // --- query
 
-int run_query(const QueryArguments& arguments, const CLI::App& command, const Output& output) {
+int run_query(const QueryArguments& arguments, const CLI::App& command, Output& output) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   const bool has_place = command.count("--at") != 0;
@@ -301,11 +302,16 @@ int run_query(const QueryArguments& arguments, const CLI::App& command, const Ou
   const auto consistency =
       arguments.is_stale ? real::Consistency::kStale : real::Consistency::kLinearizable;
   Client client(call->client);
-  const auto answered = has_place
-                            ? client.query(*at, arguments.question, call->patience, consistency)
+  auto answered = has_place ? client.query(*at, arguments.question, call->patience, consistency)
                             : client.query(arguments.question, call->patience, consistency);
   if (!answered) return complain(answered.error());
   print_answer(*answered, arguments, output);
+  while (arguments.watches && output.flush()) {
+    const auto next = has_place ? client.watch(*at, arguments.question, *answered, call->patience)
+                                : client.watch(arguments.question, *answered, call->patience);
+    if (!next) return complain(next.error());
+    if (next != answered) print_answer(*(answered = next), arguments, output);
+  }
   return 0;
 }
 
@@ -477,6 +483,10 @@ void add_query(CLI::App& app, Output& output, const std::function<void(int)>& do
   command->add_flag("--stale",
                     arguments->is_stale,
                     "Accept an answer that lacks the latest commands; this needs no quorum");
+  command->add_flag("--watch",
+                    arguments->watches,
+                    "Go on, and print the answer whenever it changes, until Ctrl-C, or until no "
+                    "machine has served the watch for --deadline");
   command->add_option(
       "--at", arguments->at, "Ask only the member or listener with this client_address, once");
   command->add_flag("--json",

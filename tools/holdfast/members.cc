@@ -24,6 +24,7 @@
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
+#include "tools/holdfast/service.h"
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/status.h"
 
@@ -55,7 +56,8 @@ struct MemberArguments : CommonArguments {
   bool old_machine_is_off = false;
   bool check = false;
   bool finish = false;
-  std::uint32_t format = kNewestFormat;
+  // 0: the newest format that all machines read.
+  std::uint32_t format = 0;
 };
 
 constexpr const char* kChangeFooter =
@@ -68,9 +70,10 @@ constexpr const char* kChangeFooter =
 
 constexpr const char* kUpgradeFooter =
     "Until --finish the members write what the older release reads, and can go back to it.\n"
-    "Changes of the members need --finish.  Exit codes: 0 done, or nothing blocks --finish,\n"
-    "2 bad usage or configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown:\n"
-    "repeat the command.";
+    "Changes of the members need --finish.  It also raises a service to the highest version that\n"
+    "all its programs support.  Exit codes: 0 done, or nothing blocks --finish, 2 bad usage or\n"
+    "configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown: repeat the\n"
+    "command.";
 
 constexpr const char* kRiskOfOneMember =
     "appends stop when it stops, and the log is lost with its disk";
@@ -457,25 +460,42 @@ int show_config(const MemberArguments& arguments) {
 
 // --- upgrades
 
+// Returns the last release that cannot read `format`.
+std::string release_before(std::uint32_t format) {
+  return fmt::format("0.{}.0", format - 1);
+}
+
 void say_finished(std::uint32_t format) {
-  std::printf("finished: the members use format %u, and there is no way back to release %s\n",
-              format,
-              format == kFormat2 ? "0.1.0" : "0.1.0 or 0.2.0");
+  fmt::print("finished: the members use format {}, and there is no way back to release {}\n",
+             format,
+             format == kFormat2   ? "0.1.0"
+             : format == kFormat3 ? "0.1.0 or 0.2.0"
+                                  : "0.3.0 or earlier");
 }
 
 // Returns a warning for each listener (a non-voting copy of the log) that cannot read `format`.
 // Once the upgrade is finished, the machine that it copies from will refuse to send it entries.
-std::vector<std::string> older_listeners(Client& client, Duration patience, std::uint32_t format) {
+std::vector<std::string> older_listeners(const real::Survey& found, std::uint32_t format) {
   std::vector<std::string> lines;
-  for (const auto& listener : real::survey(client, patience).listeners) {
+  for (const auto& listener : found.listeners) {
     if (!listener.branch || listener.branch->format_max >= format) continue;
-    lines.push_back("listener " + real::terminal_text(listener.address) +
-                    ": runs release 0.2.0, and gets no entries after the finish: upgrade it");
+    lines.push_back(fmt::format(
+        "listener {}: runs release {}, and gets no entries after the finish: upgrade it",
+        real::terminal_text(listener.address),
+        release_before(listener.branch->format_max + 1)));
   }
   return lines;
 }
 
-int check_upgrade(const Call& call, std::uint32_t format) {
+// Returns "" if the member reads `format`.
+std::string lack_of_member(Client& client, const real::Address& at, std::uint32_t format) {
+  const auto answer = client.listeners(at, kAnswer);
+  if (!answer) return answer.error().text;
+  if (answer->format_max >= format) return "";
+  return "runs release " + release_before(answer->format_max + 1) + ": upgrade it";
+}
+
+int check_format(const Call& call, std::uint32_t format) {
   Client client(call.client);
   const auto list = client.members(call.patience);
   const bool has_list = list && list->version > 0;
@@ -483,16 +503,13 @@ int check_upgrade(const Call& call, std::uint32_t format) {
     say_finished(list->format);
     return static_cast<int>(ExitCode::kDone);
   }
-  const Duration patience = std::min(call.patience, kAnswer);
   bool stands_in_the_way = false;
   for (const real::ClientOptions::Member& member : std::vector(client.options().members)) {
-    const auto answer = client.listeners(member.address, patience);
-    const bool is_ready = answer && answer->format_max >= format;
-    const std::string why = answer ? "runs release 0.2.0: upgrade it" : answer.error().text;
-    stands_in_the_way |= !is_ready;
-    std::printf("member %d: %s\n", int{member.id.value}, is_ready ? "ready" : why.c_str());
+    const std::string why = lack_of_member(client, member.address, format);
+    stands_in_the_way |= !why.empty();
+    std::printf("member %d: %s\n", int{member.id.value}, why.empty() ? "ready" : why.c_str());
   }
-  for (const std::string& line : older_listeners(client, patience, format)) {
+  for (const std::string& line : older_listeners(real::survey(client, kAnswer), format)) {
     stands_in_the_way = true;
     std::puts(line.c_str());
   }
@@ -501,8 +518,58 @@ int check_upgrade(const Call& call, std::uint32_t format) {
           ? "--finish needs every member to be up and to run this release; a downgrade to %s is "
             "still possible\n"
           : "every member is ready for --finish; until then a downgrade to %s is possible\n",
-      has_list ? "0.2.0" : "0.1.0");
+      release_before(has_list ? list->format + 1 : kFormat2).c_str());
   return static_cast<int>(stands_in_the_way ? ExitCode::kRefused : ExitCode::kDone);
+}
+
+// What a finish without --format does beyond format 3.
+struct UpgradePlan {
+  // Why the log stays in format 3.  That is no failure, because a finish of release 0.3.0 ends
+  // there.
+  std::vector<std::string> below_format_4;
+  ServiceUpgrade service;
+};
+
+UpgradePlan plan_upgrade(const Call& call) {
+  Client client(call.client);
+  const auto list = client.members(call.patience);
+  const real::Survey found = real::survey(client, std::min(call.patience, kAnswer));
+  UpgradePlan plan{{}, plan_service_upgrade(client, found)};
+  if (list && list->format >= kFormat4) return plan;
+  plan.below_format_4 = older_listeners(found, kFormat4);
+  for (const real::Survey::Row& row : found.rows) {
+    const std::string why =
+        row.status ? lack_of_member(client, row.member.address, kFormat4) : row.status.error().text;
+    if (!why.empty())
+      plan.below_format_4.push_back(fmt::format("member {}: {}", row.member.id.value, why));
+  }
+  return plan;
+}
+
+// Prints what keeps the log in format 3.  Returns true if different services block the finish.
+bool tell_obstacles(const UpgradePlan& plan) {
+  for (const std::string& line : plan.below_format_4)
+    warn("format 4 has to wait for " + line);
+  if (!plan.service.other_names.empty()) warn(plan.service.other_names);
+  return !plan.service.other_names.empty() && plan.service.compares;
+}
+
+int check_upgrade(const Call& call) {
+  const UpgradePlan plan = plan_upgrade(call);
+  const int code = check_format(call, plan.below_format_4.empty() ? kFormat4 : kFormat3);
+  if (code != 0) return code;
+  const ServiceUpgrade& service = plan.service;
+  const bool is_blocked = tell_obstacles(plan) || !service.obstacles.empty();
+  for (const std::string& line : service.obstacles)
+    std::puts(line.c_str());
+  if (service.possible > service.present) {
+    fmt::print("the service uses version {}, and --finish raises it to {}\n",
+               service.present,
+               service.possible);
+  } else if (service.present > 1 || !service.obstacles.empty()) {
+    fmt::print("the service uses version {}\n", service.present);
+  }
+  return static_cast<int>(is_blocked ? ExitCode::kRefused : ExitCode::kDone);
 }
 
 int upgrade(const MemberArguments& arguments) {
@@ -511,22 +578,34 @@ int upgrade(const MemberArguments& arguments) {
   }
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
-  if (arguments.check) return check_upgrade(*call, arguments.format);
-  const ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
-                                     .format = arguments.format};
+  if (arguments.check)
+    return arguments.format == 0 ? check_upgrade(*call) : check_format(*call, arguments.format);
   std::optional<std::uint32_t> reached;
+  UpgradePlan plan;
   const int code = run_visibly(*call, [&](Client& client, ListOfMembers seen, const auto& control) {
+    ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
+                                 .format = arguments.format == 0 ? kFormat3 : arguments.format};
     if (seen.format < request.format) {
-      for (const std::string& line :
-           older_listeners(client, std::min(call->patience, kAnswer), request.format))
+      for (const std::string& line : older_listeners(real::survey(client, kAnswer), request.format))
         warn(line);
     }
     auto list = real::change_and_wait(client, request, std::move(seen), control);
+    if (list && arguments.format == 0) {
+      plan = plan_upgrade(*call);
+      request.format = kFormat4;
+      if (!tell_obstacles(plan) && plan.below_format_4.empty() && list->format < kFormat4)
+        list = real::change_and_wait(client, request, *list, control);
+    }
     if (list) reached = list->format;
     return list;
   });
   if (reached) say_finished(*reached);
-  return code;
+  if (code != 0) return code;
+  if (!plan.service.other_names.empty() && plan.service.compares)
+    return static_cast<int>(ExitCode::kRefused);
+  if (reached < kFormat4 && plan.service.possible > plan.service.present)
+    return complain("the service's next version needs format 4", ExitCode::kRefused);
+  return raise_service_version(*call, plan.service);
 }
 
 // Requires: `command` has the arguments ID and HOST:PORT.
@@ -560,8 +639,9 @@ void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>
   command
       ->add_option("--format",
                    arguments->format,
-                   "The format to switch to: 3 (default), or 2, which release 0.2.0 reads")
-      ->check(CLI::Range(kFormat2, kNewestFormat));
+                   "Stop at an older format: 2, which release 0.2.0 reads, or 3, which 0.3.0 reads "
+                   "(default: the newest format that all machines read)")
+      ->check(CLI::Range(kFormat2, kFormat3));
   command->footer(kUpgradeFooter);
   command->callback([=] { done(upgrade(*arguments)); });
 }

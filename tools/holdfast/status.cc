@@ -124,9 +124,18 @@ bool runs_service(const Row& row) {
 
 std::string service_of(const Row& row) {
   if (!row.status->service) return "none";
+  if (row.status->service->is_suspended) return "suspended";
   if (!row.status->service->is_ready) return "not ready";
+  if (row.status->service->differs) return "differs";
   const std::uint64_t unapplied = real::unapplied_of(*row.status);
   return unapplied == 0 ? "ready" : fmt::format("{} behind", unapplied);
+}
+
+// Returns "" if the machine's service has only one version, or is of release 0.3.0.
+std::string program_of(const Row& row) {
+  if (!runs_service(row) || row.status->service->newest == 1) return "";
+  const real::ServiceStatus& service = *row.status->service;
+  return fmt::format("{} to {}, uses {}", service.oldest, service.newest, service.version);
 }
 
 std::string snapshot_text(const Survey& found) {
@@ -162,6 +171,11 @@ std::string tables_of(const Survey& found) {
   Table setup{ids, answers_of(found, "version", [](const Row& row) {
                 return real::version_of(*row.status);
               })};
+  if (std::ranges::any_of(found.rows, [](const Row& row) { return !program_of(row).empty(); })) {
+    setup.push_back(answers_of(found, "service's versions", [](const Row& row) {
+      return program_of(row).empty() && runs_service(row) ? "1" : program_of(row);
+    }));
+  }
   if (std::ranges::any_of(
           found.rows, [](const Row& row) { return row.status && row.status->certificate_expires; }))
     setup.push_back(answers_of(found, "certificate", certificate_of));

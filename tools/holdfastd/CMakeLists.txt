@@ -1,7 +1,7 @@
 # The daemon, which is real/daemon with a command line.  holdfast::serve is the same library.
 holdfast_layer(daemon PARSED tool
-  HEADERS command_line.h
-  SOURCES command_line.cc serve.cc
+  HEADERS command_line.h replay_backup.h
+  SOURCES command_line.cc replay_backup.cc serve.cc
   DEPS tool_common real_server real_grpc
   LIBS $<BUILD_INTERFACE:CLI11::CLI11>)
 

@@ -1,10 +1,13 @@
 #include "tools/holdfastd/command_line.h"
 
+#include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <signal.h>
@@ -18,6 +21,7 @@
 #include "real/config/tunables.h"
 #include "real/daemon/daemon.h"
 #include "real/daemon/preflight.h"
+#include "real/daemon/service_runner.h"
 #include "real/endpoints/grpc/grpc_endpoint.h"
 #include "real/member/data_directory.h"
 #include "real/member/service_mark.h"
@@ -26,6 +30,7 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/manual.h"
+#include "tools/holdfastd/replay_backup.h"
 
 namespace holdfast::tools {
 namespace {
@@ -104,10 +109,17 @@ int run(const real::Config& config, real::DaemonOptions options) {
 void add_help(CLI::App& app, const real::ServiceRunner* service) {
   const std::string& name = app.get_name();
   app.description(name + ": one member of a holdfast " + (service == nullptr ? "log" : "service"));
-  app.set_version_flag("--version",
-                       version_line(service == nullptr ? name : name + " with holdfast"));
-  app.footer(std::string(kFooter) + (service == nullptr ? "" : ", 14 the service failed") +
-             ".\ndocs/reference/exit-codes.md says what to do.");
+  std::string version = version_line(service == nullptr ? name : name + " with holdfast");
+  if (service != nullptr && service->type().has_info) {
+    const ServiceInfo& info = service->type().info;
+    version += "\nservice " + real::terminal_text(info.name) + ", versions " +
+               std::to_string(info.oldest) + " to " + std::to_string(info.newest);
+  }
+  app.set_version_flag("--version", version);
+  app.footer(
+      std::string(kFooter) + (service == nullptr ? "" : ", 14 the service failed") +
+      ".\ndocs/reference/exit-codes.md says what to do." +
+      (service == nullptr ? "" : "\nAfter `--`, each NAME=VALUE is a setting of the service."));
   if (service != nullptr) return;
   add_manual(
       app,
@@ -123,7 +135,92 @@ void add_help(CLI::App& app, const real::ServiceRunner* service) {
            {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
 }
 
+void add_settings_flag(CLI::App& app) {
+  app.add_flag_callback(
+         "--settings",
+         [] {
+           std::fputs(real::tunables_text().c_str(), stdout);
+           throw CLI::Success();
+         },
+         "Only print all [tunables] that the configuration may have, with ranges and defaults")
+      ->trigger_on_parse();
+}
+
+// Returns the index of the argument `--`, or `argc`.
+int end_of_own_flags(int argc, char** argv) {
+  return static_cast<int>(std::find(argv, argv + argc, std::string_view("--")) - argv);
+}
+
+// The flags that only the program of a service has.
+struct ServiceFlags {
+  std::vector<protocol_service::CommandSkip> skips;
+  std::string backup;
+  CLI::Option* replay = nullptr;
+
+  void add_to(CLI::App& app) {
+    const auto take = [this](const std::vector<std::string>& texts) {
+      for (const std::string& text : texts) {
+        const auto skip = protocol_service::CommandSkip::parse(text);
+        if (!skip) throw CLI::ValidationError("--skip", "must be POSITION:HASH, as in the log");
+        skips.push_back(*skip);
+      }
+    };
+    app.add_option_function<std::vector<std::string>>(
+        "--skip",
+        take,
+        "POSITION:HASH from the log: leave out a command that stops every member "
+        "(docs/operate/services.md)");
+    replay = app.add_option("--replay",
+                            backup,
+                            "Only apply the commands of this backup, and print each with its "
+                            "answer; exit code 0: the answers are those that the log records");
+  }
+};
+
+int replay(const std::string& name, const std::string& backup, const ServiceType& type) {
+  const auto summary = replay_backup(backup, type, stdout);
+  if (std::fflush(stdout) != 0) {
+    complain(name, "--replay: cannot write to standard output");
+    return exit_with(ExitCode::kStorage);
+  }
+  complain(name, summary ? *summary : summary.error().text);
+  return exit_with(summary ? ExitCode::kDone : summary.error().code);
+}
+
+// Parses the flags before `--`, and checks the settings after it.
+void parse_for_service(CLI::App& app, int argc, char** argv, const ServiceFlags& flags) {
+  const int own = end_of_own_flags(argc, argv);
+  app.get_option("--config")->required(false);
+  app.parse(own, argv);
+  if (app.count("--config") + flags.replay->count() == 0) throw CLI::RequiredError("--config");
+  for (int i = own + 1; i < argc; ++i) {
+    if (std::string_view(argv[i]).find('=') == std::string_view::npos)
+      throw CLI::ValidationError(real::terminal_text(argv[i]), "write a setting as NAME=VALUE");
+  }
+}
+
 }  // namespace
+
+std::map<std::string, std::string> settings_of(int argc, char** argv) {
+  std::map<std::string, std::string> settings;
+  const int own = end_of_own_flags(argc, argv);
+  for (int i = 1; i < own; ++i) {
+    const std::string flag = argv[i];
+    const bool has_value = flag.starts_with("--config=");
+    if (!has_value && (flag != "--config" || i + 1 == own)) continue;
+    // A file with a mistake gives no settings here, and serve() then reports the mistake.
+    const auto file =
+        real::member_configuration_at(has_value ? flag.substr(flag.find('=') + 1) : argv[i + 1]);
+    if (const auto config = real::load_config(file.value_or("")))
+      settings = config->service_settings;
+  }
+  for (int i = own + 1; i < argc; ++i) {
+    const std::string word = argv[i] + (std::string_view(argv[i]).starts_with("--") ? 2 : 0);
+    if (const std::size_t at = word.find('='); at != std::string::npos)
+      settings[word.substr(0, at)] = word.substr(at + 1);
+  }
+  return settings;
+}
 
 real::Build this_build() {
   return {.version = version(), .core = hex16(source_hash())};
@@ -143,14 +240,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
                only_check,
                "Only check the configuration, the certificates and the directory; exit code 0: the "
                "member can start with them");
-  app.add_flag_callback(
-         "--settings",
-         [] {
-           std::fputs(real::tunables_text().c_str(), stdout);
-           throw CLI::Success();
-         },
-         "Only print all [tunables] that the configuration may have, with ranges and defaults")
-      ->trigger_on_parse();
+  add_settings_flag(app);
   app.add_option("--trace",
                  options.trace_file,
                  "Write every event of this run to a new file, for holdfast-sim judge");
@@ -169,11 +259,15 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
       "--clock-rate",
       clock_rate,
       "Speed of the member's clock relative to the machine's, to test clock drift: 0.1 to 10");
+  ServiceFlags flags;
+  if (service != nullptr) flags.add_to(app);
   try {
-    app.parse(argc, argv);
+    service == nullptr ? app.parse(argc, argv) : parse_for_service(app, argc, argv, flags);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : exit_with(ExitCode::kUsage);
   }
+  if (service != nullptr && flags.replay->count() != 0)
+    return replay(name, flags.backup, service->type());
   if (service != nullptr && record->count() != 0) {
     complain(name,
              "--record: holdfast-sim cannot replay a member that runs a service; use --trace");
@@ -188,6 +282,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   auto config = load_member(name, file);
   if (!config) return exit_with(ExitCode::kUsage);
   config->verifies_at_start = verifies;
+  if (service != nullptr) service->configure(*config, std::move(flags.skips));
   return only_check ? check(name, real::with_given_id(*config), options.extras)
                     : run(*config, std::move(options));
 }

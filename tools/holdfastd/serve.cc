@@ -27,6 +27,10 @@ int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& 
   std::_Exit(code);
 }
 
+std::map<std::string, std::string> service_settings(int argc, char** argv) {
+  return tools::settings_of(argc, argv);
+}
+
 real::OpenedPorts operator_ports(const Config& config, Journal& journal, Member& member) {
   return real::open_operator_ports(
       config,

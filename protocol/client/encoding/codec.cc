@@ -243,7 +243,9 @@ constexpr std::tuple kBodyFields{
     std::pair(&client::Request::has_find, &client::Request::mutable_find),
     std::pair(&client::Request::has_retention, &client::Request::mutable_retention),
     std::pair(&client::Request::has_submit, &client::Request::mutable_submit),
-    std::pair(&client::Request::has_query, &client::Request::mutable_query)};
+    std::pair(&client::Request::has_query, &client::Request::mutable_query),
+    std::pair(&client::Request::has_watch, &client::Request::mutable_watch),
+    std::pair(&client::Request::has_service, &client::Request::mutable_service)};
 static_assert(std::tuple_size_v<decltype(kBodyFields)> ==
                   std::variant_size_v<decltype(Request::body)>,
               "add the field of the new kind of request to kBodyFields");
@@ -727,7 +729,11 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
-  if (version < kLinksVersion && message.has_status()) message.mutable_status()->clear_links();
+  if (version < kLinksVersion && message.has_status()) {
+    client::MemberStatus& status = *message.mutable_status();
+    status.clear_links();
+    if (status.has_service()) status.mutable_service()->clear_program();
+  }
   if (version < kAgesVersion) leave_out_version_5(message);
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);

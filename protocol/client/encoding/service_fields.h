@@ -36,6 +36,32 @@ inline bool parse(const client::QueryRequest& in, Request& out) {
   return whole(in);
 }
 
+inline void print(const WatchRequest& in, client::Request& out) {
+  client::WatchRequest& watch = *out.mutable_watch();
+  watch.set_question(in.question);
+  watch.set_position(in.position.value);
+  watch.set_hash(in.hash);
+}
+
+inline bool parse(const client::WatchRequest& in, Request& out) {
+  out.body = WatchRequest{in.question(), Position{in.position()}, in.hash()};
+  return whole(in) && is_position(in.position());
+}
+
+inline void print(const ServiceRequest& in, client::Request& out) {
+  client::ServiceRequest& service = *out.mutable_service();
+  service.set_purpose(static_cast<std::uint32_t>(in.purpose));
+  service.set_after(in.after.value);
+  service.set_version(in.version);
+}
+
+inline bool parse(const client::ServiceRequest& in, Request& out) {
+  using Purpose = ServiceRequest::Purpose;
+  out.body = ServiceRequest{static_cast<Purpose>(in.purpose()), Position{in.after()}, in.version()};
+  return whole(in) && is_position(in.after()) &&
+         in.purpose() <= static_cast<std::uint32_t>(Purpose::kRaiseVersion);
+}
+
 inline void print(const Answered& in, client::Response& out) {
   out.mutable_answered()->set_position(in.position.value);
   out.mutable_answered()->set_answer(in.answer);
@@ -52,11 +78,32 @@ inline void print_service(const ServiceStatus& in, client::ServiceStatus& out) {
   out.set_snapshot(in.snapshot.value);
   out.set_snapshot_bytes(in.snapshot_bytes);
   out.set_sessions(in.sessions);
+  if (in.name.empty()) return;
+  client::ServiceStatus::Program& program = *out.mutable_program();
+  program.set_name(in.name);
+  program.set_oldest(in.oldest);
+  program.set_newest(in.newest);
+  program.set_version(in.version);
+  program.set_compares(in.compares);
+  program.set_differs(in.differs);
+  program.set_suspended(in.is_suspended);
 }
 
 inline bool parse_service(const client::ServiceStatus& in, MemberStatus& out) {
   out.service = ServiceStatus{
       Position{in.next()}, in.ready(), Position{in.snapshot()}, in.snapshot_bytes(), in.sessions()};
+  if (in.has_program()) {
+    const client::ServiceStatus::Program& program = in.program();
+    if (!whole(program) || program.name().empty() || program.name().size() > kTextMax) return false;
+    ServiceStatus& service = *out.service;
+    service.name = program.name();
+    service.oldest = program.oldest();
+    service.newest = program.newest();
+    service.version = program.version();
+    service.compares = program.compares();
+    service.differs = program.differs();
+    service.is_suspended = program.suspended();
+  }
   return whole(in) && is_position(in.next()) && is_position(in.snapshot());
 }
 

@@ -105,7 +105,7 @@ StoreResult<void> BackupRestorer::flush() {
   // consecutive entries into one record.  This metadata does not make the member vote; finish()
   // does.
   if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
-    batch_.metadata.emplace().confirmed_format = kFormat3;
+    batch_.metadata.emplace().confirmed_format = format_of(backup_);
   return store_.write(std::exchange(batch_, {}));
 }
 

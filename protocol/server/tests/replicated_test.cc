@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "protocol/service/reports.h"
 #include "protocol/service/service_state.h"
 
 namespace holdfast::protocol_service {
@@ -44,6 +45,49 @@ TEST(ServiceRecords, HaveTheStoredFormat) {
             "\x89hfs\x05\x01\x02\x03\x04");
 }
 
+TEST(ServiceRecords, OfFormat4HaveTheStoredFormat) {
+  EXPECT_EQ(*encode_service_record({.kind = Kind::kIdentity, .bytes = "kv", .version = 2}),
+            "\x89hfs\x06\x02kv");
+  EXPECT_EQ(*encode_service_record({.kind = Kind::kCheck, .mark = {1}, .history = 2, .answers = 3}),
+            "\x89hfs\x07\x01\x02\x03");
+  EXPECT_EQ(*encode_service_record({Kind::kResume}), "\x89hfs\x08");
+  EXPECT_EQ(*encode_service_record({Kind::kEnd, "kv", {}, {}, Position{1}, 2, 3, 4, 5, 6, 7, 8}),
+            "\x89hfs\x09\x01\x02\x03\x04\x05\x06\x07\x08kv");
+  EXPECT_EQ(*encode_service_record(
+                {Kind::kCommand, "x", {1, 2}, Position{2}, {}, 0, 0, 0, 0, 0, 0, 0, "op"}),
+            "\x89hfs\x0a\x01\x02\x03\x02opx");
+  const Payload mark = encode_service_record({Kind::kMark});
+  EntryMover mover(Position{0}, Position{100});
+  const Payload first = mover.move(Position{4}, mark);
+  EXPECT_EQ(*first, "\x89hfs\x0c\x04\x03");
+  EXPECT_EQ(*mover.move(Position{5}, mark), "\x89hfs\x0b\x05\x03");
+  EXPECT_EQ(*EntryMover(Position{100}, Position{200}).move(Position{104}, first), *first);
+}
+
+RC_GTEST_PROP(ServiceRecords, StayWithinTheirOverheadWhenMoved, (std::uint64_t a)) {
+  const std::uint64_t large = a | std::uint64_t{1} << 63;
+  const Payload entry =
+      encode_service_record({Kind::kCommand, "", {large, large}, Position::max()});
+  RC_ASSERT(EntryMover({}, {}).move(Position::max(), entry)->size() <= kRecordOverheadBytes);
+}
+
+RC_GTEST_PROP(ServiceReports,
+              SurviveTheirEncodingButNoDamage,
+              (std::string name, std::uint64_t a)) {
+  const ServiceReport report{name,
+                             1,
+                             2,
+                             ServiceReport::Standing::kSkipped,
+                             {Position{a >> 8}, a, ~a},
+                             {{}, 1, 2, a},
+                             a / 3};
+  std::string bytes = encode_report(report);
+  RC_ASSERT(decode_report(bytes) == report);
+  RC_ASSERT(!decode_report(bytes.substr(0, a % bytes.size())));
+  bytes[a % bytes.size()] ^= *rc::gen::nonZero<char>();
+  RC_ASSERT(!decode_report(bytes));
+}
+
 RC_GTEST_PROP(ServiceRecords,
               SurviveTheirEncoding,
               (std::uint64_t a, std::uint64_t b, std::string bytes)) {
@@ -57,7 +101,7 @@ RC_GTEST_PROP(ServiceRecords,
 }
 
 RC_GTEST_PROP(ServiceRecords, OfAnyBytesAreReadOrRefused, (std::string bytes)) {
-  const std::string entry = "\x89hfs" + std::string(1, *rc::gen::inRange<char>(0, 7)) + bytes;
+  const std::string entry = "\x89hfs" + std::string(1, *rc::gen::inRange<char>(0, 14)) + bytes;
   const ServiceRecord record = decode_service_record(entry);
   RC_ASSERT(record.kind != Kind::kForeign);
   if (record.kind == Kind::kUnreadable) return;

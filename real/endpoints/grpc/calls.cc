@@ -117,6 +117,22 @@ void ReadCall::OnWriteDone(bool ok) {
   });
 }
 
+void WatchCall::write(const protocol_client::Answered& answered) {
+  v1::QueryResponse out;
+  out.set_position(answered.position.value);
+  out.set_cluster(config().cluster);
+  out.set_answer(answered.answer);
+  outgoing_ = payload_of(out);
+  StartWrite(&outgoing_);
+}
+
+void WatchCall::OnWriteDone(bool ok) {
+  post([this, ok] {
+    outgoing_.Clear();
+    ok ? written() : cancel();
+  });
+}
+
 void AppendStreamCall::read(const RpcStreamLoad& held) {
   const std::lock_guard lock(mutex_);
   taken_load_ = held;

@@ -22,6 +22,7 @@
 
 #include "protocol/server/rpc/append_stream_call.h"
 #include "protocol/server/rpc/read_call.h"
+#include "protocol/server/rpc/watch_call.h"
 
 #include "real/endpoints/grpc/convert.h"
 #include "real/endpoints/grpc/credentials.h"
@@ -149,6 +150,19 @@ class ReadCall final : public ReactorCall<grpc::ServerWriteReactor<grpc::ByteBuf
 
  private:
   void write(const Entries& page) override;
+
+  grpc::ByteBuffer outgoing_;
+};
+
+class WatchCall final
+    : public ReactorCall<grpc::ServerWriteReactor<grpc::ByteBuffer>, RpcWatchCall> {
+ public:
+  using ReactorCall::ReactorCall;
+
+  void OnWriteDone(bool ok) override;
+
+ private:
+  void write(const protocol_client::Answered& answered) override;
 
   grpc::ByteBuffer outgoing_;
 };

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/text/terminal_text.h"
+
 namespace holdfast::real::grpc_api {
 namespace {
 
@@ -140,13 +142,20 @@ void fill(v1::StatusResponse& out, const MemberStatus& status, const Config& con
   service.set_snapshot(status.service->snapshot.value);
   service.set_snapshot_bytes(status.service->snapshot_bytes);
   service.set_sessions(status.service->sessions);
+  service.set_name(terminal_text(status.service->name));
+  service.set_oldest(status.service->oldest);
+  service.set_newest(status.service->newest);
+  service.set_version(status.service->version);
+  service.set_differs(status.service->differs);
+  service.set_suspended(status.service->is_suspended);
 }
 
-void fill(v1::MembersResponse& out, const ListOfMembers& list, const Config&) {
-  const auto add = [](const ListedClient& member, v1::ListedMember& listed) {
+void fill(v1::MembersResponse& out, const ListOfMembers& list, const Config& config) {
+  const auto add = [&](const ListedClient& member, v1::ListedMember& listed) {
     listed.set_id(member.id.value);
     listed.set_address(member.address);
     listed.set_client_address(member.client_address);
+    listed.set_grpc_address(address_of(member.id, config, {member}));
   };
   out.set_version(list.version);
   for (const ListedClient& member : list.members)

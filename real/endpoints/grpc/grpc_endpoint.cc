@@ -9,6 +9,8 @@
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/security/server_credentials.h>
 
+#include "protocol/env/hash.h"
+
 #include "real/config/descriptors.h"
 #include "real/endpoints/grpc/calls.h"
 #include "real/endpoints/grpc/credentials.h"
@@ -80,8 +82,8 @@ using Writes = v1::Log::WithRawCallbackMethod_Append<
         v1::Log::WithRawCallbackMethod_Hold<v1::Log::Service>>>>;
 using WritesAndReads = v1::Log::WithRawCallbackMethod_Read<
     v1::Log::WithRawCallbackMethod_Tail<v1::Log::WithRawCallbackMethod_CatchUp<Writes>>>;
-using WithService =
-    v1::Log::WithRawCallbackMethod_Submit<v1::Log::WithRawCallbackMethod_Query<WritesAndReads>>;
+using WithService = v1::Log::WithRawCallbackMethod_Submit<
+    v1::Log::WithRawCallbackMethod_Query<v1::Log::WithRawCallbackMethod_Watch<WritesAndReads>>>;
 using AllMethods = v1::Log::WithRawCallbackMethod_Status<v1::Log::WithRawCallbackMethod_Members<
     v1::Log::WithRawCallbackMethod_ChangeMembers<WithService>>>;
 
@@ -258,6 +260,21 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     const auto convert = [](v1::QueryRequest& request) { return request_of(std::move(request)); };
     return ask<v1::QueryRequest, v1::QueryResponse, Answered>(
         context, in, out, convert, fill_answered);
+  }
+
+  grpc::ServerWriteReactor<Bytes>* Watch(Context* context, const Bytes* in) override {
+    v1::WatchRequest request;
+    RpcWatching watching{.wrong = parse(in, request)};
+    const v1::QueryResponse& previous = request.previous();
+    watching.has_previous = request.has_previous();
+    watching.watch = {std::move(*request.mutable_question()),
+                      Position{std::min(previous.position(), Position::max().value)},
+                      hash_bytes(previous.answer())};
+    if (previous.cluster() != 0 && previous.cluster() != config_.cluster) {
+      watching.wrong = Failed{.kind = ErrorKind::kRefused,
+                              .text = "`previous` is from another cluster; watch without it"};
+    }
+    return begin(std::make_shared<WatchCall>(calls_, *context, std::move(watching)));
   }
 
   grpc::ServerWriteReactor<Bytes>* Read(Context* context, const Bytes* in) override {

@@ -7,7 +7,7 @@ add_executable(kv main.cc kv.h)
 target_link_libraries(kv PRIVATE holdfast::serve)
 
 # Its simulation: ctest --test-dir build
-add_executable(kv_test kv_test.cc)
+add_executable(kv_test kv_test.cc first_release.h)
 target_link_libraries(kv_test PRIVATE holdfast::testing)
 enable_testing()
 holdfast_discover_simulations(kv_test SEEDS 300 EXPLORE)

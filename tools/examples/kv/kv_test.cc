@@ -6,6 +6,8 @@
 
 #include <holdfast/testing/simulation.h>
 
+#include "first_release.h"
+
 using namespace holdfast::testing;
 
 namespace {
@@ -26,6 +28,13 @@ void put_and_delete(Session& s) {
   s.expect(s.query(key) == "0 ", "a deleted key is missing");
 }
 
+// The value only grows, so a watch must never see a shorter one.
+void watch_marks(Session& s) {
+  const std::string before = s.query("marks");
+  const std::string after = s.watch("marks", before);
+  s.expect(std::ranges::count(after, '|') > std::ranges::count(before, '|'), "marks are added");
+}
+
 // No update is lost if the n-th successful compare-and-set writes a value with n '|' characters.
 bool loses_no_update(const AppliedCommands& commands) {
   std::ptrdiff_t marks = 0;
@@ -43,6 +52,7 @@ int main(int argc, char** argv) {
   kv.client("mistype", [](Session& s) {
     s.expect(s.submit("cas key one").starts_with("error"), "a bad command is refused");
   });
-  kv.check("no_lost_update", loses_no_update);
+  kv.client("watch_marks", watch_marks).check("no_lost_update", loses_no_update);
+  kv.upgrades_from<first_release::Store>().mutate_commands();
   return main_of(argc, argv, {kv});
 }

@@ -41,6 +41,6 @@ bool fences(const AppliedCommands& commands) {
 int main(int argc, char** argv) {
   Simulation<Queue> queue("queue");
   queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
-  queue.check("fenced", fences);
+  queue.check("fenced", fences).mutate_commands();
   return main_of(argc, argv, {queue});
 }

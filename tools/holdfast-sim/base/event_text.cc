@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "protocol/client/codec.h"
+#include "protocol/link/mesh.h"
 #include "protocol/link/pacer.h"
 #include "protocol/log.h"
 #include "protocol/model/messages.h"
@@ -461,6 +462,7 @@ std::string frame_text(Codec& codec, std::string_view frame) {
   if (const auto said = sim::Streams::payload_of(frame)) {
     if (said->empty()) return "upkeep of a connection";
     if (*said == protocol_client::kProgressFrame) return "a report that a request moves";
+    if (said->starts_with(protocol_link::kReportPrefix)) return "a report of the service";
     if (std::string paced = protocol_link::Pacer::describe(*said); !paced.empty()) return paced;
     frame = *said;
     if (codec.decode_line(frame)) of_listener = frame;

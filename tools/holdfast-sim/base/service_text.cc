@@ -143,6 +143,19 @@ void put_body(const protocol_client::QueryRequest& body, ServiceMessage& out) {
   out.details = fmt::format(", {} bytes", body.question.size());
 }
 
+void put_body(const protocol_client::WatchRequest& body, ServiceMessage& out) {
+  out.text = fmt::format("watch since position {}", body.position.value);
+  out.details = fmt::format(", {} bytes", body.question.size());
+}
+
+void put_body(const protocol_client::ServiceRequest& body, ServiceMessage& out) {
+  using Purpose = protocol_client::ServiceRequest::Purpose;
+  out.text = body.purpose == Purpose::kRaiseVersion
+                 ? fmt::format("raise the service's version to {}", body.version)
+                 : fmt::format("write a snapshot after position {}", body.after.value);
+  if (body.purpose == Purpose::kAccept) out.details = ", without votes";
+}
+
 void put_body(const protocol_client::Answered& body, ServiceMessage& out) {
   out.text = fmt::format("answered at position {}", body.position.value);
   out.details = fmt::format(", {} bytes", body.answer.size());

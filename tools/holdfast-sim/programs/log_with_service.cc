@@ -20,7 +20,7 @@ using scenarios::RunPlan;
 
 // This service hashes each command into all later answers, so that a lost or repeated command
 // shows.  Its tick() submits a command of its own after every few commands of clients.
-struct Chain {
+struct FirstChain {
   std::uint64_t digest = 0;
   std::uint64_t since_tick = 0;
 
@@ -41,14 +41,39 @@ struct Chain {
   void restore(Source& in) { in.read(digest, since_tick); }
 };
 
+// The second release also hashes the caller and the last outage, and counts the commands.
+struct Chain : FirstChain {
+  static constexpr ServiceInfo info{.newest = 2, .wants_caller = true};
+
+  std::uint64_t count = 0;
+
+  std::string apply(const Command& command) {
+    if (command.version < 2) return FirstChain::apply(command);
+    digest = mix(digest, hash_bytes(command.caller) + command.resumed_ms);
+    return FirstChain::apply(command) + " as " + std::to_string(++count);
+  }
+
+  void save(Sink& out) const {
+    FirstChain::save(out);
+    if (out.version() >= 2) out.write(count);
+  }
+
+  void restore(Source& in) {
+    FirstChain::restore(in);
+    if (in.version() >= 2) in.read(count);
+  }
+};
+
 testing::Definition chain_definition(testing::Simulation<Chain>& chain) {
+  chain.upgrades_from<FirstChain>();
   chain.client("write", [](testing::Session& session) {
     for (std::uint64_t left = 1 + session.draw(3); left > 0; --left)
       session.submit("write " + std::to_string(session.number()));
     session.query("");
   });
   chain.client("read", [](testing::Session& session) {
-    session.draw(3) == 0 ? session.stale_query("") : session.query("");
+    const std::string seen = session.draw(3) == 0 ? session.stale_query("") : session.query("");
+    if (session.draw(4) == 0) session.watch("", seen);
   });
   return chain;
 }
@@ -57,12 +82,22 @@ testing::Definition chain_definition(testing::Simulation<Chain>& chain) {
 constexpr scenarios::Share kOwnOperations[] = {{scenarios::OperationKind::kBadRequest, 50, 4, 1000},
                                                {scenarios::OperationKind::kAppend, 15, 4, 1}};
 
+constexpr std::string_view kServiceScenario = "service";
+
 bool has_service(const RunPlan& plan) {
   return plan.cluster.clients.has_class != 0;
 }
 
 class LogWithService final : public scenarios::LogSubject {
  public:
+  LogWithService() {
+    const auto of_log = LogSubject::scenarios();
+    scenarios_.assign(of_log.begin(), of_log.end());
+    scenarios_.push_back({kServiceScenario, "a service, with upgrades, bad programs and restores"});
+  }
+
+  std::span<const scenarios::Scenario> scenarios() const override { return scenarios_; }
+
   // A judge that both have is listed once.
   std::vector<const properties::PropertyInfo*> properties() const override {
     std::vector<const properties::PropertyInfo*> all = LogSubject::properties();
@@ -82,7 +117,9 @@ class LogWithService final : public scenarios::LogSubject {
   RunPlan draw(const scenarios::Scenario& scenario,
                std::uint64_t seed,
                sim::Profile profile) const override {
-    if (scenario.draw != scenarios::draw_swarm || !scenarios::swarm_has_service(seed, profile))
+    const bool is_in_swarm =
+        scenario.draw == scenarios::draw_swarm && scenarios::swarm_has_service(seed, profile);
+    if (!is_in_swarm && scenario.name != kServiceScenario)
       return LogSubject::draw(scenario, seed, profile);
     RunPlan plan = service_.draw(scenario, seed, profile);
     plan.scenario = scenario.name;
@@ -111,16 +148,15 @@ class LogWithService final : public scenarios::LogSubject {
                            StackPool& stacks,
                            const scenarios::RunHooks& hooks) const override {
     if (!has_service(plan)) return LogSubject::run(plan, stacks, hooks);
-    const auto service =
-        testing::make_service_run(*definition_.service, plan.cluster.clients, properties_, nullptr);
     scenarios::RunResult result =
-        run_cluster(plan, stacks, hooks, {.state_machines = service.get()});
-    // A summary would demand that each kind of call succeeds, also among a few seeds.
-    result.calls.clear();
+        testing::run_service({*definition_.service, properties_}, plan, stacks, hooks);
+    // A summary of the swarm would demand that each kind of call succeeds, also among a few seeds.
+    if (plan.scenario != kServiceScenario) result.calls.clear();
     return result;
   }
 
  private:
+  std::vector<scenarios::Scenario> scenarios_;
   testing::Simulation<Chain> chain_{"chain"};
   const testing::Definition definition_ = chain_definition(chain_);
   const std::vector<properties::PropertyInfo> properties_ = properties_of(*definition_.service);

@@ -172,10 +172,14 @@ struct RequestVariants {
 
   Names operator()(const protocol_client::FindRequest&) const { return {"request find"}; }
 
-  // Submit and query get no name here, because the simulation of a service counts those calls.
+  // The requests to a service get no name here, because the simulation of a service counts them.
   Names operator()(const protocol_client::SubmitRequest&) const { return {}; }
 
   Names operator()(const protocol_client::QueryRequest&) const { return {}; }
+
+  Names operator()(const protocol_client::WatchRequest&) const { return {}; }
+
+  Names operator()(const protocol_client::ServiceRequest&) const { return {}; }
 
   Names operator()(const protocol_client::StatusRequest&) const { return {"request status"}; }
 

@@ -14,7 +14,7 @@ namespace holdfast::tools {
 namespace {
 
 bool is_default(const scenarios::Scenario& scenario) {
-  return &scenario == &scenarios::scenarios().front();
+  return scenario.draw == scenarios::scenarios().front().draw;
 }
 
 bool contains(std::span<const Point> points, Point point) {

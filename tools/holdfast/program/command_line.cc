@@ -34,6 +34,7 @@
 #include "tools/holdfast/rescue.h"
 #include "tools/holdfast/retention.h"
 #include "tools/holdfast/roles.h"
+#include "tools/holdfast/service.h"
 
 namespace holdfast::tools {
 namespace {
@@ -59,6 +60,7 @@ std::vector<CommandGroup> command_groups() {
         "hand-over",
         "retention",
         "roles",
+        "service",
         "renew-certificates",
         "upgrade"}},
       {"Back up and restore", {"backup", "check-backup", "prepare-restore", "restore"}},
@@ -111,6 +113,7 @@ int holdfast_main(int argc, char** argv) {
   add_catchup_command(app, done);
   add_retention_commands(app, done);
   add_roles_commands(app, done);
+  add_service_commands(app, done);
   add_member_commands(app, done);
   add_listener_commands(app, done);
   add_bench_command(app, done);

@@ -239,9 +239,12 @@ class Layout {
     const std::string data = (fs::path(arguments_.data) / directory).string();
     return cluster_text() +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
-           "format = 3  # in which `holdfast init` founds the log\n" + tls_text(stem_of(i)) +
+           "format = 4  # in which `holdfast init` founds the log\n" + tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
-           roles_text() + members_text();
+           roles_text() +
+           "\n[service]\ncompare = true  # suspend a service whose answers differ from the "
+           "others'\n" +
+           members_text();
   }
 
   const NewClusterArguments& arguments_;

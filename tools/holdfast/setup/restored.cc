@@ -1,12 +1,14 @@
 #include "tools/holdfast/setup/restored.h"
 
 #include <algorithm>
+#include <ctime>
 #include <map>
 #include <random>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "protocol/service/records.h"
 #include "protocol/text/terminal_text.h"
 
 #include "real/backup/backup.h"
@@ -155,10 +157,28 @@ std::string restore_steps(const ClusterFolder& folder,
       root.string());
 }
 
-}  // namespace
+// Returns the arguments with which the raised copy of the backup is restored.
+SetupResult<RestoredArguments> write_raised_backup(RestoredArguments arguments) {
+  const auto backup = real::survey_backup(arguments.input);
+  if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
+  if (!backup->is_of_service)
+    return bad_usage("--raise-positions: " + arguments.input + " is the backup of a plain log");
+  const auto now = static_cast<std::uint64_t>(std::time(nullptr));
+  const Position begin = protocol_service::raised_begin(now + 1);
+  if (now + 60 < backup->head.taken || begin <= backup->head.end)
+    return bad_usage(
+        "--raise-positions: the backup is younger than this machine's time; set its clock");
+  std::string copy = fs::path(arguments.output + "/").parent_path().string() + ".backup";
+  if (std::error_code error; fs::exists(arguments.output, error))
+    return tl::unexpected(SetupError{arguments.output + ": exists", real::ExitCode::kForeign});
+  if (const auto done = real::write_moved_backup(arguments.input, copy, begin); !done)
+    return tl::unexpected(SetupError{done.error(), real::ExitCode::kStorage});
+  arguments.input = std::move(copy);
+  return arguments;
+}
 
-SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
-                                                const RestoredArguments& arguments) {
+SetupResult<std::string> write_cluster_of(const ClusterFolder& folder,
+                                          const RestoredArguments& arguments) {
   SetupResult<std::vector<std::string>> names = arguments.members;
   if (names->empty()) names = present_folders(folder);
   if (!names) return tl::unexpected(names.error());
@@ -184,6 +204,12 @@ SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
   if (!copied) return tl::unexpected(copied.error());
   std::string steps = (backup->is_of_service ? kRunTheService : "") +
                       restore_steps(folder, *seats, new_id, arguments);
+  if (backup->is_of_service && !arguments.raises_positions) {
+    steps =
+        "Warning: the service will give out positions again that the old cluster has used. If they "
+        "are\nfencing tokens or ids, remove the new folder, and add --raise-positions.\n" +
+        steps;
+  }
   if (folder.other_cluster_at) {
     steps = fmt::format(
         "Warning: another cluster than that of {} runs at {}.\n"
@@ -197,6 +223,18 @@ SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
                      real::terminal_text(backup->head.cluster_name),
                      backup->head.cluster,
                      steps);
+}
+
+}  // namespace
+
+SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
+                                                const RestoredArguments& arguments) {
+  if (!arguments.raises_positions) return write_cluster_of(folder, arguments);
+  return write_raised_backup(arguments).and_then([&](const RestoredArguments& raised) {
+    auto steps = write_cluster_of(folder, raised);
+    if (std::error_code ignored; !steps) fs::remove(raised.input, ignored);
+    return steps;
+  });
 }
 
 }  // namespace holdfast::tools

@@ -15,6 +15,8 @@ struct RestoredArguments {
   std::string output;
   // The folders of the machines that become the members; empty: the present members.
   std::vector<std::string> members;
+  // For a service: the new cluster is made from a copy of the backup with higher positions.
+  bool raises_positions = false;
 };
 
 // Returns the steps that restore and start the cluster.  `folder` is only read.

@@ -74,7 +74,13 @@ std::string HostedRun::story() const {
   const properties::Violation& first = cluster_->judge_set().verdict().violations().front();
   const Instant seen = Instant() + Duration::nanoseconds(first.time_ns);
   const bool is_cut = shown_.empty() || ends_at_violation_;
-  return story_.tell(is_cut ? std::max(seen, objected_at_) : Instant::never(), shown_);
+  const Instant until = is_cut ? std::max(seen, objected_at_) : Instant::never();
+  if (!ends_at_violation_ || !shown_.empty()) return story_.tell(until, shown_);
+  // No request shows the failure, so it gets a line of its own.
+  constexpr std::uint64_t kFailure = ~std::uint64_t{0};
+  Story story = story_;
+  story.add_call(until, kFailure, false, std::string(first.property) + " fails");
+  return story.tell(until, {kFailure});
 }
 
 void HostedRun::on_event(const sim::TraceEvent& event) {
@@ -102,6 +108,7 @@ void HostedRun::on_heal(Instant, sim::NodeSet core) {
 
 void HostedRun::Room::on_moment(std::string_view name) {
   record(EventKind::kMoment, name);
+  if (host != nullptr) run.on_moment(id, name);
   if (host == nullptr || !is_aimed_at(strike, name)) return;
   strike = 0;
   run.strike(id, name);
@@ -113,6 +120,13 @@ void HostedRun::Room::record(EventKind kind, std::string_view text) const {
   if (host == nullptr) return;
   const std::optional<Position> end = host->log().reader().learned();
   host->node().ports().tracer.record(kind, {end ? end->value : kNoPosition}, text);
+}
+
+NodeId HostedRun::id_of(const Host& host) const {
+  const auto room =
+      std::ranges::find_if(rooms_, [&](const auto& each) { return each.second.host == &host; });
+  HOLDFAST_REQUIRE(room != rooms_.end());
+  return room->first;
 }
 
 StateMachine* HostedRun::machine_of(NodeId id) const {
@@ -142,6 +156,7 @@ void HostedRun::on_stop(const sim::TraceEvent& event) {
   const std::string_view reason = event.bytes.substr(is_own ? kUserStop.size() : 0);
   story_.add_stop(event.at, event.node, reason);
   if (!is_own || disk_errors(event.node) != rooms_.at(event.node).errors_at_boot) return;
+  if (expects_stop(event.node, reason)) return cluster_->judge_set().on_storage_fault(event.node);
   stopped_.emplace(
       event.node,
       fmt::format("the state machine of member {} has stopped, though its disk reported no "

@@ -69,6 +69,15 @@ class HostedRun : public scenarios::StateMachines {
   // Called when a member's process has ended.
   virtual void on_death(NodeId) {}
 
+  // Called on the fiber that has reached a crash point.
+  virtual void on_moment(NodeId, std::string_view /*name*/) {}
+
+  // Returns true if the run has made the member stop for this reason.
+  virtual bool expects_stop(NodeId, std::string_view /*reason*/) const { return false; }
+
+  // Requires: create_host() has returned `host`.
+  NodeId id_of(const Host& host) const;
+
   // Performs an operation of the kind kStrike.
   void aim(const scenarios::Operation& strike);
 

@@ -266,17 +266,12 @@ std::string Simulated::validate_faults(const RunPlan& plan) const {
   return "";
 }
 
-std::unique_ptr<scenarios::StateMachines> Simulated::make_run(
-    const RunPlan&, std::unique_ptr<DeterminismGuard> guard) const {
-  return make_state_machines(definition_, properties_, std::move(guard));
-}
-
 scenarios::RunResult Simulated::run(const RunPlan& plan,
                                     StackPool& stacks,
                                     const scenarios::RunHooks& hooks) const {
-  auto owned_guard = make_determinism_guard_(definition_);
+  auto owned_guard = make_guard();
   DeterminismGuard& guard = *owned_guard;
-  const auto state_machines = make_run(plan, std::move(owned_guard));
+  const auto state_machines = make_state_machines(definition_, properties_, std::move(owned_guard));
   scenarios::RunResult result;
   guard.watch(
       [&] { result = run_cluster(plan, stacks, hooks, {.state_machines = state_machines.get()}); });

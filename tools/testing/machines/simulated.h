@@ -58,9 +58,9 @@ class Simulated : public scenarios::LogSubject {
   bool survives(Faults faults) const;
   std::string validate_faults(const scenarios::RunPlan& plan) const;
 
-  // Creates the code on the members and the clients for one run.
-  virtual std::unique_ptr<scenarios::StateMachines> make_run(
-      const scenarios::RunPlan& plan, std::unique_ptr<DeterminismGuard> guard) const;
+  std::unique_ptr<DeterminismGuard> make_guard() const {
+    return make_determinism_guard_(definition_);
+  }
 
   std::vector<properties::PropertyInfo> properties_;
 

@@ -97,14 +97,23 @@ Texts arguments_of(const ExploreModel& model) {
 }  // namespace
 
 Texts assumptions_of(const checker::Setup& setup) {
-  return {"the digest covers everything that the state machine's object holds or points to",
-          setup.trusts_digest ? "local variables that live across a wait for the log are "
-                                "determined by the digest and the call"
-                              : "local variables keep nothing from the node except results of "
-                                "calls, bounds, roles and time",
-          "checks do not depend on the order of two consecutive call starts, or of two consecutive "
-          "answers",
-          "members are elected by events of the budget, not by their elector"};
+  Texts all{
+      "the digest covers everything that the state machine's object holds or points to",
+      setup.trusts_digest ? "local variables that live across a wait for the log are "
+                            "determined by the digest and the call"
+                          : "local variables keep nothing from the node except results of "
+                            "calls, bounds, roles and time",
+      "checks do not depend on the order of two consecutive call starts, or of two consecutive "
+      "answers",
+      "members are elected by events of the budget, not by their elector"};
+  std::string absent;
+  for (const testing::CallKind& kind : setup.definition->calls) {
+    const auto is_it = [&](const auto& call) { return call.name == kind.name; };
+    if (setup.definition->service && std::ranges::none_of(setup.calls, is_it))
+      absent += (absent.empty() ? "" : ", ") + kind.name;
+  }
+  if (!absent.empty()) all.push_back("these do not happen, because --budget lacks them: " + absent);
+  return all;
 }
 
 Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "tools/testing/machines/story.h"
+#include "tools/testing/services/damaged_commands.h"
 
 namespace holdfast::testing {
 namespace {
@@ -16,11 +17,18 @@ constexpr std::uint64_t kInventedStartMs = 1'800'000'000'000;
 constexpr std::uint64_t kDayMs = 86'400'000;
 
 Command command_of(const AppliedCommand& applied) {
-  return {applied.bytes, applied.position, applied.time_ms, applied.client == 0};
+  return {applied.bytes,
+          applied.position,
+          applied.time_ms,
+          applied.client == 0,
+          applied.version,
+          applied.resumed_ms,
+          applied.caller};
 }
 
-Leader tick_of(ServiceObject& object, std::uint64_t time_ms) {
-  Leader leader(time_ms);
+// Calls tick() at `time_ms`, with the other values of `like`.
+Leader tick_of(ServiceObject& object, const Leader& like, std::uint64_t time_ms) {
+  Leader leader(time_ms, like.version(), like.resumed_ms());
   object.tick(leader);
   return leader;
 }
@@ -50,26 +58,38 @@ Tagged Tagged::decode(std::string_view encoded) {
   return tagged;
 }
 
-CheckedService::CheckedService(const ServiceDefinition& service, const Observer& observer)
+CheckedService::CheckedService(const ServiceDefinition& service,
+                               const Observer& observer,
+                               Release release)
     : service_(service),
       observer_(observer),
-      served_(service.type.make()),
-      model_(service.type.make()) {}
+      release_(release),
+      served_(type_of(service, release).make()),
+      later_(service.type.make()),
+      earlier_(service.earlier ? service.earlier->make() : nullptr),
+      version_(service.type.info.oldest) {}
 
-// Returns a new object restored from a snapshot of `model_`, the reference object that has applied
+void CheckedService::enter_version(std::uint32_t version) {
+  version_ = version;
+  if (earlier_ == nullptr || release_ == Release::kEarlier) return;
+  const ServiceInfo& info = service_.earlier->info;
+  if (version < info.oldest || version > info.newest) earlier_.reset();
+}
+
+// Returns a new object restored from a snapshot of the model, the reference object that has applied
 // every command.  Reports a violation and returns null if restore() throws, or if the copy saves
 // another state.
 std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
-  const SavedValues saved = saved_of(*model_);
-  std::unique_ptr<ServiceObject> copy = service_.type.make();
+  const SavedValues state = saved(model());
+  std::unique_ptr<ServiceObject> copy = type_of(service_, release_).make();
   try {
-    saved.restore_into(*copy);
+    state.restore_into(*copy);
   } catch (const std::exception& error) {
     observer_.object(kRestores, fmt::format("restore() fails: {}", error.what()), Site::here());
     return nullptr;
   }
   const std::string how = "an object, and a new one that was restored from it,";
-  return differ(kRestores, how, {"", saved}, {"", saved_of(*copy)}) ? nullptr : std::move(copy);
+  return differ(kRestores, how, {"", state}, {"", saved(*copy)}) ? nullptr : std::move(copy);
 }
 
 // Reports a violation of `property` and returns true if two objects of the user's class gave
@@ -90,7 +110,11 @@ bool CheckedService::differ(std::string_view property,
   if (text.empty()) return false;
   if (property == kDeterministic)
     text += "; look for a static variable, an address, or a field without an initial value";
-  if (property == kRestores) text += "; look for a field that save() or restore() leaves out";
+  if (property == kRestores) {
+    text +=
+        "; look for a field that save() or restore() leaves out, a `mutable` cache, or an answer "
+        "that depends on the order of an unordered container";
+  }
   observer_.object(property, text, Site::here());
   return true;
 }
@@ -108,7 +132,9 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
   std::uint64_t early = last_time();
   std::uint64_t due = early + kDayMs;
   if (!observer_.has_open_command()) return due;
-  const auto count_at = [&](std::uint64_t ms) { return tick_of(*served_, ms).commands().size(); };
+  const auto count_at = [&](std::uint64_t ms) {
+    return tick_of(*served_, Leader(ms, version_), ms).commands().size();
+  };
   const std::size_t all = count_at(due);
   if (count_at(early) >= all) return due;
   while (early + 1 < due) {
@@ -123,12 +149,12 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
 void CheckedService::check_conditions(const ServiceObject* restored) const {
   const AppliedCommand& last = commands_.back();
   for (const ServiceDefinition::Condition& condition : service_.conditions) {
-    const bool holds = condition.holds(*model_, commands_);
+    const bool holds = condition.holds(*later_, commands_);
     if (holds && (restored == nullptr || condition.holds(*restored, commands_))) continue;
     const std::string when = fmt::format("after {} -> {}; save() writes {}",
                                          in_quotes(last.bytes),
                                          in_quotes(last.answer),
-                                         saved_of(*model_).text_beside({}));
+                                         saved(*later_).text_beside({}));
     observer_.object(
         holds ? kRestores : condition.name,
         holds ? fmt::format("{} holds for an object, but not for one that was restored from it, {}",
@@ -137,6 +163,121 @@ void CheckedService::check_conditions(const ServiceObject* restored) const {
               : "the condition is false " + when,
         condition.site);
   }
+}
+
+void CheckedService::check_order(const AppliedCommand& applied) const {
+  for (const AppliedCommand& earlier : commands_) {
+    if (applied.client == 0 || earlier.client != applied.client) continue;
+    if (earlier.sequence < applied.sequence) continue;
+    observer_.object(kExactlyOnce,
+                     fmt::format("command {} of client {} is applied at position {}, after its "
+                                 "command {} at position {}",
+                                 applied.sequence,
+                                 applied.client,
+                                 applied.position,
+                                 earlier.sequence,
+                                 earlier.position),
+                     Site::here());
+  }
+}
+
+// `answer` is that of the served release.
+void CheckedService::apply_to_other_release(const AppliedCommand& applied,
+                                            const std::string& answer) {
+  if (earlier_ == nullptr) return;
+  const bool serves_earlier = release_ == Release::kEarlier;
+  const std::string other = (serves_earlier ? later_ : earlier_)->apply(command_of(applied));
+  if (other == answer) return;
+  observer_.object(
+      kUpgrades,
+      fmt::format("in version {}, the earlier class answers {} with {}, and the later "
+                  "one with {}; keep the old behaviour unless command.version is higher",
+                  version_,
+                  in_quotes(applied.bytes),
+                  in_quotes(serves_earlier ? answer : other),
+                  in_quotes(serves_earlier ? other : answer)),
+      Site::here());
+}
+
+// Returns an object of the release `reader` that is restored from the model of `writer`, or null.
+std::unique_ptr<ServiceObject> CheckedService::restored_by(Release reader, Release writer) const {
+  const auto name = [](Release release) {
+    return release == Release::kEarlier ? "earlier" : "later";
+  };
+  std::unique_ptr<ServiceObject> copy = type_of(service_, reader).make();
+  const std::string what =
+      fmt::format("the {} class restores a snapshot of version {} from the {} one",
+                  name(reader),
+                  version_,
+                  name(writer));
+  try {
+    saved(writer == Release::kEarlier ? *earlier_ : *later_).restore_into(*copy);
+  } catch (const std::exception& error) {
+    observer_.object(
+        kUpgrades,
+        fmt::format(
+            "{}, but {}; let in.version() and out.version() choose the layout", what, error.what()),
+        Site::here());
+    return nullptr;
+  }
+  const SavedValues expected = saved(reader == Release::kEarlier ? *earlier_ : *later_);
+  return differ(kUpgrades,
+                what + "; its own object and the restored one",
+                {"", expected},
+                {"", saved(*copy)})
+             ? nullptr
+             : std::move(copy);
+}
+
+// A later class without `info` may change its layout in two releases, so only its restore() counts.
+void CheckedService::compare_snapshots(const std::string& after) const {
+  if (service_.type.has_info &&
+      differ(kUpgrades,
+             fmt::format("{}, in version {}, the earlier and the later class", after, version_),
+             {"", saved(*earlier_)},
+             {"", saved(*later_)}))
+    return;
+  if (restored_by(Release::kEarlier, Release::kLater) == nullptr) return;
+  const std::unique_ptr<ServiceObject> copy = restored_by(Release::kLater, Release::kEarlier);
+  const std::uint32_t next = service_.type.info.newest;
+  if (copy == nullptr || next == version_) return;
+  differ(kUpgrades,
+         fmt::format("{}, the later class has a state that its snapshot of version {} lacks: in "
+                     "version {}, an object and a restored one",
+                     after,
+                     version_,
+                     next),
+         {"", saved_of(*later_, next)},
+         {"", saved_of(*copy, next)});
+}
+
+// The earlier release is not tested, because its program cannot be corrected any more.
+void CheckedService::try_damaged_copies(const AppliedCommand& applied) const {
+  constexpr std::uint64_t kCopies = 8;
+  const SavedValues state = saved(*later_);
+  for (std::uint64_t i = 0; i < kCopies; ++i) {
+    const std::uint64_t seed =
+        mix(mix(applied.time_ms, hash_bytes(applied.bytes)), applied.position + i);
+    AppliedCommand damaged = applied;
+    damaged.bytes = damaged_command(
+        applied.bytes, commands_.empty() ? "" : commands_[seed % commands_.size()].bytes, seed);
+    const std::string call = "apply() of the damaged command " + in_quotes(damaged.bytes, 240);
+    const std::unique_ptr<ServiceObject> copy = service_.type.make();
+    try {
+      state.restore_into(*copy);
+    } catch (const std::exception&) {
+      return;
+    }
+    observer_.serves(applied.client, call);
+    try {
+      copy->apply(command_of(damaged));
+      saved(*copy);
+    } catch (const std::exception& error) {
+      return observer_.object(
+          kSurvives, fmt::format("{} throws {}", call, in_quotes(error.what(), 200)), Site::here());
+    }
+  }
+  observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
 }
 
 std::string CheckedService::apply(const Command& command) {
@@ -152,27 +293,21 @@ std::string CheckedService::apply(const Command& command) {
                          observer_.invents_time ? invented_ms : command.time_ms,
                          request.first,
                          request.second};
+  applied.version = command.version;
+  applied.resumed_ms = command.resumed_ms;
+  applied.caller = command.caller;
+  enter_version(command.version);
   observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
   const std::string after = "after " + in_quotes(applied.bytes);
-  for (const AppliedCommand& earlier : commands_) {
-    if (applied.client == 0 || earlier.client != applied.client) continue;
-    if (earlier.sequence < applied.sequence) continue;
-    observer_.object(kExactlyOnce,
-                     fmt::format("command {} of client {} is applied at position {}, after its "
-                                 "command {} at position {}",
-                                 applied.sequence,
-                                 applied.client,
-                                 applied.position,
-                                 earlier.sequence,
-                                 earlier.position),
-                     Site::here());
-  }
+  check_order(applied);
+  const bool is_new = observer_.is_new(commands_.size() + 1);
+  if (is_new && service_.mutates_commands && !command.is_from_tick) try_damaged_copies(applied);
   const std::unique_ptr<ServiceObject> copy = copy_of_model();
   const auto effect_on = [&](ServiceObject& object) {
     std::string answer = object.apply(command_of(applied));
-    return Effect{std::move(answer), saved_of(object)};
+    return Effect{std::move(answer), saved(object)};
   };
-  const Effect expected = effect_on(*model_);
+  const Effect expected = effect_on(model());
   const Effect served = effect_on(*served_);
   const bool is_wrong =
       (!was_restored_ &&
@@ -187,11 +322,13 @@ std::string CheckedService::apply(const Command& command) {
              after + ", an object, and one that was restored from a snapshot,",
              expected,
              served);
+  apply_to_other_release(applied, expected.answer);
+  if (is_new && earlier_ != nullptr) compare_snapshots(after);
   applied.answer = served.answer;
   commands_.push_back(std::move(applied));
   // The invariants are checked on a copy restored just now, so that a mistake in restore() shows at
   // the command that exposes it, not at the next one.
-  check_conditions(is_wrong ? nullptr : copy_of_model().get());
+  check_conditions(is_wrong || release_ == Release::kEarlier ? nullptr : copy_of_model().get());
   if (observer_.applied) observer_.applied(commands_);
   return Tagged{commands_.size(), 0, served.answer}.encode();
 }
@@ -200,13 +337,13 @@ std::string CheckedService::query(std::string_view question) const {
   const Tagged request = Tagged::decode(question);
   if (request.first == 0) return Tagged{commands_.size()}.encode();
   observer_.serves(request.first, "query() of " + in_quotes(request.bytes));
-  const SavedValues before = saved_of(*served_);
+  const SavedValues before = saved(*served_);
   const std::string answer = served_->query(request.bytes);
   const std::string asked = "the query " + in_quotes(request.bytes);
   if (!differ(kReadsOnly,
               "before and after " + asked + ", the calls of save()",
               {"", before},
-              {"", saved_of(*served_)})) {
+              {"", saved(*served_)})) {
     if (const std::unique_ptr<ServiceObject> copy = copy_of_model()) {
       differ(kRestores,
              "to " + asked + ", an object, and a new one that was restored from its state,",
@@ -220,7 +357,7 @@ std::string CheckedService::query(std::string_view question) const {
 // Ticks are compared too, because no answer shows that restore() fails to rebuild a field which
 // only tick() reads.
 void CheckedService::compare_ticks(const Leader& served) const {
-  const Leader expected = tick_of(*model_, served.time_ms());
+  const Leader expected = tick_of(model(), served, served.time_ms());
   const auto agrees = [&](std::string_view property, std::string_view other, const Leader& its) {
     if (its.commands() == expected.commands()) return true;
     observer_.object(property,
@@ -237,18 +374,18 @@ void CheckedService::compare_ticks(const Leader& served) const {
                       : agrees(kDeterministic, "another one that got the same commands", served)))
     return;
   if (const std::unique_ptr<ServiceObject> copy = copy_of_model())
-    agrees(kRestores, kRestored, tick_of(*copy, served.time_ms()));
+    agrees(kRestores, kRestored, tick_of(*copy, served, served.time_ms()));
 }
 
 void CheckedService::tick(Leader& leader) {
   observer_.serves(0, "tick()");
-  const SavedValues before = saved_of(*served_);
-  const Leader own =
-      tick_of(*served_, observer_.invents_time ? invented_time_of_tick() : leader.time_ms());
+  const SavedValues before = saved(*served_);
+  const Leader own = tick_of(
+      *served_, leader, observer_.invents_time ? invented_time_of_tick() : leader.time_ms());
   if (!differ(kReadsOnly,
               "before and after tick(), the calls of save()",
               {"", before},
-              {"", saved_of(*served_)}))
+              {"", saved(*served_)}))
     compare_ticks(own);
   for (const std::string& command : own.commands())
     leader.submit(observer_.invents_time ? Tagged{0, own.time_ms(), command}.encode() : command);
@@ -262,18 +399,31 @@ void CheckedService::restore(Source& in) {
   observer_.serves(0, "restore()");
   in.read(commands_, *served_);
   was_restored_ = true;
-  for (const AppliedCommand& applied : commands_)
-    model_->apply(command_of(applied));
+  for (const AppliedCommand& applied : commands_) {
+    enter_version(applied.version);
+    later_->apply(command_of(applied));
+    if (earlier_ != nullptr) earlier_->apply(command_of(applied));
+  }
+  enter_version(in.version());
   differ(kRestores,
          "an object that got all commands, and one that was restored from a snapshot,",
-         {"", saved_of(*model_)},
-         {"", saved_of(*served_)});
+         {"", saved(model())},
+         {"", saved(*served_)});
+}
+
+ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release) {
+  const bool is_earlier = release == CheckedService::Release::kEarlier;
+  ServiceType type = is_earlier ? *service.earlier : service.type;
+  if (!type.has_info) type.info.name = service.type.info.name;
+  type.has_report = false;
+  return type;
 }
 
 ServiceType checked_type(const ServiceDefinition& service,
                          const CheckedService::Observer& observer) {
-  return {[&service, &observer] { return std::make_unique<CheckedService>(service, observer); },
-          service.type.has_tick};
+  ServiceType type = service.type;
+  type.make = [&service, &observer] { return std::make_unique<CheckedService>(service, observer); };
+  return type;
 }
 
 }  // namespace holdfast::testing

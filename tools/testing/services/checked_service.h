@@ -8,7 +8,8 @@
 //                    tick() says what the others must submit;
 //   a copy           is restored from the model before each call.
 //
-// Its snapshots include all commands, from which a restore builds the model again.
+// Its snapshots include all commands, from which a restore builds the model again.  If the test has
+// two releases of the class, each has a model, and the two are compared as well.
 
 #include <cstdint>
 #include <functional>
@@ -27,6 +28,8 @@ inline constexpr std::string_view kReadsOnly = "reads_only";
 inline constexpr std::string_view kExactlyOnce = "exactly_once";
 inline constexpr std::string_view kLinearizable = "linearizable";
 inline constexpr std::string_view kExpected = "clients_expect";
+inline constexpr std::string_view kUpgrades = "upgrades";
+inline constexpr std::string_view kSurvives = "survives_bad_commands";
 
 // A request or an answer of a CheckedService: a user's bytes behind two numbers.  For a request
 // these are its client and its sequence number; one with the client 0 does not reach the user's
@@ -43,6 +46,8 @@ struct Tagged {
 
 class CheckedService final : public ServiceObject {
  public:
+  enum class Release : std::uint8_t { kEarlier, kLater };
+
   struct Observer {
     std::function<void(std::string_view property, std::string text, Site site)> object;
     // Called after each command, which is the last of `commands`.
@@ -54,10 +59,15 @@ class CheckedService final : public ServiceObject {
     bool invents_time = false;
     // For the invented time of a tick: true while a client waits for a command at this machine.
     std::function<bool()> has_open_command = [] { return false; };
+    // Returns true if no machine has applied this number of commands yet.  The slow checks run only
+    // then.
+    std::function<bool(std::size_t commands)> is_new = [](std::size_t) { return true; };
   };
 
   // Both must outlive this object.
-  CheckedService(const ServiceDefinition& service, const Observer& observer);
+  CheckedService(const ServiceDefinition& service,
+                 const Observer& observer,
+                 Release release = Release::kLater);
 
   std::string apply(const Command& command) override;
   std::string query(std::string_view question) const override;
@@ -74,7 +84,18 @@ class CheckedService final : public ServiceObject {
     SavedValues state = {};
   };
 
+  SavedValues saved(const ServiceObject& object) const { return saved_of(object, version_); }
+
+  // The model of the served class.
+  ServiceObject& model() const { return release_ == Release::kEarlier ? *earlier_ : *later_; }
+
+  void enter_version(std::uint32_t version);
   std::unique_ptr<ServiceObject> copy_of_model() const;
+  void check_order(const AppliedCommand& applied) const;
+  void apply_to_other_release(const AppliedCommand& applied, const std::string& answer);
+  void compare_snapshots(const std::string& after) const;
+  std::unique_ptr<ServiceObject> restored_by(Release reader, Release writer) const;
+  void try_damaged_copies(const AppliedCommand& applied) const;
   bool differ(std::string_view property,
               const std::string& how,
               const Effect& one,
@@ -86,11 +107,20 @@ class CheckedService final : public ServiceObject {
 
   const ServiceDefinition& service_;
   const Observer& observer_;
+  const Release release_;
   std::unique_ptr<ServiceObject> served_;
-  std::unique_ptr<ServiceObject> model_;
+  // The models.  The earlier one is null unless its release supports the version.
+  std::unique_ptr<ServiceObject> later_;
+  std::unique_ptr<ServiceObject> earlier_;
+  // The version of the last command or snapshot.
+  std::uint32_t version_;
   AppliedCommands commands_;
   bool was_restored_ = false;
 };
+
+// Returns the user's class.  An earlier one without `info` gets the name of the later one, because
+// a test has to rename it to have both.
+ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release);
 
 ServiceType checked_type(const ServiceDefinition& service,
                          const CheckedService::Observer& observer);

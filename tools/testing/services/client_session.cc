@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "tools/testing/services/programs.h"
+
 namespace holdfast::testing {
 namespace {
 
@@ -106,8 +108,15 @@ std::string ClientSession::submit(std::string command) {
   return send({number_, 0, std::move(command)}, text).bytes;
 }
 
-void ClientSession::probe_submit() {
-  send({}, "an empty command");
+void ClientSession::probe_submit(std::string_view bytes) {
+  send({.bytes = std::string(bytes)}, "an empty command");
+}
+
+void ClientSession::submit_poison() {
+  begin_request("submit", "a command that stops the machines");
+  const Answer answer =
+      writer_.submit(Tagged{.bytes = std::string(kPoisonProbe)}.encode(), calls_.timeout() * 2);
+  end_request("", scenarios::outcome_of(answer), answer ? "applied" : answer.error().text);
 }
 
 Tagged ClientSession::send(Tagged command, const std::string& text) {
@@ -148,6 +157,7 @@ Tagged ClientSession::send(Tagged command, const std::string& text) {
 
 void ClientSession::check_answer(const Tagged& command, const protocol_client::Answered& answered) {
   const Tagged answer = Tagged::decode(answered.answer);
+  records_.answered(answered.position, answer);
   const AppliedCommands& all = records_.commands;
   const bool is_probe = command.first == 0;
   const AppliedCommand* const applied =
@@ -187,7 +197,12 @@ void ClientSession::repeat_late(const Tagged& command,
                       fmt::format("client {} repeats {}", key.client, in_quotes(command.bytes)));
     const Answer again = calls.connect(calls.any_machine(), Certificate::kWriter)
                              .submit_again(command.encode(), calls.timeout(), key, after);
-    if (again ? *again == first : again.error().kind == ErrorKind::kUnknown) return;
+    // A machine with a flaw (programs.h) may have given one of the two answers.
+    const auto essence = [](const protocol_client::Answered& one) {
+      return std::pair(one.position, Tagged::decode(one.answer).bytes);
+    };
+    if (again ? essence(*again) == essence(first) : again.error().kind == ErrorKind::kUnknown)
+      return;
     records.object(kExactlyOnce,
                    "a repeated command gets another answer than at first",
                    request,
@@ -205,6 +220,56 @@ std::string ClientSession::stale_query(std::string question) {
 
 void ClientSession::probe_query(NodeId machine) {
   ask({}, Consistency::kLinearizable, machine);
+}
+
+std::uint32_t ClientSession::version() const {
+  return records_.commands.empty() ? 1 : records_.commands.back().version;
+}
+
+// The answer that the library compares also has the number of commands, so it changes more often
+// than that of the user's class.
+std::string ClientSession::watch(std::string question, std::string previous) {
+  std::string answer = seen_for_ == question ? Tagged::decode(seen_.answer).bytes : query(question);
+  if (answer != previous) return answer;
+  begin_request("watch", in_quotes(question));
+  records_.open.erase(request_);
+  while (answer == previous)
+    answer = await_change({number_, 0, question}).bytes;
+  end_request("watch", Outcome::kOk, in_quotes(answer));
+  return answer;
+}
+
+void ClientSession::probe_watch() {
+  ask({}, Consistency::kLinearizable, calls_.any_machine());
+  while (!records_.healed_at)
+    await_change({});
+}
+
+// Ends the client if nothing changes after the faults have ended.
+Tagged ClientSession::await_change(const Tagged& question) {
+  for (;; calls_.machine().scheduler.sleep_for(kRetryPause)) {
+    const bool is_last = records_.healed_at.has_value();
+    const auto at = calls_.machine().addresses.client_address(calls_.any_machine());
+    const Answer answer = chooses(2)
+                              ? reader_.watch(at, question.encode(), seen_, calls_.timeout() / 2)
+                              : reader_.watch(question.encode(), seen_, calls_.timeout() / 2);
+    if (!answer && is_final(answer.error()))
+      fail("a watch fails: " + answer.error().text, Site::here());
+    if (is_last && ++requests_after_faults_ > kLateRequestsMax) throw ClientEnd{};
+    if (!answer || *answer == seen_) {
+      if (is_last) throw ClientEnd{};
+      continue;
+    }
+    const std::uint64_t before = Tagged::decode(std::exchange(seen_, *answer).answer).first;
+    Tagged tagged = Tagged::decode(seen_.answer);
+    if (tagged.first >= before) return tagged;
+    records_.object(
+        kWatches,
+        fmt::format("a watch sees {} commands, after an answer with {}", tagged.first, before),
+        request_,
+        Site::here());
+    throw ClientEnd{};
+  }
 }
 
 Tagged ClientSession::ask(const Tagged& question,
@@ -234,7 +299,10 @@ Tagged ClientSession::ask(const Tagged& question,
   }
   Tagged tagged = Tagged::decode(answer->answer);
   end_request(name, Outcome::kOk, in_quotes(tagged.bytes));
+  seen_ = *answer;
+  seen_for_ = question.bytes;
   if (is_stale) return tagged;
+  records_.answered(answer->position, tagged);
   if (tagged.first < floor_) {
     records_.object(
         kLinearizable,

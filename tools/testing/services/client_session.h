@@ -22,6 +22,7 @@ namespace holdfast::testing {
 inline constexpr std::string_view kSnapshotCall = "snapshot";
 inline constexpr std::string_view kBarrierCall = "barrier";
 inline constexpr std::string_view kTickCall = "tick";
+inline constexpr std::string_view kWatches = "watches_see_changes";
 
 // Thrown to end a client's function.
 struct ClientEnd {};
@@ -36,6 +37,9 @@ struct ClientRecords {
   // Reports a violation, which the request with the number `request` shows, unless that is 0.
   std::function<void(std::string_view property, std::string text, std::uint64_t request, Site)>
       object;
+
+  // Gets each answer that must be linearizable.
+  std::function<void(Position, const Tagged&)> answered;
 
   // The longest sequence of commands that a machine has applied.
   AppliedCommands commands = {};
@@ -70,14 +74,21 @@ class ClientSession final : public Session {
   std::string submit(std::string command) override;
   std::string query(std::string question) override;
   std::string stale_query(std::string question) override;
+  std::string watch(std::string question, std::string previous) override;
+  std::uint32_t version() const override;
   void sleep_for(Duration time) override;
   std::uint64_t draw(std::uint64_t bound) override;
 
   std::uint64_t number() const override { return number_; }
 
-  // Requests that do not reach the user's class: a command, and a query at `machine`.
-  void probe_submit();
+  // Requests that do not reach the user's class: a command, a query at `machine`, watches, and a
+  // command that stops machines (programs.h).
+  void probe_submit(std::string_view bytes = {});
   void probe_query(NodeId machine);
+  void probe_watch();
+  void submit_poison();
+
+  scenarios::ClientCalls& calls() { return calls_; }
 
   // The number of the last request.
   std::uint64_t request() const { return request_; }
@@ -96,6 +107,7 @@ class ClientSession final : public Session {
   Tagged ask(const Tagged& question,
              protocol_client::Consistency consistency,
              std::optional<NodeId> only_at);
+  Tagged await_change(const Tagged& question);
 
   ClientRecords& records_;
   scenarios::ClientCalls& calls_;
@@ -114,6 +126,9 @@ class ClientSession final : public Session {
   std::uint64_t traced_ = 0;
   std::size_t line_ = 0;
   std::uint64_t floor_ = 0;
+  // The last answer to a query or a watch, and its question.
+  protocol_client::Answered seen_;
+  std::optional<std::string> seen_for_;
 };
 
 }  // namespace holdfast::testing

@@ -34,7 +34,10 @@ class ExploredService final : public StateMachine {
         observer_{.object = std::bind_front(&ExploredService::object, this),
                   .invents_time = true,
                   .has_open_command = [this] { return open_commands_ > 0; }},
-        replicator_(host, checked_type(*service_, observer_), {.is_automatic = false}, nullptr) {}
+        replicator_(host,
+                    checked_type(*service_, observer_),
+                    {.is_automatic = false, .first_version = service_->type.info.newest},
+                    nullptr) {}
 
   void run() override { replicator_.run(); }
 
@@ -75,7 +78,7 @@ class ExploredService final : public StateMachine {
   std::string digest() const {
     const protocol_service::ServiceState& state = replicator_.worker().workspace().state;
     SavedValues saved;
-    if (state.object() != nullptr) maybe(state.save(saved).has_value());
+    if (state.object() != nullptr) maybe(state.save(&saved).has_value());
     return saved.bytes() + replicator_.digest();
   }
 
@@ -141,6 +144,8 @@ class ExploredSession final : public Session {
   }
 
   std::uint64_t number() const override { return call_.number; }
+
+  std::uint32_t version() const override { return service_.replicator().status().version; }
 
   void finish() {
     call_.outcome = Outcome::kOk;

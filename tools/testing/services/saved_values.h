@@ -19,6 +19,7 @@ class SavedValues final : public Sink {
   template <typename Object>
   void restore_into(Object& object) const {
     Reader reader(*this);
+    reader.set_version(version());
     object.restore(reader);
     reader.require_end();
   }
@@ -61,8 +62,9 @@ class SavedValues final : public Sink {
 };
 
 template <typename Object>
-SavedValues saved_of(const Object& object) {
+SavedValues saved_of(const Object& object, std::uint32_t version) {
   SavedValues saved;
+  saved.set_version(version);
   saved.write(object);
   return saved;
 }

@@ -1,6 +1,7 @@
 #include "tools/testing/services/service_run.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -12,7 +13,9 @@
 #include "protocol/server/server.h"
 #include "protocol/service/replicator.h"
 
+#include "scenarios/backups/backup.h"
 #include "tools/testing/services/client_session.h"
+#include "tools/testing/services/service_operator.h"
 
 namespace holdfast::testing {
 namespace {
@@ -24,49 +27,71 @@ using scenarios::OperationKind;
 constexpr std::string_view kSameCommands = "standbys_agree";
 constexpr std::string_view kCompacts = "compacts";
 constexpr std::string_view kWholeBackups = "backups_restore";
+constexpr std::string_view kCallers = "callers";
+constexpr std::string_view kResumes = "outage_is_told";
+constexpr std::string_view kTokensRise = "tokens_rise";
 
 constexpr Duration kLook = Duration::milliseconds(50);
+// A time without a coordinator counts as an outage if it exceeds the setting by this much.
+constexpr std::uint64_t kOutageMarginMs = 60;
+// The Unix time of a restore.  The simulator's positions end before those of the present time.
+constexpr std::uint64_t kRestoredAtSeconds = 900'000'000;
+// The operator repeats a repair after this time.
+constexpr Duration kRepairPause = Duration::seconds(3);
 // Once the faults have ended, the run fails if a request or the log's compaction takes longer than
 // this.
 constexpr Duration kAnswerMax = Duration::seconds(30);
+// The first words of the library's notes, and their names in the summary.
+constexpr std::pair<std::string_view, std::string_view> kCountedNotes[] = {
+    {"wrote", kSnapshotCall}, {"restored", "restore"}, {"skips", "skipped command"}};
 // Calls that a member makes to its own log are numbered from this value on, so that their numbers
 // differ from those of the simulated clients' calls.
 constexpr std::uint64_t kFirstLogCall = 1'000'000;
 
-protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings& drawn) {
-  protocol_service::ReplicatorSettings settings{.retry_interval = Duration::seconds(1)};
-  const auto take = [](std::int64_t value, auto& setting) {
-    if (value != 0) setting = static_cast<std::uint64_t>(value);
-  };
-  take(drawn.snapshot_after_bytes, settings.options.snapshot_after_bytes);
-  take(drawn.piece_bytes, settings.piece_bytes);
-  take(drawn.spool_memory_bytes, settings.spool_memory_bytes);
-  take(drawn.sessions, settings.sessions.sessions);
-  take(drawn.backlog_max, settings.backlog_max);
-  return settings;
+// Returns true if the entries have a whole snapshot, or all commands.  The library's own restore
+// checks the pieces.
+bool has_state(const scenarios::Backup& backup) {
+  using Kind = protocol_service::ServiceRecord::Kind;
+  std::set<Position> marks;
+  for (const protocol_client::ReadEntry& entry : backup.entries) {
+    const auto record = protocol_service::decode_service_record(*entry.bytes);
+    if (record.kind == Kind::kMark) marks.insert(record.origin.value_or(entry.position));
+    if (record.is_first || (record.kind == Kind::kEnd && marks.contains(record.mark))) return true;
+  }
+  return backup.range.begin == Position{} || backup.entries.empty();
 }
 
-// Returns true if the entries have the end record of a snapshot that starts at `begin` or later.
-// The library's own restore checks the pieces in between.
-bool has_snapshot(const std::vector<protocol_client::ReadEntry>& entries, Position begin) {
-  return std::ranges::any_of(entries, [&](const protocol_client::ReadEntry& entry) {
-    const auto record = protocol_service::decode_service_record(*entry.bytes);
-    return record.kind == protocol_service::ServiceRecord::Kind::kEnd && record.mark >= begin;
-  });
-}
+// What is left of the cluster from whose backup a run is restored.
+struct FormerCluster {
+  scenarios::Backup backup;
+  // The commands in the backup, the position of the last command of all, and the number of clients.
+  AppliedCommands commands;
+  std::uint64_t last_position = 0;
+  std::uint64_t clients = 0;
+};
 
 class ServiceRun final : public HostedRun {
  public:
+  // `former` is null unless the log is restored.  The references must outlive the run.
   ServiceRun(const ServiceDefinition& service,
-             const scenarios::ClientSettings& drawn,
+             const scenarios::ClusterOptions& options,
              std::span<const properties::PropertyInfo> properties,
-             std::unique_ptr<DeterminismGuard> guard)
-      : HostedRun(std::bind_front(&ServiceRun::make, this), properties, std::move(guard)),
+             std::unique_ptr<DeterminismGuard> guard,
+             const FormerCluster* former)
+      : HostedRun([this](Host& host) { return programs_.make(id_of(host), host); },
+                  properties,
+                  std::move(guard)),
         service_(service),
-        settings_(settings_of(drawn)),
-        observer_{.object = std::bind_front(&ServiceRun::object_to_class, this),
-                  .applied = std::bind_front(&ServiceRun::on_applied, this),
-                  .serves = std::bind_front(&ServiceRun::on_call, this)} {
+        options_(options),
+        former_(former),
+        observer_{
+            .object = std::bind_front(&ServiceRun::object_to_class, this),
+            .applied = std::bind_front(&ServiceRun::on_applied, this),
+            .serves = std::bind_front(&ServiceRun::on_call, this),
+            .is_new = [this](std::size_t count) { return count > records_->commands.size(); }},
+        programs_(service, options, observer_, [this](auto property, NodeId id, std::string text) {
+          object(property, id, std::move(text), Site::here());
+        }) {
     ends_at_violation_ = true;
     log_calls_ = kFirstLogCall;
   }
@@ -75,12 +100,20 @@ class ServiceRun final : public HostedRun {
     server.serve(static_cast<Replicator&>(*host.machine()));
   }
 
+  const scenarios::Backup* restored_from() const override {
+    return former_ == nullptr ? nullptr : &former_->backup;
+  }
+
+  // Returns nullopt if the run has taken no backup with a command.
+  std::optional<FormerCluster> remains() const;
+
   void begin(scenarios::Cluster& cluster) override;
   void perform(const scenarios::Operation& operation) override;
   void on_event(const sim::TraceEvent& event) override;
 
   void begin_last_calls(sim::NodeSet) override {
     records_->healed_at = waits_since_ = cluster_->world().now();
+    programs_.end_faults();
     look();
   }
 
@@ -95,10 +128,16 @@ class ServiceRun final : public HostedRun {
   std::vector<scenarios::CallCount> call_counts() const override;
 
  private:
-  std::unique_ptr<StateMachine> make(Host& host) {
-    return std::make_unique<Replicator>(
-        host, checked_type(service_, observer_), settings_, &host.files());
+  bool expects_stop(NodeId id, std::string_view reason) const override {
+    return programs_.expects_stop(id, reason);
   }
+
+  void on_moment(NodeId id, std::string_view name) override {
+    if (name == "before_query_answer" && programs_.take_slow_call(id))
+      cluster_->node(id)->scheduler().sleep_for(options_.clients.bound / 2);
+  }
+
+  Replicator* service_at(NodeId id) const { return static_cast<Replicator*>(machine_of(id)); }
 
   void on_call(std::uint64_t client, const std::string& call) {
     served_client_ = client;
@@ -116,6 +155,10 @@ class ServiceRun final : public HostedRun {
   void start_client(const std::string& kind,
                     const scenarios::Operation& operation,
                     std::function<void(ClientSession&)> body);
+  void check_new(const AppliedCommand& command);
+  void check_machines();
+  void note_coordinator();
+  bool needs_repair() const;
   void check_spool();
   void compact();
   void append_plain();
@@ -126,9 +169,18 @@ class ServiceRun final : public HostedRun {
   void give_up(std::string_view property, const std::string& why);
 
   const ServiceDefinition& service_;
-  const protocol_service::ReplicatorSettings settings_;
+  const scenarios::ClusterOptions& options_;
+  const FormerCluster* const former_;
   const CheckedService::Observer observer_;
+  Programs programs_;
   std::optional<ClientRecords> records_;
+  std::optional<ServiceOperator> operator_;
+  // The first complete backup that has a command.
+  std::optional<scenarios::Backup> backup_;
+  // The last look at which a machine coordinated, and the start of the last long time without one,
+  // by its end.  All are Unix times in milliseconds.
+  std::uint64_t led_ms_ = scenarios::kWallAtZeroMs;
+  std::map<std::uint64_t, std::uint64_t> outages_;
   // This maps the number of each simulated operator command, such as `holdfast truncate`, to its
   // line in the timeline, where its result is appended later.
   std::map<std::uint64_t, std::size_t> commands_;
@@ -139,6 +191,7 @@ class ServiceRun final : public HostedRun {
   // and whether the closing command and queries, which check recovery, have succeeded.
   Instant waits_since_;
   bool has_probed_ = false;
+  Instant repaired_at_;
   bool is_over_ = false;
   std::string why_undecided_;
   // The acknowledged entries that are no commands.  Absent if no such entry was attempted.
@@ -153,7 +206,27 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     if (request != 0 && cluster_->judge_set().verdict().clean()) shown_.insert(request);
     object(property, {}, std::move(text), site);
   };
-  records_.emplace(ClientRecords{cluster, story_, object_to});
+  records_.emplace(ClientRecords{
+      cluster, story_, object_to, std::bind_front(&Programs::judge_answer, &programs_)});
+  const auto start = [this](const scenarios::Operation& operation, auto body) {
+    start_client("the test's own", operation, [body](ClientSession& session) {
+      run_client([&] { body(session); });
+    });
+  };
+  operator_.emplace(ServiceOperator::Run{
+      service_, options_, *records_, programs_, start, [this] { return coordinator(); }});
+  if (former_ != nullptr) {
+    records_->commands = former_->commands;
+    records_->acknowledged = former_->commands.size();
+    records_->clients = former_->clients;
+    records_->count("restored cluster", Outcome::kOk);
+    story_.add(
+        {},
+        fmt::format("the log is restored from a backup with {} commands", records_->acknowledged));
+    // The run's clocks start over, so the log's time is ahead of them for a while.
+    cluster.judge_set().times()->stop_watching();
+  }
+  cluster.world().at(Instant(), [this] { check_machines(); });
   // A service truncates its log by itself, so the check for unrequested truncations must
   // allow any position.
   cluster.judge_set().times()->asked_to_truncate(Position::max());
@@ -173,14 +246,18 @@ void ServiceRun::on_applied(const AppliedCommands& commands) {
   check_spool();
   if (commands.size() == all.size() + 1) {
     all.push_back(last);
+    check_new(last);
     if (last.client != 0) return;
     records_->count(kTickCall, Outcome::kOk);
     story_.add(cluster_->world().now(),
                fmt::format("tick: submit {} -> {}", in_quotes(last.bytes), in_quotes(last.answer)));
   } else if (const AppliedCommand& first = all.at(commands.size() - 1); first != last) {
     const auto text_of = [](const AppliedCommand& one) {
-      return fmt::format(
-          "{} at position {} -> {}", in_quotes(one.bytes), one.position, in_quotes(one.answer));
+      return fmt::format("{} at position {} in version {} -> {}",
+                         in_quotes(one.bytes),
+                         one.position,
+                         one.version,
+                         in_quotes(one.answer));
     };
     object(kSameCommands,
            {},
@@ -192,8 +269,71 @@ void ServiceRun::on_applied(const AppliedCommands& commands) {
   }
 }
 
+void ServiceRun::check_new(const AppliedCommand& command) {
+  const auto objects = [&](std::string_view property, const std::string& text) {
+    object(property,
+           {},
+           fmt::format("the command at position {} {}", command.position, text),
+           Site::here());
+  };
+  const bool has_identity = options_.first_format >= kFormat4 && options_.clients.compares != 0;
+  const bool needs_caller = service_.type.info.wants_caller && has_identity &&
+                            (!service_.earlier || options_.clients.upgrades == 0);
+  const std::string sender =
+      command.client == 0 ? "" : peer_of(scenarios::Certificate::kWriter).name;
+  if (command.caller != sender && (needs_caller || !command.caller.empty()))
+    objects(kCallers, "has the caller " + in_quotes(command.caller) + ", not " + in_quotes(sender));
+  if (former_ != nullptr && command.position <= former_->last_position) {
+    objects(kTokensRise,
+            fmt::format("follows a restore, but the old cluster had reached position {}",
+                        former_->last_position));
+  }
+  const auto outage = outages_.upper_bound(command.time_ms);
+  if (!has_identity || former_ != nullptr || outage == outages_.begin()) return;
+  const auto& [until, since] = *std::prev(outage);
+  if (command.resumed_ms > since) return;
+  objects(kResumes,
+          fmt::format("follows {} ms without a coordinator, but its resumed_ms is older",
+                      until - since));
+}
+
+// Judges the machines' statuses, and notes the times without a coordinator.
+void ServiceRun::check_machines() {
+  sim::World& world = cluster_->world();
+  bool is_led = false;
+  for_each_node(sim::NodeSet::first(cluster_->members()), [&](NodeId id) {
+    if (service_at(id) == nullptr) return;
+    programs_.judge_status(id, service_at(id)->status());
+    is_led |= cluster_->node(id)->coordinating() && !world.paused(id);
+  });
+  if (is_led || records_->commands.empty()) note_coordinator();
+  if (!is_over_) world.at(world.now() + kLook / 5, [this] { check_machines(); });
+}
+
+void ServiceRun::note_coordinator() {
+  const auto now_ms = static_cast<std::uint64_t>(scenarios::kWallAtZeroMs +
+                                                 cluster_->world().now().ns() / 1'000'000);
+  const auto outage_ms = static_cast<std::uint64_t>(options_.clients.outage_ms);
+  if (outage_ms != 0 && now_ms - led_ms_ > outage_ms + kOutageMarginMs) outages_[now_ms] = led_ms_;
+  led_ms_ = now_ms;
+}
+
+bool ServiceRun::needs_repair() const {
+  bool is_needed = false;
+  for_each_node(sim::NodeSet::first(cluster_->members()), [&](NodeId id) {
+    if (service_at(id) == nullptr) return;
+    const protocol_client::ServiceStatus status = service_at(id)->status();
+    // If all members skip a command, the snapshot needs no operator.
+    is_needed |= status.differs || (status.is_suspended && programs_.survivor() != NodeId{});
+  });
+  return is_needed;
+}
+
 void ServiceRun::perform(const scenarios::Operation& operation) {
   scenarios::ClusterClients& clients = *cluster_->clients();
+  if (operation.kind == OperationKind::kMemberRemove && !programs_.allow_removal()) return;
+  if (operation.kind == OperationKind::kMemberReplace && !programs_.allow_replacement()) return;
+  if (std::ranges::count(kOperatorCalls, operation.call) != 0) return operator_->perform(operation);
   if (operation.kind == OperationKind::kStrike) return aim(operation);
   if (operation.kind == OperationKind::kCallTruncate)
     return clients.start([=, this](ClientCalls& calls) { truncate(calls, operation); });
@@ -284,45 +424,52 @@ void ServiceRun::truncate(ClientCalls& calls, const scenarios::Operation& operat
 void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
   scenarios::SimClient client = calls.connect(first, scenarios::Certificate::kReader);
   const std::uint64_t op = calls.asked("holdfast backup");
-  Position begin;
-  std::vector<protocol_client::ReadEntry> entries;
+  scenarios::Backup backup;
+  std::vector<protocol_client::ReadEntry>& entries = backup.entries;
   // The log goes on between the requests of a backup.
   const auto catch_up = [&](const auto& at) {
     auto upto = client.catchup(at, calls.timeout());
     calls.machine().scheduler.sleep_for(kLook * static_cast<std::int64_t>(calls.below(8)));
     return upto;
   };
-  const auto end =
-      take_backup(client,
-                  {.timeout = calls.timeout(),
-                   .catch_up = catch_up,
-                   .lacks_retention = [](const auto&) {},
-                   .begin =
-                       [&](const protocol_client::BackupRange& range) {
-                         begin = range.begin;
-                         entries.clear();
-                         return true;
-                       },
-                   .add =
-                       [&](const protocol_client::Entries& page) {
-                         entries.insert(entries.end(), page.entries.begin(), page.entries.end());
-                         return true;
-                       }});
+  const auto end = take_backup(
+      client,
+      {.timeout = calls.timeout(),
+       .catch_up = catch_up,
+       .lacks_retention = [](const auto&) {},
+       .begin =
+           [&](const protocol_client::BackupRange& range) {
+             backup.range = {.begin = range.begin, .end = range.end, .format = range.format};
+             entries.clear();
+             return true;
+           },
+       .add =
+           [&](const protocol_client::Entries& page) {
+             entries.insert(entries.end(), page.entries.begin(), page.entries.end());
+             return true;
+           }});
   const bool is_complete = end == protocol_client::BackupEnd::kComplete;
   calls.answered(
       op, is_complete ? Outcome::kOk : Outcome::kFailed, is_complete ? "done" : "failed");
-  if (!is_complete || begin == Position{} || has_snapshot(entries, begin)) return;
+  if (!is_complete) return;
+  const AppliedCommands& all = records_->commands;
+  if (!backup_ && !all.empty() && all.front().position <= backup.range.end.value) backup_ = backup;
+  if (has_state(backup)) return;
   object(kWholeBackups,
          {},
-         fmt::format("a backup begins at position {}, and has no whole snapshot", begin.value),
+         fmt::format("a backup begins at position {}, and has no whole snapshot",
+                     backup.range.begin.value),
          Site::here());
 }
 
 void ServiceRun::on_event(const sim::TraceEvent& event) {
   HostedRun::on_event(event);
+  if (event.kind == EventKind::kElected) note_coordinator();
   if (event.kind == EventKind::kNoted) {
     story_.add(event.at, fmt::format("member {} {}", event.node.value, event.bytes));
-    records_->count(event.bytes.starts_with("wrote") ? kSnapshotCall : "restore", Outcome::kOk);
+    programs_.judge_note(event.node, event.bytes);
+    for (const auto& [word, name] : kCountedNotes)
+      if (event.bytes.starts_with(word)) records_->count(name, Outcome::kOk);
   } else if (event.kind == EventKind::kBegin && plain_) {
     const auto kept = plain_->lower_bound(truncated_);
     if (kept == plain_->end() || kept->value >= *event.words.begin()) return;
@@ -341,13 +488,20 @@ void ServiceRun::on_event(const sim::TraceEvent& event) {
 // finish, then one command and a query at every member must succeed, and the log must be truncated.
 void ServiceRun::look() {
   sim::World& world = cluster_->world();
-  if (running_ > 0) waits_since_ = world.now();
+  if (running_ > 0 && !needs_repair()) waits_since_ = world.now();
   for (const auto& [request, since] : records_->open) {
     if (world.now() < std::max(since, *records_->healed_at) + kAnswerMax) continue;
     if (cluster_->judge_set().verdict().clean()) shown_.insert(request);
     return give_up(kRecovers, "a request has no answer");
   }
-  if (running_ == 0 && !has_probed_) {
+  if (needs_repair()) {
+    has_probed_ = false;
+    if (world.now() >= waits_since_ + kAnswerMax) return give_up(kRecovers, "a machine differs");
+    if (world.now() >= repaired_at_ + kRepairPause) {
+      repaired_at_ = world.now();
+      operator_->repair();
+    }
+  } else if (running_ == 0 && !has_probed_) {
     start_client("the test's own", {.at = {}, .node = NodeId{1}}, [this](ClientSession& session) {
       run_client([&] {
         session.probe_submit();
@@ -356,7 +510,7 @@ void ServiceRun::look() {
       });
       has_probed_ = true;
     });
-  } else if (running_ == 0) {
+  } else if (running_ == 0 && !operator_->experiment()) {
     const std::string lack = lack_of_compaction();
     is_over_ = lack.empty();
     if (!is_over_ && world.now() >= waits_since_ + kAnswerMax) give_up(kCompacts, lack);
@@ -370,10 +524,12 @@ std::string ServiceRun::lack_of_compaction() const {
   if (id == NodeId{}) return "no member coordinates";
   const Node& node = *cluster_->node(id);
   const protocol_client::ServiceStatus status = static_cast<Replicator*>(machine_of(id))->status();
+  const auto drawn = static_cast<std::uint64_t>(options_.clients.snapshot_after_bytes);
+  const std::uint64_t due_bytes = drawn != 0 ? drawn : ServiceOptions().snapshot_after_bytes;
   std::uint64_t bytes = 0;
   for (const AppliedCommand& command : records_->commands)
     if (command.position > status.snapshot.value) bytes += command.bytes.size();
-  if (bytes >= std::max(settings_.options.snapshot_after_bytes, status.snapshot_bytes))
+  if (bytes >= std::max(due_bytes, status.snapshot_bytes))
     return fmt::format("{} bytes of commands have no snapshot", bytes);
   const Retention kept = node.members().describe().retention;
   const Position wanted =
@@ -408,6 +564,42 @@ void ServiceRun::finish() {
   }
 }
 
+// Does to the backup what `prepare-restore --raise-positions` does.
+std::optional<FormerCluster> ServiceRun::remains() const {
+  if (!backup_) return std::nullopt;
+  FormerCluster former{
+      *backup_, records_->commands, records_->commands.back().position, records_->clients};
+  protocol_client::BackupRange& range = former.backup.range;
+  std::erase_if(former.commands,
+                [&](const AppliedCommand& command) { return command.position > range.end.value; });
+  protocol_service::EntryMover mover(range.begin,
+                                     protocol_service::raised_begin(kRestoredAtSeconds));
+  for (protocol_client::ReadEntry& entry : former.backup.entries) {
+    entry.bytes = mover.move(entry.position, entry.bytes);
+    entry.position = mover.moved(entry.position);
+  }
+  range.begin = mover.moved(range.begin);
+  range.end = mover.moved(range.end);
+  return former;
+}
+
+// The former cluster has the first third of the plan's calls, no faults, and backups among them.
+scenarios::RunPlan former_plan(scenarios::RunPlan plan) {
+  plan.cluster.clients.restored_entries = 0;
+  plan.world.length = plan.world.length / 3;
+  // With the same seed, its clients would draw the same ids as those of the restored cluster.
+  plan.world.seed = mix(plan.world.seed, 1);
+  plan.faults.clear();
+  std::erase_if(plan.operations, [&](const scenarios::Operation& operation) {
+    return operation.kind != OperationKind::kAsk || operation.at >= plan.world.length ||
+           std::ranges::count(kOperatorCalls, operation.call) != 0;
+  });
+  plan.operations.push_back(
+      {.at = plan.world.length * 3 / 4, .node = NodeId{1}, .kind = OperationKind::kBackup});
+  std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
+  return plan;
+}
+
 std::vector<scenarios::CallCount> ServiceRun::call_counts() const {
   std::map<std::string, scenarios::CallCount> counts = records_->counts;
   // These calls must succeed in some run, so they get a row even if this run has not tried them.
@@ -421,6 +613,38 @@ std::vector<scenarios::CallCount> ServiceRun::call_counts() const {
     all.emplace_back(std::move(count)).name = name;
   return all;
 }
+
+// The name, the statement and the impact of properties that no class can break.
+constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
+    {kOldFormat,
+     "a service writes only entries of release 0.3.0 until the upgrade is finished",
+     "the way back is closed early"},
+    {kNoticed,
+     "a machine that contradicts a check is not ready, and a snapshot has the state of a quorum",
+     "one wrong machine answers clients, or replaces the state of all"},
+    {kNotSuspended,
+     "a machine with a correct program never differs",
+     "a sound machine is suspended"},
+    {kSkipDecides,
+     "no answer lacks a command that a member has applied, although others skip it",
+     "an acknowledged command is lost"},
+    {kRightProgram,
+     "the program of another service never applies, answers or saves",
+     "the wrong program destroys the state"},
+    {kWatches,
+     "a watch sees a lasting change, and never an older state",
+     "a client waits forever, or acts on an old answer"},
+    {kOneMember, "a slow query runs on one machine only", "one question stops the cluster"},
+    {kKeepsReserve,
+     "a snapshot is not written into the reserve of a disk",
+     "each snapshot causes an election"},
+    {kCallers, "the caller of a command is its sender", "a client gets the rights of another"},
+    {kResumes,
+     "a command after an outage has a resumed_ms from after its start",
+     "an outage ends all leases"},
+    {kTokensRise,
+     "positions go on rising after a restore that raises them",
+     "a fencing token or an id is given out twice"}};
 
 }  // namespace
 
@@ -462,6 +686,18 @@ std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& ser
   add(kWholeBackups,
       "a backup has all commands, or a whole snapshot",
       "the backup cannot be restored");
+  if (service.earlier) {
+    add(kUpgrades,
+        "at shared versions, both classes answer alike and restore each other's snapshots",
+        "machines are suspended or stop during the upgrade, or cannot go back");
+  }
+  if (service.mutates_commands) {
+    add(kSurvives,
+        "apply() answers damaged commands, and does not throw",
+        "one bad command stops every member");
+  }
+  for (const auto& [name, statement, impact] : kLibraryProperties)
+    add(name, statement, impact);
   add_goal(kRecovers,
            "when the faults have ended, every member and listener answers",
            "clients get no answer until an operator steps in");
@@ -471,12 +707,33 @@ std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& ser
   return all;
 }
 
-std::unique_ptr<scenarios::StateMachines> make_service_run(
-    const ServiceDefinition& service,
-    const scenarios::ClientSettings& settings,
-    std::span<const properties::PropertyInfo> properties,
-    std::unique_ptr<DeterminismGuard> guard) {
-  return std::make_unique<ServiceRun>(service, settings, properties, std::move(guard));
+scenarios::RunResult run_service(const ServiceRunning& how,
+                                 const scenarios::RunPlan& plan,
+                                 StackPool& stacks,
+                                 const scenarios::RunHooks& hooks) {
+  std::optional<FormerCluster> former;
+  const auto play = [&](const scenarios::RunPlan& played, const scenarios::RunHooks& its_hooks) {
+    std::unique_ptr<DeterminismGuard> owned = how.make_guard ? how.make_guard() : nullptr;
+    DeterminismGuard* const guard = owned.get();
+    ServiceRun run(
+        how.service, played.cluster, how.properties, std::move(owned), former ? &*former : nullptr);
+    scenarios::RunResult result;
+    const auto body = [&] {
+      result = run_cluster(played, stacks, its_hooks, {.state_machines = &run});
+    };
+    guard != nullptr ? guard->watch(body) : body();
+    return std::pair(std::move(result), run.remains());
+  };
+  if (plan.cluster.clients.restored_entries == 0) return play(plan, hooks).first;
+  // A failure of the former cluster is played again, so that the caller's hooks see it.
+  auto [result, remains] = play(former_plan(plan), {});
+  if (result.outcome == scenarios::RunOutcome::kViolated)
+    return play(former_plan(plan), hooks).first;
+  former = std::move(remains);
+  scenarios::RunPlan restored = plan;
+  restored.cluster.clients.restored_entries = 0;
+  if (former) restored.cluster.first_position = former->backup.range.begin.value;
+  return play(restored, hooks).first;
 }
 
 }  // namespace holdfast::testing

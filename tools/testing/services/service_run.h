@@ -3,10 +3,12 @@
 // Runs a user's service on the machines of one simulated run, behind the server of production, with
 // the user's clients and an operator.
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <vector>
 
+#include "scenarios/run.h"
 #include "tools/testing/machines/hosted_run.h"
 #include "tools/testing/services/simulation.h"
 
@@ -15,11 +17,18 @@ namespace holdfast::testing {
 // The names are views of strings in `service`, which must outlive them.
 std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& service);
 
-// `properties` must be properties_of(service).  The references must outlive the result.
-std::unique_ptr<scenarios::StateMachines> make_service_run(
-    const ServiceDefinition& service,
-    const scenarios::ClientSettings& settings,
-    std::span<const properties::PropertyInfo> properties,
-    std::unique_ptr<DeterminismGuard> guard);
+struct ServiceRunning {
+  const ServiceDefinition& service;
+  // The result of properties_of().
+  std::span<const properties::PropertyInfo> properties;
+  // May be left empty.
+  std::function<std::unique_ptr<DeterminismGuard>()> make_guard = {};
+};
+
+// Plays a plan.  If its log is restored, a shorter run without faults first writes the backup.
+scenarios::RunResult run_service(const ServiceRunning& how,
+                                 const scenarios::RunPlan& plan,
+                                 StackPool& stacks,
+                                 const scenarios::RunHooks& hooks);
 
 }  // namespace holdfast::testing

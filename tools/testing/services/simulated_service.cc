@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "protocol/link/mesh.h"
 
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/services/client_session.h"
+#include "tools/testing/services/service_operator.h"
 #include "tools/testing/services/service_run.h"
 
 namespace holdfast::testing {
@@ -51,12 +54,78 @@ void draw_operator(scenarios::RunPlan& plan) {
   }
 }
 
+// The percentage of runs that have each of these calls once.
+constexpr std::pair<std::string_view, std::int64_t> kSingleCalls[] = {{kSnapshotNowCall, 25},
+                                                                      {kFlawCall, 25},
+                                                                      {kPoisonCall, 15},
+                                                                      {kStrangerCall, 10},
+                                                                      {kWatchCall, 30},
+                                                                      {kLastWatchCall, 10},
+                                                                      {kSlowQueryCall, 4},
+                                                                      {kTightDiskCall, 4}};
+
+// A roll may be taken back part of the way before it is completed.  The finish follows it.
+void draw_releases(scenarios::RunPlan& plan) {
+  const sim::KeyedRandom key = sim::KeyedRandom(plan.world.seed).at("releases");
+  const Duration length = plan.world.length;
+  const auto machines = static_cast<unsigned>(members_in(plan.world, plan.cluster));
+  const auto add = [&](std::string_view call, Duration at, std::uint64_t draw) {
+    plan.operations.push_back({.at = at,
+                               .node = sim::node_at(static_cast<unsigned>(draw % machines)),
+                               .kind = scenarios::OperationKind::kAsk,
+                               .arg = static_cast<std::uint32_t>(draw / machines % 1000),
+                               .call = std::string(call)});
+  };
+  for (const auto& [call, percent] : kSingleCalls) {
+    if (sim::chance(key.at(call).draw(0), percent * 10'000))
+      add(call,
+          sim::uniform(key.at(call).draw(1), length / 10, length * 9 / 10),
+          key.at(call).draw(2));
+  }
+  const auto back =
+      static_cast<unsigned>(sim::below(key.draw(0), 2) * sim::below(key.draw(1), machines + 1));
+  const std::uint64_t first = sim::below(key.draw(2), machines);
+  const Duration begin = sim::uniform(key.draw(3), length / 6, length / 3);
+  const Duration end = sim::uniform(key.draw(4), begin, length * 2 / 3);
+  const unsigned steps = plan.cluster.clients.upgrades != 0 ? 2 * back + machines : 0;
+  for (unsigned i = 0; i < steps; ++i) {
+    const bool goes_back = i >= back && i < 2 * back;
+    add(goes_back ? kGoBackCall : kUpgradeCall,
+        begin + (end - begin) * i / steps,
+        first + (i < 2 * back ? i % back : i));
+  }
+  if (steps == 0 && plan.cluster.first_format >= kFormat4) return;
+  for (std::uint64_t i = sim::below(key.draw(5), 4); i > 0; --i)
+    add(kFinishCall, sim::uniform(key.at(i).draw(), i == 3 ? begin : end, length * 5 / 6), 0);
+}
+
+std::string problem_of_releases(const ServiceDefinition& service) {
+  if (!service.earlier) return "";
+  const ServiceInfo earlier = type_of(service, CheckedService::Release::kEarlier).info;
+  const ServiceInfo& later = service.type.info;
+  if (earlier.name != later.name) {
+    return fmt::format(
+        "the earlier class is the service {}, and the later one {}; give both one info.name",
+        in_quotes(earlier.name),
+        in_quotes(later.name));
+  }
+  if (later.oldest <= earlier.newest && earlier.newest <= later.newest) return "";
+  return fmt::format(
+      "the log of the earlier class has version {}, but the later class supports {} to {}; correct "
+      "its info",
+      earlier.newest,
+      later.oldest,
+      later.newest);
+}
+
 }  // namespace
 
 std::string validate_service(const Definition& definition) {
   const ServiceDefinition& service = *definition.service;
   const std::string prefix = "simulation " + in_quotes(definition.name) + ": ";
   if (service.clients.empty()) return prefix + "it has no clients; add one with client()";
+  if (const std::string problem = problem_of_releases(service); !problem.empty())
+    return prefix + problem;
   // The user's names must not clash with the built-in calls and checks, since reports list them
   // together.  So the built-in names are added to a copy, in which validate() finds any duplicate.
   Definition named{.name = definition.name, .calls = definition.calls};
@@ -85,7 +154,7 @@ scenarios::RunPlan SimulatedService::quiet_plan() const {
   // a command.
   plan.cluster.clients.queue_bytes_max =
       static_cast<std::int64_t>(protocol_link::NetworkOptions().limits.queue_bytes_max);
-  plan.cluster.first_format = kFormat3;
+  plan.cluster.first_format = kFormat4;
   plan.cluster.chosen_interval = plan.cluster.recovery_pause = Duration::milliseconds(100);
   return plan;
 }
@@ -110,6 +179,16 @@ scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
   settings.spool_memory_bytes = sometimes("spool", 60, 1, 2048);
   settings.sessions = sometimes("sessions", 30, 1, 8);
   settings.backlog_max = sometimes("backlog", 20, 2, 32);
+  settings.compares = sometimes("compares", 80, 1, 1);
+  settings.check_ms = sometimes("checks", 85, 20, 400);
+  settings.outage_ms = sometimes("outages", 50, 250, 600);
+  const ServiceDefinition& service = *definition().service;
+  settings.upgrades = service.earlier ? sometimes("upgrades", 70, 1, 1) : 0;
+  const bool has_version_1 =
+      service.type.info.oldest == 1 && (!service.earlier || service.earlier->info.oldest == 1);
+  if (has_version_1 && sometimes("format", 25, 1, 1) != 0) plan.cluster.first_format = kFormat3;
+  if (plan.cluster.first_format >= kFormat4)
+    settings.restored_entries = sometimes("restored", 12, 1, 1);
   redraw(plan, plan);
   return plan;
 }
@@ -127,20 +206,23 @@ void SimulatedService::redraw(const scenarios::RunPlan& drawn, scenarios::RunPla
     operation.client = 0;
   }
   draw_operator(plan);
+  draw_releases(plan);
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
 }
 
 std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
   using scenarios::OperationKind;
   const scenarios::ClusterOptions& cluster = plan.cluster;
-  if (cluster.clients.on == 0 || cluster.first_format != kFormat3 || cluster.first_position != 0 ||
-      cluster.clients.restored_entries != 0 || plan.world.profile != sim::Profile::kDefault) {
-    return "a service needs service.on 1, an empty log in format 3, and the default profile";
+  if (cluster.clients.on == 0 || cluster.first_format < kFormat3 || cluster.first_position != 0 ||
+      plan.world.profile != sim::Profile::kDefault) {
+    return "a service needs service.on 1, a log from position 0 in format 3 or 4, and the default "
+           "profile";
   }
   for (const scenarios::Operation& operation : plan.operations) {
     const bool is_known =
         operation.kind == OperationKind::kAsk
-            ? std::ranges::count(definition().calls, operation.call, &CallKind::name) != 0
+            ? std::ranges::count(definition().calls, operation.call, &CallKind::name) != 0 ||
+                  std::ranges::count(kOperatorCalls, operation.call) != 0
             : operation.kind == OperationKind::kStrike ||
                   std::ranges::any_of(kOperatorCommands, [&](const auto& known) {
                     return known.first == operation.kind;
@@ -154,10 +236,11 @@ std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
   return validate_faults(plan);
 }
 
-std::unique_ptr<scenarios::StateMachines> SimulatedService::make_run(
-    const scenarios::RunPlan& plan, std::unique_ptr<DeterminismGuard> guard) const {
-  return make_service_run(
-      *definition().service, plan.cluster.clients, properties_, std::move(guard));
+scenarios::RunResult SimulatedService::run(const scenarios::RunPlan& plan,
+                                           StackPool& stacks,
+                                           const scenarios::RunHooks& hooks) const {
+  return run_service(
+      {*definition().service, properties_, [this] { return make_guard(); }}, plan, stacks, hooks);
 }
 
 }  // namespace holdfast::testing

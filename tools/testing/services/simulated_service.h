@@ -26,10 +26,9 @@ class SimulatedService final : public Simulated {
                           sim::Profile profile) const override;
   void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override;
   std::string validate(const scenarios::RunPlan& plan) const override;
-
- private:
-  std::unique_ptr<scenarios::StateMachines> make_run(
-      const scenarios::RunPlan& plan, std::unique_ptr<DeterminismGuard> guard) const override;
+  scenarios::RunResult run(const scenarios::RunPlan& plan,
+                           StackPool& stacks,
+                           const scenarios::RunHooks& hooks) const override;
 };
 
 }  // namespace holdfast::testing

@@ -6,6 +6,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,19 @@ class Session {
   // A linearizable query, and one that may see an older state.
   virtual std::string query(std::string question) = 0;
   virtual std::string stale_query(std::string question) = 0;
+
+  // Waits until the answer to `question` differs from `previous`, and returns it.  `previous` is
+  // this client's last answer to that question.
+  virtual std::string watch(std::string question, std::string previous) {
+    std::string answer = query(question);
+    for (; answer == previous; answer = query(question))
+      sleep_for(Duration::milliseconds(50));
+    return answer;
+  }
+
+  // The version of the last command that any machine has applied.  Later commands have at least
+  // this version.
+  virtual std::uint32_t version() const { return 1; }
 
   // Lets simulated time pass, for example until a lease has ended.
   virtual void sleep_for(Duration time) = 0;
@@ -55,12 +69,20 @@ struct AppliedCommand {
   std::uint64_t client = 0;
   std::uint64_t sequence = 0;
   std::string answer = {};
+  // As in Command.
+  std::uint32_t version = 1;
+  std::uint64_t resumed_ms = 0;
+  std::string caller = {};
 
   bool operator==(const AppliedCommand&) const = default;
 
-  void save(Sink& out) const { out.write(bytes, position, time_ms, client, sequence, answer); }
+  void save(Sink& out) const {
+    out.write(bytes, position, time_ms, client, sequence, answer, version, resumed_ms, caller);
+  }
 
-  void restore(Source& in) { in.read(bytes, position, time_ms, client, sequence, answer); }
+  void restore(Source& in) {
+    in.read(bytes, position, time_ms, client, sequence, answer, version, resumed_ms, caller);
+  }
 };
 
 // All commands so far, in the order of the log.
@@ -85,6 +107,8 @@ struct ServiceDefinition {
   std::vector<Condition> conditions = {};
   std::vector<Faults> without = {};
   bool may_read_real_clock = false;
+  std::optional<ServiceType> earlier = {};
+  bool mutates_commands = false;
 };
 
 Definition definition_of(const ServiceDefinition& service);
@@ -147,6 +171,23 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
       return holds(all);
     };
     return always(std::move(name), of_commands, site);
+  }
+
+  // Tests the upgrade from the class of the earlier release, whose objects are constructed as
+  // Earlier(arguments...).  Most runs begin with that class, and have a roll, going back and the
+  // finish.  At the versions that both classes support, they must answer alike, and restore each
+  // other's snapshots.
+  template <ServiceClass Earlier, typename... Arguments>
+  Simulation& upgrades_from(Arguments... arguments) {
+    service_.earlier = service_type<Earlier>(arguments...);
+    return changed();
+  }
+
+  // Also gives damaged copies of the clients' commands to a copy of the object, which is then
+  // discarded.  That copy must not throw or crash.
+  Simulation& mutate_commands() {
+    service_.mutates_commands = true;
+    return changed();
   }
 
   // These two are as for a state machine (tools/testing/definition/simulation.h).

@@ -54,7 +54,7 @@ class Forger : public StateMachine {
     protocol_service::Spool spool;
     protocol_service::SpoolSink sink(spool, 2, 2);
     maybe(state.reset() && state.apply({ServiceRecord::Kind::kCommand, text}, Position{1}, 0) &&
-          state.save(sink));
+          state.save(&sink));
     sink.finish();
     const Position mark = append_entry({ServiceRecord::Kind::kMark});
     for (std::size_t i = lost_pieces; i < spool.pieces(); ++i)

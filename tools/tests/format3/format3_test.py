@@ -24,7 +24,7 @@ def finish(site):
     site.replace(3, 4)
     site.lose_disk(1)
     site.works(1, 2, 4)
-    site.must("head -qn 1 t-?/identity | uniq", "holdfast 3")
+    site.must("head -qn 1 t-?/identity | uniq", "holdfast 4")
 
 
 def roles(site):

@@ -81,9 +81,10 @@ def scrape_states(programs, folder):
         call("retention", "set", "--size", "1GiB")
         reach("well", link_up=6, listening_depth=1, retention_held=0, log_bytes=3 * 499_999)
         states["well"].update(back_up(cluster, programs, folder))
-        # These members run no service; the test services_blocked reads the real metric.
+        # These members run no service; the tests of services read the real metrics.
         own = select(states["well"], 'holdfast_incarnation{member="2"}')[0]
         states["well"][own.replace("incarnation", "service_ready")] = 1
+        states["well"][own.replace("incarnation", "service_differs")] = 0
         cluster.kill(3)
         reach("one down", link_up=2, coordinating=1, listening_depth=1)
         cluster.kill(2)
@@ -201,6 +202,8 @@ def troubles_of_disks(alerts):
 def troubles_of_clients(alerts):
     story = alerts.story("stuck service", [("ServiceNotReady", TWO)], 6 * MINUTE, quiet=4 * MINUTE)
     story.change("holdfast_service_ready", 0)
+    story = alerts.story("differing service", [("ServiceDiffers", TWO)], MINUTE)
+    story.change("holdfast_service_differs", 1)
     appends = 'holdfast_request_seconds_count{member="1",kind="append",outcome="%s"}'
     for outcome in ("deadline", "unknown", "too_few_voters", "overloaded"):
         story = alerts.story(outcome, [("AppendsFail", {"member": "1"})], 7 * MINUTE, quiet=240)

@@ -1,0 +1,97 @@
+#pragma once
+
+// Keeps the queries that wait until their answer changes (WatchRequest).  They need no fiber.
+//
+// After a change of the service's state, *rounds* ask each distinct question once.  A pause follows
+// each round, so that waiting queries take at most a tenth of the service's time.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "protocol/link/loop.h"
+#include "protocol/server/request_handler.h"
+#include "protocol/service/query_round.h"
+
+namespace holdfast::protocol_service {
+
+class WaitingQueries {
+ public:
+  static constexpr std::size_t kQueriesMax = 16'384;
+  static constexpr std::size_t kQuestionBytesMax = 16 << 20;
+
+  struct Host {
+    // Asks the service, and passes its answers to the second argument.  It is called from the loop.
+    std::function<void(std::vector<RoundQuestion>, std::function<void(QueryRound)>)> ask;
+    // Returns the error for all queries if none should wait at this machine.
+    std::function<std::optional<Failed>()> refusal;
+  };
+
+  // `loop` must outlive this object.
+  WaitingQueries(Loop& loop, Host host);
+
+  WaitingQueries(const WaitingQueries&) = delete;
+  WaitingQueries& operator=(const WaitingQueries&) = delete;
+
+  // Requires: the request is a WatchRequest.
+  void add(PendingRequest pending);
+
+  // Reports that the service's state has changed.  May be called in a step of the node.
+  void on_changed();
+
+  std::size_t size() const { return size_; }
+
+ private:
+  struct Watch {
+    std::uint64_t id = 0;
+    std::function<void(Response)> reply;
+    // The position and the hash of the answer that the client has.
+    Position position;
+    std::uint64_t hash = 0;
+    Instant deadline;
+    // True once a state that is at least as recent has given the same answer.
+    bool is_confirmed = false;
+  };
+
+  struct Question {
+    Payload text;
+    std::vector<Watch> watches = {};
+    // The value of `changes_` at the start of its last round, or 0 if it has a new watch.
+    std::uint64_t asked_at = 0;
+  };
+
+  using Questions = std::map<std::string_view, Question>;
+  using Outcome = std::optional<decltype(Response::body)>;
+
+  void plan_round();
+  void begin_round();
+  void end_round(const QueryRound& round);
+  void sweep();
+  // Ends each watch of the question for which `outcome` returns a response.
+  template <typename Decide>
+  void settle(Question& question, const Decide& outcome);
+  void send_replies();
+
+  Loop& loop_;
+  const Host host_;
+  // Each key refers to the text of its question.  A question without watches is removed by sweep(),
+  // unless a round is running.
+  Questions questions_;
+  std::size_t size_ = 0;
+  std::size_t question_bytes_ = 0;
+  std::uint64_t changes_ = 1;
+  // The questions of the running round, and the one after which the next round begins.
+  std::vector<Question*> asked_;
+  Payload last_asked_;
+  bool is_round_planned_ = false;
+  Instant pause_until_;
+  std::vector<std::function<void()>> replies_;
+  Timer round_due_;
+  Timer sweep_due_;
+};
+
+}  // namespace holdfast::protocol_service

@@ -1,0 +1,187 @@
+#include "tools/holdfastd/replay_backup.h"
+
+#include <algorithm>
+#include <optional>
+#include <type_traits>
+#include <utility>
+
+#include "protocol/service/answers.h"
+#include "protocol/service/service_state.h"
+
+#include "real/backup/backup.h"
+
+namespace holdfast::tools {
+namespace {
+
+using protocol_service::ServiceRecord;
+using protocol_service::Spool;
+using Kind = ServiceRecord::Kind;
+
+std::string position_text(Position position) {
+  return "position " + std::to_string(position.value);
+}
+
+// Reads the backup once for each snapshot that it needs, and once more for the commands after it.
+class BackupReplay {
+ public:
+  BackupReplay(const std::string& file, const ServiceType& type, std::FILE* out)
+      : file_(file),
+        info_(type.info),
+        out_(out),
+        state_(type, {}) {}
+
+  tl::expected<std::string, ReplayFailure> replay_all() {
+    value_of(state_.reset());
+    while (!failure_ && !read_once()) {
+    }
+    if (!failure_ && is_searching_)
+      fail("has no commands or snapshot of a version that this program supports");
+    if (failure_) return tl::unexpected(std::move(*failure_));
+    return std::to_string(commands_) + " commands are applied; " +
+           (compared_ == 0 ? "the backup records no answers to compare with"
+                           : "the answers agree with the log at " + std::to_string(compared_) +
+                                 " checks and snapshots");
+  }
+
+ private:
+  // Returns false if the entries from `from_` on must be read again.
+  bool read_once() {
+    auto reader = real::BackupReader::open(file_);
+    if (!reader) return damaged(reader.error());
+    is_searching_ |= from_ < (*reader)->head().begin;
+    while (!failure_) {
+      const auto entry = (*reader)->next();
+      if (!entry) return damaged(entry.error());
+      if (!*entry) break;
+      if ((*entry)->position >= from_ && !take(**entry)) return false;
+    }
+    return true;
+  }
+
+  bool take(const real::ReadEntry& entry) {
+    const ServiceRecord record = protocol_service::decode_service_record(*entry.bytes);
+    const Position origin = record.origin.value_or(entry.position);
+    if (record.kind == Kind::kUnreadable) fail("has an unknown entry at " + position_text(origin));
+    if (record.version != 0) take_identity(record);
+    if (record.is_first) is_searching_ = false;
+    const bool is_command = record.kind == Kind::kCommand || record.kind == Kind::kTick;
+    is_searching_ |= (is_command || record.kind == Kind::kMark) && context_.version < info_.oldest;
+    if (record.kind == Kind::kMark) {
+      mark_ = entry.position;
+      at_mark_ = answers_.pass_mark(origin);
+      pieces_ = Spool();
+      if (!is_searching_ && mark_ != from_) at_mark_.state = value_of(state_.save(nullptr));
+    }
+    if (record.kind == Kind::kPiece && is_searching_) pieces_.add(record.bytes);
+    if (record.kind == Kind::kEnd && record.mark == at_mark_.at) return take_end(record);
+    if (is_searching_ || failure_) return true;
+    if (is_command || record.kind == Kind::kIdentity || record.kind == Kind::kResume)
+      answers_.add_position(origin);
+    if (record.kind == Kind::kResume) context_.resumed_ms = entry.time_ms;
+    state_.enter(context_);
+    if (is_command)
+      apply({origin, entry.bytes, value_of(state_.apply(record, origin, entry.time_ms))});
+    if (record.kind == Kind::kCheck) {
+      compared_ += record.mark == answers_.check().at && record.mark != Position{};
+      if (const auto range = answers_.pass_check(record, origin, false)) differ("answers", *range);
+    }
+    return true;
+  }
+
+  void take_identity(const ServiceRecord& record) {
+    if (record.bytes != info_.name)
+      fail("belongs to the service " + protocol_service::quoted_bytes(record.bytes));
+    if (record.version > info_.newest)
+      fail("has version " + std::to_string(record.version) + ", which this program lacks");
+    context_.version = std::max(context_.version, record.version);
+    has_identity_ = true;
+  }
+
+  void apply(protocol_service::GivenAnswer given) {
+    if (failure_) return;
+    ++commands_;
+    std::fputs(given.line().c_str(), out_);
+    if (const std::uint64_t hash = given.hash(); has_identity_)
+      answers_.add_answer(std::move(given), hash);
+  }
+
+  bool take_end(const ServiceRecord& end) {
+    if (is_searching_) return !restore(end);
+    if (end.history != at_mark_.history) {
+      is_searching_ = true;
+      from_ = mark_;
+      return false;
+    }
+    if (mark_ == from_ || end.version == 0) return true;
+    ++compared_;
+    const Interval range = answers_.unagreed_upto(at_mark_.at);
+    if (end.answers != at_mark_.answers) differ("answers", range);
+    if (end.state != 0 && end.state != at_mark_.state) differ("values in save()", range);
+    answers_.adopt(end, at_mark_);
+    return true;
+  }
+
+  bool restore(const ServiceRecord& end) {
+    const std::uint32_t version = std::max(end.version, 1u);
+    if (version < info_.oldest || failure_ ||
+        pieces_.sum() != protocol_service::PieceSum{end.size, end.checksum})
+      return false;
+    state_.enter(context_ = {version, end.resumed_ms});
+    protocol_service::SpoolSource source(pieces_);
+    value_of(state_.restore(source));
+    answers_.restore(end);
+    has_identity_ = end.version != 0;
+    is_searching_ = false;
+    from_ = mark_;
+    return true;
+  }
+
+  template <typename T>
+  T value_of(protocol_service::StateResult<T> result) {
+    if (!result) fail(result.error());
+    if constexpr (!std::is_void_v<T>) return std::move(result).value_or(T());
+  }
+
+  void differ(const std::string& what, Interval range) {
+    fail("this program gives other " + what + " than the log records, first between " +
+         position_text(range.first) + " and " + position_text(range.last) +
+         "; compare its output with that of the program that wrote the log");
+  }
+
+  void fail(const std::string& text) {
+    if (!failure_) failure_ = {file_ + ": " + text};
+  }
+
+  bool damaged(const std::string& text) {
+    failure_ = {text, real::ExitCode::kDamaged};
+    return true;
+  }
+
+  const std::string& file_;
+  const ServiceInfo info_;
+  std::FILE* const out_;
+  protocol_service::ServiceState state_;
+  protocol_service::ServiceContext context_;
+  protocol_service::Answers answers_;
+  bool has_identity_ = false;
+  // True while the state is unknown, so that only a snapshot is of use.
+  bool is_searching_ = false;
+  Position from_;
+  // The last mark, the digests there, and the pieces after it.
+  Position mark_;
+  protocol_service::ServiceVote at_mark_;
+  Spool pieces_;
+  std::uint64_t commands_ = 0;
+  std::uint64_t compared_ = 0;
+  std::optional<ReplayFailure> failure_;
+};
+
+}  // namespace
+
+tl::expected<std::string, ReplayFailure> replay_backup(const std::string& file,
+                                                       const ServiceType& type,
+                                                       std::FILE* out) {
+  return BackupReplay(file, type, out).replay_all();
+}
+
+}  // namespace holdfast::tools

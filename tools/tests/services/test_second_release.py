@@ -1,0 +1,298 @@
+"""A service survives its second release and its worst day (docs/program/second-release.md)."""
+
+import re
+import signal
+import subprocess
+import time
+
+import pytest
+
+from warden_testing import MEMBERS, Wardens
+
+REFUSED, NO_ANSWER, UNKNOWN, SERVICE_FAILED = 6, 7, 8, 14  # real/config/exit_code.h
+
+pytestmark = pytest.mark.real
+
+
+@pytest.fixture
+def new(programs, tmp_path):
+    made = []
+
+    def make(*flags):
+        made.append(Wardens(programs, tmp_path, *flags))
+        return made[-1]
+
+    yield make
+    for cluster in made:
+        cluster.kill(*cluster.processes)
+    for log in sorted(tmp_path.glob("*.log")):
+        print(f"--- {log.name}", *log.read_text().splitlines()[-25:], sep="\n")
+
+
+def words_of(text):
+    return " ".join(text.split())
+
+
+def write_history(warden):
+    """Release 1 ignores the value that `delete` expects."""
+    for command in ("put k a", "delete k other", "put j b"):
+        warden.run("submit", command)
+    warden.await_check()
+
+
+def test_a_fix_in_apply_is_named_before_it_answers(new):
+    warden = new().found()
+    write_history(warden)
+    warden.restart(1, "mistake=fix")
+    assert "a check in the log" in warden.event(1, "service_diverged")
+    for flags in ((), ("--stale",), ("--watch",)):
+        assert "suspended" in warden.run("query", "k", *flags, *warden.at(1), code=NO_ANSWER)
+    assert not warden.page(1, "/readyz")
+    for metric in ("suspended", "differs"):
+        assert re.search(rf"holdfast_service_{metric}{{\S* 1", warden.page(1, "/metrics"))
+    assert "Member 1 differs in its answers or its state, and is suspended" in words_of(
+        warden.run("status", code=None))
+    answers = (warden.data(1) / "log/state/answers.txt").read_text()
+    assert '"delete k other" -> "conflict"' in answers
+
+    warden.run("backup", "--output", "backup")
+    for setting, code, answer in (("mistake=", 0, "deleted"), ("mistake=fix", 14, "conflict")):
+        done = subprocess.run([warden.program, "--replay", warden.folder / "backup", "--", setting],
+                              capture_output=True, text=True, check=False)
+        assert done.returncode == code and f'"delete k other" -> "{answer}"' in done.stdout, done
+
+    for member in (2, 3):
+        warden.restart(member, "mistake=fix")
+        warden.await_service(member, "suspended")
+    warden.run("submit", "put k c", code=NO_ANSWER, deadline="1s")
+    warden.run("service", "snapshot", code=REFUSED)
+    warden.roll()
+    assert [warden.run("query", key) for key in "kj"] == ["none", "b"]
+
+
+def test_a_fix_can_be_accepted(new):
+    warden = new().found()
+    write_history(warden)
+    warden.restart(2, "mistake=fix")
+    warden.await_service(2, "suspended")
+    assert "member 2 has written" in warden.run("service", "snapshot", "--accept", 2)
+    warden.await_ready(*MEMBERS)
+    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"a"}
+
+
+def test_a_new_command_before_the_end_of_the_roll(new):
+    warden = new().found()
+    warden.run("submit", "put k a")
+    warden.restart(1, "mistake=new")
+    warden.lead(1)
+    assert warden.run("submit", "clear") == "1"
+    assert "a quorum" in warden.event(1, "service_diverged")
+    warden.wait(lambda: (warden.data(2) / "log/state/answers.txt").exists(), "2 keeps its answers")
+    assert '"clear" -> "nothing"' in (warden.data(2) / "log/state/answers.txt").read_text()
+    assert warden.run("query", "k") == "a"
+    warden.run("service", "snapshot", "--accept", 1)
+    warden.await_ready(*MEMBERS)
+    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"none"}
+
+
+def test_the_real_clock_in_apply(new):
+    warden = new().found("mistake=clock")
+    assert warden.run("submit", "lock k") == "ok"
+    warden.await_check()
+    time.sleep(2)
+    warden.restart(3, "mistake=clock")
+    warden.await_service(3, "suspended")
+    warden.run("query", "k", *warden.at(3), code=NO_ANSWER)
+    warden.run("service", "snapshot")
+    warden.await_ready(3)
+
+
+def test_a_class_and_files_of_the_earlier_release_are_only_warned(new):
+    warden = new()
+    for member in MEMBERS:
+        warden.config(member).write_text(
+            re.sub(r"\[service\]\n.*\n", "", warden.config(member).read_text()))
+    write_history(warden.found())
+    warden.restart(1, "mistake=fix", "release=other")
+    assert "info{.name = " in warden.event(1, "service_name_differs")
+    warden.event(1, "service_diverged")
+    assert warden.run("query", "k", *warden.at(1)) == "a"
+    assert "different services: Tickets at 1; Warden at 2 3" in words_of(warden.run("status"))
+
+
+@pytest.mark.parametrize("command", ["throw", "abort", "deep"])
+def test_a_command_that_stops_every_member_is_skipped(new, command):
+    warden = new().found()
+    warden.run("submit", "put k a")
+    warden.run("submit", command, code=UNKNOWN, deadline="1s")
+    # A member stops only if it learns that the command is chosen, so the others go on first.
+    flags = {}
+
+    def all_are_back():
+        for member in MEMBERS:
+            if warden.processes[member].poll() is not None:
+                flags[member] = re.search(r"--skip (\d+:\w+)", warden.log(member))[1]
+                assert f'command="\\"{command}\\""' in warden.log(member)
+                warden.launch(member, "--skip", flags[member])
+        return len(flags) == 3 and all(warden.page(member, "/readyz") for member in MEMBERS)
+
+    warden.wait(all_are_back, "all members have skipped the command")
+    assert warden.run("query", "k") == "a"
+    assert "--skip refuses it" in warden.run("submit", command, code=REFUSED)
+    warden.wait(lambda: all("no longer needs" in warden.status(member)["waits_for"]
+                            for member in MEMBERS), "the flag can go")
+    warden.roll()
+    assert warden.run("query", "k") == "a"
+
+
+def test_a_skip_does_not_lose_a_command_that_a_member_has_answered(new):
+    warden = new().found()
+    warden.restart(1, "mistake=survives")
+    warden.lead(1)
+    assert warden.run("submit", "throw") == "nothing"
+    for member in (2, 3):
+        assert warden.exit_code(member) == SERVICE_FAILED
+        warden.launch(member, "--skip", re.search(r"--skip (\d+:\w+)", warden.log(member))[1])
+        warden.await_service(member, "suspended")
+    assert "--accept MEMBER" in words_of(warden.run("status", code=None))
+    warden.run("service", "snapshot", "--accept", 1)
+    warden.await_ready(*MEMBERS)
+    assert {warden.run("query", "throw", *warden.at(member)) for member in MEMBERS} == {"applied"}
+
+
+def test_an_outage_ends_no_lease(new):
+    warden = new().found()
+    warden.lead(3)
+    assert warden.run("submit", "open") == "ok"
+    warden.kill(1, 2)
+    time.sleep(4)
+    warden.launch(1)
+    assert warden.run("submit", "renew") == "ok"
+    time.sleep(3.5)
+    assert warden.run("submit", "renew") == "no session"
+
+
+@pytest.mark.parametrize("log_format", [3, 4])
+def test_the_wrong_program_stops(new, log_format):
+    warden = new()
+    for member in MEMBERS:
+        warden.config(member).write_text(
+            warden.config(member).read_text().replace("format = 4", f"format = {log_format}"))
+    warden.found().run("submit", "put k a")
+    warden.restart(3, "release=other")
+    assert warden.exit_code(3) == SERVICE_FAILED
+    assert re.search(r'Warden.", but this program is ."Tickets', warden.event(3, "service_failed"))
+    warden.launch(3)
+    warden.await_ready(3)
+    assert warden.run("query", "k", *warden.at(3)) == "a"
+
+
+def test_tokens_rise_after_a_restore(new):
+    warden = new().found()
+    tokens = [int(warden.run("submit", "put k a"))]
+    for restored in ("second", "third"):
+        warden.run("backup", "--output", f"{restored}.input")
+        tokens.append(int(warden.run("submit", "put k lost")))
+        warden.wipe()
+        prepare = ("prepare-restore", warden.name, "--input", f"{restored}.input",
+                   "--deadline=0.1s")
+        assert "--raise-positions" in warden.offline(*prepare, "--output", f"{restored}.plain")
+        steps = warden.offline(*prepare, "--output", restored, "--raise-positions")
+        assert f"{restored}.backup" in steps and "Warning" not in steps
+        warden.offline(*prepare, "--output", restored, "--raise-positions", code=4)
+        warden.name = restored
+        for member in MEMBERS:
+            warden.offline("restore", "--never-started", "--config", warden.config(member),
+                           "--input", f"{restored}.backup")
+            warden.launch(member)
+        assert warden.run("query", "k") == "a"
+        tokens.append(int(warden.run("submit", "put j b")))
+        warden.run("service", "snapshot")
+        time.sleep(1)
+    assert tokens == sorted(set(tokens))
+
+
+def test_versions(new):
+    warden = new().found("release=1")
+    warden.run("retention", "hold", "audit", "--from", 0)
+    write_history(warden)
+    warden.restart(1, "release=3")
+    assert warden.exit_code(1) == SERVICE_FAILED
+    assert "upgrade --finish" in warden.event(1, "service_failed")
+
+    warden.restart(1, "release=2")
+    warden.await_ready(1)
+    for flag in ("--check", "--finish"):
+        assert "member 2: its program has versions up to 1" in warden.run(
+            "upgrade", flag, code=REFUSED)
+    warden.roll("release=2")
+    assert warden.run("submit", "delete j other") == "deleted"
+    warden.run("service", "snapshot")
+    warden.roll("release=1")
+    warden.roll("release=2")
+    assert "--finish raises it to 2" in warden.run("upgrade", "--check")
+    before = warden.status(1)["service"]["snapshot"]
+    for _ in range(2):
+        assert "the service uses version 2" in warden.run("upgrade", "--finish")
+    assert warden.run("submit", "delete j other") == "conflict 1"
+    warden.wait(lambda: warden.status(1)["service"]["snapshot"] > before, "a snapshot follows")
+
+    warden.restart(1, "release=1")
+    assert warden.exit_code(1) == SERVICE_FAILED
+    assert "supports versions up to 1" in warden.event(1, "service_failed")
+    # The hold keeps commands and a snapshot of version 1, which release 3 passes over.
+    warden.roll("release=3")
+    assert warden.run("submit", "delete j other") == "conflict 2"
+
+
+def test_a_watch_follows_changes_through_failures(new):
+    warden = new().found()
+    line = warden.line("query", "--watch", "k", "--config", "w/client", "--deadline=60s")
+    with subprocess.Popen(line, stdout=subprocess.PIPE, text=True, cwd=warden.folder) as watch:
+        try:
+            assert watch.stdout.readline() == "none\n"
+            for member in MEMBERS:
+                warden.kill(member)
+                for command in ("put other x", f"put k {member}"):
+                    warden.run("submit", command)
+                assert watch.stdout.readline() == f"{member}\n"
+                warden.launch(member)
+                warden.await_ready(member)
+        finally:
+            watch.send_signal(signal.SIGINT)
+
+
+def test_a_watch_that_crashes_stops_one_member(new):
+    warden = new().found()
+    line = warden.line("query", "--watch", "crash", "--config", "w/client")
+    with subprocess.Popen(line, stdout=subprocess.PIPE, text=True, cwd=warden.folder) as watch:
+        assert watch.stdout.readline() == "none\n"
+        warden.run("submit", "put crash now")
+        assert watch.wait() == REFUSED
+    warden.run("submit", "put k a")
+    assert sum("service_crashed" in warden.log(member) for member in MEMBERS) == 1
+
+
+def test_settings_metrics_log_lines_and_callers(new):
+    warden = new("--tls")
+    for member in MEMBERS:
+        with warden.config(member).open("a") as file:
+            file.write('\n[settings]\nrelease = 1\nmistake = "fix"\n')
+    warden.found("--mistake=new").lead(1)
+    assert warden.run("submit", "clear") == "0"
+    names = {warden.run("submit", "caller", *warden.at(member)) for member in MEMBERS}
+    assert len(names) == 1 and "client" in names.pop()
+
+    warden.run("submit", "say hello\x1b[2J")
+    assert "hello" in warden.event(2, "service_says") and "\x1b" not in warden.log(2)
+    warden.run("submit", "put k a")
+    warden.restart(2, "mistake=new")
+    warden.wait(lambda: re.search(r'warden_keys{.*kind="a \\"quoted\\" one".*} 1',
+                                  warden.page(2, "/metrics")), "the metric is there")
+    assert re.search(r"holdfast_service_metrics_left_out\S* 1", warden.page(2, "/metrics"))
+    assert "service_says" not in warden.log(2)
+
+    for flags, message in ((("--skip", "7"), "POSITION:HASH"), (("--", "fast"), "NAME=VALUE")):
+        done = subprocess.run([warden.program, "--config", warden.config(1), *flags],
+                              capture_output=True, text=True, check=False)
+        assert done.returncode == 2 and message in done.stderr, done

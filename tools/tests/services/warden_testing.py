@@ -1,0 +1,127 @@
+"""Three members of warden.cc on loopback, with the files that `holdfast new-cluster` writes."""
+
+import json
+import re
+import shutil
+import subprocess
+import urllib.error
+import urllib.request
+
+from cluster_testing import PATIENCE, wait_until
+from ports import free_block
+
+MEMBERS = (1, 2, 3)
+
+
+class Wardens:
+    def __init__(self, programs, folder, *flags):
+        self.programs, self.folder, self.name = programs, folder, "w"
+        self.program = programs.parent / "test/test_warden"
+        self.port = free_block([100 * kind + member for kind in range(4) for member in range(3)])
+        self.processes = {}
+        self.offline("new-cluster", "--name", "w", "--port", self.port, "--data", folder, *flags,
+                     *["127.0.0.1"] * 3)
+
+    def found(self, *flags):
+        for member in MEMBERS:
+            self.offline("init", "--config", self.config(member))
+            self.launch(member, *flags)
+        self.await_ready(*MEMBERS)
+        return self
+
+    def config(self, member):
+        (file,) = (self.folder / self.name / f"member{member}").glob("*.toml")
+        return file
+
+    def data(self, member):
+        return self.folder / f"w-{member}"
+
+    def launch(self, member, *flags):
+        """Flags with `=` are settings of the service."""
+        own = [flag for flag in flags if "=" not in flag]
+        settings = [flag for flag in flags if "=" in flag]
+        with (self.folder / f"{member}.log").open("w") as log:
+            self.processes[member] = subprocess.Popen(
+                [self.program, "--config", self.config(member), *own, *["--"] * bool(settings),
+                 *settings], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.folder)
+
+    def kill(self, *members):
+        for member in members:
+            self.processes[member].kill()
+            self.processes.pop(member).wait()
+
+    def restart(self, member, *flags):
+        if member in self.processes:
+            self.processes[member].terminate()
+            self.processes[member].wait(PATIENCE)
+        self.launch(member, *flags)
+
+    def roll(self, *flags):
+        for member in MEMBERS:
+            self.restart(member, *flags)
+            self.await_ready(member)
+
+    def exit_code(self, member):
+        return self.processes.pop(member).wait(PATIENCE)
+
+    def wipe(self):
+        self.kill(*self.processes)
+        for member in MEMBERS:
+            shutil.rmtree(self.data(member))
+
+    def line(self, *arguments):
+        return [self.programs / "holdfast", *map(str, arguments)]
+
+    def offline(self, *arguments, code=0):
+        done = subprocess.run(self.line(*arguments), cwd=self.folder, capture_output=True,
+                              text=True, timeout=2 * PATIENCE, check=False)
+        assert code in (None, done.returncode), done
+        return (done.stdout + done.stderr).strip()
+
+    def run(self, *arguments, code=0, deadline=f"{PATIENCE}s"):
+        return self.offline(*arguments, "--config", f"{self.name}/client", "--deadline", deadline,
+                            code=code)
+
+    def at(self, member):
+        return "--at", f"127.0.0.1:{self.port + 99 + member}"
+
+    def page(self, member, path):
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.port + 199 + member}{path}",
+                                        timeout=PATIENCE) as answer:
+                return answer.read().decode()
+        except (urllib.error.URLError, ConnectionError):
+            return ""
+
+    def status(self, member):
+        return json.loads(self.page(member, "/status.json") or "{}")
+
+    def wait(self, condition, what):
+        wait_until(condition, what, None)
+
+    def await_service(self, member, field):
+        self.wait(lambda: self.status(member).get("service", {}).get(field),
+                  f"the service of member {member} has `{field}`")
+
+    def await_ready(self, *members):
+        for member in members:
+            self.wait(lambda: self.page(member, "/readyz"), f"member {member} is ready")
+
+    def lead(self, member):
+        self.wait(lambda: self.run("hand-over", "--to", member, code=None) == str(member),
+                  f"member {member} coordinates")
+
+    def await_check(self):
+        """Waits until the log records the answers so far: two checks follow the last command."""
+        def ends_with_checks():
+            entries = [json.loads(line) for line in self.run("read", "--json").splitlines()]
+            return [entry.get("hex", "")[:10] for entry in entries[-2:]] == ["8968667307"] * 2
+
+        self.wait(ends_with_checks, "the log ends with two checks")
+
+    def log(self, member):
+        return (self.folder / f"{member}.log").read_text()
+
+    def event(self, member, name):
+        self.wait(lambda: f"event={name} " in self.log(member), f"member {member} logs {name}")
+        return re.findall(f"event={name} .*", self.log(member))[-1]
