@@ -242,11 +242,13 @@ void CheckedService::compare_snapshots(const std::string& after) const {
   const std::uint32_t next = service_.type.info.newest;
   if (copy == nullptr || next == version_) return;
   differ(kUpgrades,
-         fmt::format("{}, the later class has a state that its snapshot of version {} lacks: in "
-                     "version {}, an object and a restored one",
-                     after,
-                     version_,
-                     next),
+         fmt::format(
+             "{}, the later class has a state that its snapshot of version {} lacks, so "
+             "either apply() sets a new field too early, or restore() gives it another value: in "
+             "version {}, an object and a restored one",
+             after,
+             version_,
+             next),
          {"", saved_of(*later_, next)},
          {"", saved_of(*copy, next)});
 }

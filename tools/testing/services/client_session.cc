@@ -279,6 +279,8 @@ Tagged ClientSession::ask(const Tagged& question,
   const std::string_view name = only_at ? "" : is_stale ? "stale_query" : "query";
   begin_request(is_stale ? "stale query" : "query",
                 only_at ? fmt::format("at machine {}", only_at->value) : in_quotes(question.bytes));
+  // That command is in the log, so the answer must cover its position, whichever one it names.
+  const Position poison = records_.poison_position();
   Answer answer;
   for (;; calls_.machine().scheduler.sleep_for(kRetryPause)) {
     const std::optional<NodeId> at = only_at      ? only_at
@@ -302,7 +304,7 @@ Tagged ClientSession::ask(const Tagged& question,
   seen_ = *answer;
   seen_for_ = question.bytes;
   if (is_stale) return tagged;
-  records_.answered(answer->position, tagged);
+  records_.answered(std::max(answer->position, poison), tagged);
   if (tagged.first < floor_) {
     records_.object(
         kLinearizable,

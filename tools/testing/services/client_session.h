@@ -40,6 +40,8 @@ struct ClientRecords {
 
   // Gets each answer that must be linearizable.
   std::function<void(Position, const Tagged&)> answered;
+  // Returns the position of the command that stops the machines, once a machine has reached it.
+  std::function<Position()> poison_position;
 
   // The longest sequence of commands that a machine has applied.
   AppliedCommands commands = {};

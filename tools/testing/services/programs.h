@@ -80,6 +80,8 @@ class Programs {
 
   NodeId survivor() const { return survivor_; }
 
+  Position poison_position() const { return poison_at_.value_or(Position{}); }
+
   // The machines that have run the slow query.
   const std::set<NodeId>& slowed() const { return slowed_; }
 

@@ -164,11 +164,12 @@ void ServiceOperator::watch_last(ClientSession& session, const Operation& operat
   sim::World& world = run_.records.cluster.world();
   world.at(world.now(), [=, this] { run_.start(operation, change); });
   scenarios::StreamDialer dialer(calls.machine(), scenarios::Certificate::kReader);
-  const Instant deadline = dialer.now() + calls.timeout() * 3;
+  const Instant deadline = dialer.now() + calls.timeout() * 3 + kSettle * 3;
   const auto channel = dialer.open(address, hello_of(calls.options_for(at), NodeId{}), deadline);
   if (!channel) return;
   const protocol_client::WatchRequest watch{question, before->position, hash_bytes(before->answer)};
-  const auto response = exchange(**channel, {.id = 1, .body = watch}, deadline, deadline + kSettle);
+  if (!send_request(**channel, {.id = 1, .body = watch}, dialer.now(), deadline)) return;
+  const auto response = receive_response(**channel, 1, deadline + kSettle);
   const auto* const failed =
       response ? std::get_if<protocol_client::Failed>(&response->body) : nullptr;
   if (failed == nullptr || failed->kind != protocol_client::ErrorKind::kNotCaughtUp ||

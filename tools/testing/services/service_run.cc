@@ -20,6 +20,17 @@
 namespace holdfast::testing {
 namespace {
 
+// Counts the commands, and quotes the last few.
+std::string last_of(const AppliedCommands& commands) {
+  constexpr std::size_t kQuoted = 4;
+  if (commands.empty()) return "no command";
+  const std::size_t first = commands.size() - std::min(commands.size(), kQuoted);
+  std::string text = first == 0 ? "the commands" : fmt::format("{} commands, and then", first);
+  for (std::size_t at = first; at < commands.size(); ++at)
+    text += " " + in_quotes(commands[at].bytes);
+  return text;
+}
+
 using protocol_service::Replicator;
 using scenarios::ClientCalls;
 using scenarios::OperationKind;
@@ -206,8 +217,11 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     if (request != 0 && cluster_->judge_set().verdict().clean()) shown_.insert(request);
     object(property, {}, std::move(text), site);
   };
-  records_.emplace(ClientRecords{
-      cluster, story_, object_to, std::bind_front(&Programs::judge_answer, &programs_)});
+  records_.emplace(ClientRecords{cluster,
+                                 story_,
+                                 object_to,
+                                 std::bind_front(&Programs::judge_answer, &programs_),
+                                 std::bind_front(&Programs::poison_position, &programs_)});
   const auto start = [this](const scenarios::Operation& operation, auto body) {
     start_client("the test's own", operation, [body](ClientSession& session) {
       run_client([&] { body(session); });
@@ -220,9 +234,7 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     records_->acknowledged = former_->commands.size();
     records_->clients = former_->clients;
     records_->count("restored cluster", Outcome::kOk);
-    story_.add(
-        {},
-        fmt::format("the log is restored from a backup with {} commands", records_->acknowledged));
+    story_.add({}, "the log is restored from a backup with " + last_of(records_->commands));
     // The run's clocks start over, so the log's time is ahead of them for a while.
     cluster.judge_set().times()->stop_watching();
   }
