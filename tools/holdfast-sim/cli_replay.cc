@@ -121,6 +121,9 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
           [&command] { command.verbosity = Verbosity::kQuiet; },
           "print only the run's fingerprint")
       ->excludes(trace);
+  // A shortened report names this flag beside the command that replays it.
+  replay.add_flag_callback(
+      "--verbose", [] {}, "print the whole timeline, which is the default");
   add_event(
       replay,
       "--until",

@@ -528,14 +528,20 @@ struct UpgradePlan {
   // there.
   std::vector<std::string> below_format_4;
   ServiceUpgrade service;
+  bool has_format_4 = false;
+
+  // True if the format is final but the service's version is not, so "finished" would mislead.
+  bool is_only_for_service() const {
+    return has_format_4 && (service.possible > service.present || !service.obstacles.empty());
+  }
 };
 
 UpgradePlan plan_upgrade(const Call& call) {
   Client client(call.client);
   const auto list = client.members(call.patience);
   const real::Survey found = real::survey(client, std::min(call.patience, kAnswer));
-  UpgradePlan plan{{}, plan_service_upgrade(client, found)};
-  if (list && list->format >= kFormat4) return plan;
+  UpgradePlan plan{{}, plan_service_upgrade(client, found), list && list->format >= kFormat4};
+  if (plan.has_format_4) return plan;
   plan.below_format_4 = older_listeners(found, kFormat4);
   for (const real::Survey::Row& row : found.rows) {
     const std::string why =
@@ -556,8 +562,10 @@ bool tell_obstacles(const UpgradePlan& plan) {
 
 int check_upgrade(const Call& call) {
   const UpgradePlan plan = plan_upgrade(call);
-  const int code = check_format(call, plan.below_format_4.empty() ? kFormat4 : kFormat3);
-  if (code != 0) return code;
+  if (!plan.is_only_for_service()) {
+    const int code = check_format(call, plan.below_format_4.empty() ? kFormat4 : kFormat3);
+    if (code != 0) return code;
+  }
   const ServiceUpgrade& service = plan.service;
   const bool is_blocked = tell_obstacles(plan) || !service.obstacles.empty();
   for (const std::string& line : service.obstacles)
@@ -599,7 +607,7 @@ int upgrade(const MemberArguments& arguments) {
     if (list) reached = list->format;
     return list;
   });
-  if (reached) say_finished(*reached);
+  if (reached && !plan.is_only_for_service()) say_finished(*reached);
   if (code != 0) return code;
   if (!plan.service.other_names.empty() && plan.service.compares)
     return static_cast<int>(ExitCode::kRefused);

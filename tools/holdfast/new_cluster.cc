@@ -18,7 +18,7 @@ constexpr const char* kNewClusterFooter =
     "Contacts no machine.  Each member gets a folder, whose files go to /etc/holdfast on its "
     "host.\n"
     "The status page listens on loopback.  A host that is named again gets the next port of each\n"
-    "kind.\n"
+    "kind.  For a service, start its program wherever the printed steps start holdfastd.\n"
     "Exit codes: 0 done, 2 bad usage, 4 the folder exists, 10 or 11 the files cannot be written.";
 
 constexpr const char* kFolderFooter =

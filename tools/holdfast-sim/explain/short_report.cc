@@ -150,9 +150,15 @@ bool shows_damage(const std::string& event) {
          event.find(": EIO") != std::string::npos || event.find(": ENOSPC") != std::string::npos;
 }
 
+// Returns true for a line that decides what a service does from then on.
+bool sets_state(const std::string& line) {
+  return line.find("holdfast upgrade --finish") != std::string::npos ||
+         line.find("restored from a backup") != std::string::npos;
+}
+
 // Shortens the list of events of a user's protocol to `lines_max` lines.  It keeps the lines that
-// are near those marked '*' (the failure), or between a marked call and its answer.  Disk damage is
-// preferred most, then crashes, and routine lines (frames, timers, saves) least.
+// are near those marked '*' (the failure), or between a marked call and its answer.  Disk damage
+// and upgrades are preferred most, then crashes, and routine lines (frames, timers, saves) least.
 std::string lines_near_marks(const std::string& timeline, std::size_t lines_max) {
   const std::vector<TimelineLine> lines = parse_timeline(timeline);
   const auto cost = [&](std::size_t at) {
@@ -166,7 +172,7 @@ std::string lines_near_marks(const std::string& timeline, std::size_t lines_max)
             lines[i].event.starts_with("called ") - lines[i].event.starts_with("answered ");
     }
     const auto is = [&](std::string_view name) { return lines[at].event.starts_with(name); };
-    if (shows_damage(lines[at].event)) return (distance + 3) / 4;
+    if (shows_damage(lines[at].event) || sets_state(lines[at].text)) return (distance + 3) / 4;
     if (is("crashed") || is("wiped")) return distance;
     const bool is_cause = lines[at].text.starts_with(kCauseMark);
     const bool is_routine = is("alarm") || is("timer ") || is("receives ") ||

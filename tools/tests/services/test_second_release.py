@@ -230,7 +230,8 @@ def test_versions(new):
     warden.run("service", "snapshot")
     warden.roll("release=1")
     warden.roll("release=2")
-    assert "--finish raises it to 2" in warden.run("upgrade", "--check")
+    assert warden.run("upgrade", "--check") == (
+        "the service uses version 1, and --finish raises it to 2")
     before = warden.status(1)["service"]["snapshot"]
     for _ in range(2):
         assert "the service uses version 2" in warden.run("upgrade", "--finish")
