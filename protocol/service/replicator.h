@@ -232,10 +232,9 @@ class Replicator final : public StateMachine {
 
   // A call of submit() for a command with a key.
   struct OpenAttempt {
-    explicit OpenAttempt(std::uint64_t of_command) : hash(of_command) {}
-
     std::uint64_t hash;
-    std::optional<Submitted> ended;
+    std::optional<Position> after;
+    std::optional<Submitted> ended = {};
   };
 
   // The call that watch() last saw at the head of the worker's queue.

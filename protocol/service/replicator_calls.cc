@@ -80,16 +80,18 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
   if (command.key == IdempotencyKey{} || !settings_.is_automatic)
     return submit_once(writer, command, time, deadline);
   const std::pair key(command.key.client, command.key.sequence);
-  if (const auto found = attempts_.find(key); found != attempts_.end()) {
+  const std::uint64_t hash = hash_bytes(command.bytes);
+  for (auto found = attempts_.find(key); found != attempts_.end(); found = attempts_.find(key)) {
     const std::shared_ptr<const OpenAttempt> first = found->second;
     if (!advanced_.await_until(deadline, [&] { return first->ended.has_value(); }))
       return refused("an earlier attempt is still being written; retry");
+    // A result other than an answer depends on `after`.
     const std::optional<CommandResult>& result = first->ended->result;
-    const bool is_shared = result && result->kind == CommandResult::Kind::kAnswered &&
-                           first->hash == hash_bytes(command.bytes);
-    return is_shared ? *first->ended : submit_once(writer, command, time, deadline);
+    if (result && first->hash == hash &&
+        (result->kind == CommandResult::Kind::kAnswered || first->after == command.after))
+      return *first->ended;
   }
-  const auto own = attempts_[key] = std::make_shared<OpenAttempt>(hash_bytes(command.bytes));
+  const auto own = attempts_[key] = std::make_shared<OpenAttempt>(OpenAttempt{hash, command.after});
   own->ended = submit_once(writer, command, time, deadline);
   attempts_.erase(key);
   if (own.use_count() > 1) advanced_.notify_all();
