@@ -476,7 +476,11 @@ void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
 
 void ServiceRun::on_event(const sim::TraceEvent& event) {
   HostedRun::on_event(event);
-  if (event.kind == EventKind::kElected) note_coordinator();
+  // A member may coordinate only between two calls of check_machines().
+  if (event.kind == EventKind::kElected ||
+      (event.kind == EventKind::kProposed && cluster_->node(event.node) != nullptr &&
+       cluster_->node(event.node)->coordinating()))
+    note_coordinator();
   if (event.kind == EventKind::kNoted) {
     story_.add(event.at, fmt::format("member {} {}", event.node.value, event.bytes));
     programs_.judge_note(event.node, event.bytes);
