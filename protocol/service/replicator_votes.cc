@@ -232,6 +232,9 @@ bool Replicator::is_open(EntryTime time) const {
   const bool has_format_4 = host_.node().members().format() >= kFormat4;
   if ((has_format_4 || !settings_.skips.empty()) && !may_lead()) return false;
   if (is_suspended() || awaits_identity() || context_.version < info_.oldest) return false;
+  // A request that has waited has an early time, but the log raises that to its last entry's.
+  if (const std::optional<EntryTime> now = surroundings_.time(); now && now->ms > time.ms)
+    time = *now;
   return !has_identity() || (outages_ == 0 && !follows_outage(time));
 }
 
