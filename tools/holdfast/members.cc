@@ -488,8 +488,11 @@ std::vector<std::string> older_listeners(const real::Survey& found, std::uint32_
 }
 
 // Returns "" if the member reads `format`.
-std::string lack_of_member(Client& client, const real::Address& at, std::uint32_t format) {
-  const auto answer = client.listeners(at, kAnswer);
+std::string lack_of_member(const Call& call,
+                           Client& client,
+                           const real::Address& at,
+                           std::uint32_t format) {
+  const auto answer = client.listeners(at, std::min(call.patience, kAnswer));
   if (!answer) return answer.error().text;
   if (answer->format_max >= format) return "";
   return "runs release " + release_before(answer->format_max + 1) + ": upgrade it";
@@ -505,11 +508,12 @@ int check_format(const Call& call, std::uint32_t format) {
   }
   bool stands_in_the_way = false;
   for (const real::ClientOptions::Member& member : std::vector(client.options().members)) {
-    const std::string why = lack_of_member(client, member.address, format);
+    const std::string why = lack_of_member(call, client, member.address, format);
     stands_in_the_way |= !why.empty();
     std::printf("member %d: %s\n", int{member.id.value}, why.empty() ? "ready" : why.c_str());
   }
-  for (const std::string& line : older_listeners(real::survey(client, kAnswer), format)) {
+  for (const std::string& line :
+       older_listeners(real::survey(client, std::min(call.patience, kAnswer)), format)) {
     stands_in_the_way = true;
     std::puts(line.c_str());
   }
@@ -544,8 +548,8 @@ UpgradePlan plan_upgrade(const Call& call) {
   if (plan.has_format_4) return plan;
   plan.below_format_4 = older_listeners(found, kFormat4);
   for (const real::Survey::Row& row : found.rows) {
-    const std::string why =
-        row.status ? lack_of_member(client, row.member.address, kFormat4) : row.status.error().text;
+    const std::string why = row.status ? lack_of_member(call, client, row.member.address, kFormat4)
+                                       : row.status.error().text;
     if (!why.empty())
       plan.below_format_4.push_back(fmt::format("member {}: {}", row.member.id.value, why));
   }
@@ -594,7 +598,8 @@ int upgrade(const MemberArguments& arguments) {
     ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
                                  .format = arguments.format == 0 ? kFormat3 : arguments.format};
     if (seen.format < request.format) {
-      for (const std::string& line : older_listeners(real::survey(client, kAnswer), request.format))
+      for (const std::string& line :
+           older_listeners(real::survey(client, std::min(call->patience, kAnswer)), request.format))
         warn(line);
     }
     auto list = real::change_and_wait(client, request, std::move(seen), control);
