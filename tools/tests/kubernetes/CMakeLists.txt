@@ -11,7 +11,9 @@ foreach(case host_name founding)
   set_tests_properties(kubernetes_${case} PROPERTIES LABELS real TIMEOUT 600 ENVIRONMENT ${path})
 endforeach()
 
-# Takes root, Helm and the servers of Kubernetes, and is skipped without them.
-add_test(NAME kubernetes_pods
-  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/pods_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(kubernetes_pods PROPERTIES LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT ${path})
+# These take root, Helm and the servers of Kubernetes, and are skipped without them.
+foreach(name pods rollout)
+  add_test(NAME kubernetes_${name}
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  set_tests_properties(kubernetes_${name} PROPERTIES LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT ${path})
+endforeach()

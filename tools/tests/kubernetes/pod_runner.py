@@ -81,6 +81,8 @@ class Pod:
         with open(folder / f"{self.name}.log", "a") as log:
             self.process = subprocess.Popen(["sh", enter, *self.container["command"]],
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        delay = self.container.get("readinessProbe", {}).get("initialDelaySeconds", 0)
+        self._next_probe = time.monotonic() + delay
 
     def _answers(self, kind: str) -> bool:
         probe = self.container[kind]
@@ -120,6 +122,8 @@ class PodRunner:
         self._api, self._folder = api, folder
         self._pods: dict[str, Pod] = {}
         self.started = 0
+        # The name of each pod that has started, with the time by the monotonic clock.
+        self.starts: list[tuple[str, float]] = []
         # Pods of these names find no node.
         self.unschedulable: set[str] = set()
         call("mount", "-t", "tmpfs", "tmpfs", "/run")
@@ -188,6 +192,7 @@ class PodRunner:
         pod.start()
         self._pods[uid] = pod
         self.started += 1
+        self.starts.append((pod.name, time.monotonic()))
 
     def _volume(self, pod: Pod, volume: Any) -> pathlib.Path | None:
         """The folder to mount, or None while its claim is missing."""
@@ -232,9 +237,8 @@ class PodRunner:
             pod.is_ready = False
         phase = "Running" if code is None else "Succeeded"
         if pod.reported != (phase, pod.is_ready):
-            # Long ago, so that minReadySeconds hides no fault of the readiness.
             ready = {"type": "Ready", "status": str(pod.is_ready),
-                     "lastTransitionTime": "2000-01-01T00:00:00Z"}
+                     "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
             self._api.request("PATCH", f"{path}/status", {
                 "metadata": {"resourceVersion": metadata["resourceVersion"]},
                 "status": {"phase": phase, "podIP": pod.address, "conditions": [ready]}})

@@ -15,12 +15,12 @@ import urllib.error
 
 import machines
 import page_testing
+from charts import CHART
 from control_plane import CORE, PATIENCE, PROGRAMS, ControlPlane, call, until
 from page_testing import ROOT, blocks_of, check, commands_of
 from pod_runner import PodRunner
 
 PAGE = (ROOT / "docs/operate/kubernetes.md").read_text()
-CHART = ROOT / "tools/package/chart"
 # `kubectl exec` would call a kubelet.
 KUBECTL = """kubectl() {
   [[ $1 == exec ]] || { command kubectl "$@"; return; }
@@ -214,14 +214,15 @@ def back_up_and_restore(operator, clients):
         "kubectl exec orders-0 -- holdfast status --json")[1])
     said = operator.must("holdfast check-backup orders.backup")
     operator.must("NEW_ID=" + re.findall(r"\d{10,}", said)[-1])
-    operator.follow("Restoring")
+    operator.follow("Restoring", ("image=$IMAGE", "image=$IMAGE,minReadySeconds=0"))
     clients.compare("the restored log", operator.must("kubectl exec restored-1 -- holdfast read"))
 
 
 def live(programs, folder):
     operator = Operator(programs, folder)
     judge_values(operator)
-    operator.follow("Founding a cluster")
+    # Without the pause, which would hide faults of the readiness.
+    operator.follow("Founding a cluster", ("image=$IMAGE", "image=$IMAGE,minReadySeconds=0"))
     clients = Clients(folder, operator.runner.image)
     operator.is_refused("helm upgrade orders $CHART --reuse-values --set-string clusterId=1",
                         "keep these values")
@@ -238,11 +239,13 @@ def live(programs, folder):
 def why_not():
     if missing := [name for name in PROGRAMS if not shutil.which(name)]:
         return (f"PATH lacks {', '.join(missing)}; add DIR/bin to it after `micromamba create -p "
-                "DIR -c conda-forge kubernetes-helm kubernetes-client kubernetes-server etcd`")
+                "DIR -c conda-forge kubernetes-helm kubernetes-client=1.29 kubernetes-server=1.29 "
+                "etcd`")
     return machines.why_not()
 
 
-def main():
+def main(story):
+    """Calls `story` with the folder of the programs and an empty one, in new namespaces."""
     if why := why_not():
         print(f"skipped: {why}")
         sys.exit(machines.SKIPPED)
@@ -260,10 +263,10 @@ def main():
 
         threading.excepthook = lambda thread: fail(thread.exc_value)
         try:
-            live(pathlib.Path(sys.argv[1]).resolve(), folder)
+            story(pathlib.Path(sys.argv[1]).resolve(), folder)
         except OSError as error:
             fail(error)
 
 
 if __name__ == "__main__":
-    main()
+    main(live)

@@ -102,6 +102,9 @@ spec:
             failureThreshold: 3
           readinessProbe:
             httpGet: {path: /readyz, port: http}
+            # Before Kubernetes 1.34, a rollout of a Parallel set ignores minReadySeconds, and a
+            # drain always does.  Both wait for a ready pod.
+            initialDelaySeconds: {{ int $.Values.minReadySeconds }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
