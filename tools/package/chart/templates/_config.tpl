@@ -33,6 +33,11 @@ client_authority = "/etc/holdfast-tls/clients.crt"
 {{- end }}
 {{- end }}
 
+{{/* The first line of extraConfig that is no comment. */}}
+{{- define "holdfast.firstExtraLine" -}}
+{{ regexFind `(?m)^[ \t]*[^#\s].*` (default "" .Values.extraConfig) | trim }}
+{{- end }}
+
 {{/* The file of all pods of the StatefulSet `name`. */}}
 {{- define "holdfast.machineConfig" -}}
 {{- $values := .root.Values }}
@@ -52,6 +57,7 @@ data_directory = "/var/lib/holdfast/data"
 {{ $role }} = {{ toJson $names }}
 {{- end }}
 {{- end }}
+{{- /* Its first keys may continue the table above. */}}
 {{- with $values.extraConfig }}
 
 {{ . }}

@@ -1,3 +1,8 @@
+{{/* Helm reads the numbers of a values file as floating point, and would print 1e+07. */}}
+{{- define "holdfast.text" -}}
+{{ if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end }}
+{{- end }}
+
 {{/* Each of these takes `root`, and the `component`: member, listener or backup. */}}
 
 {{- define "holdfast.labels" -}}
@@ -25,12 +30,12 @@ securityContext:
 volumes:
   - name: config
     configMap:
-      name: {{ .root.Release.Name }}
+      name: {{ quote .root.Release.Name }}
       items: [{key: {{ .component }}.toml, path: holdfast.toml}]
   {{- if $values.tls.enabled }}
   - name: tls
     secret:
-      secretName: {{ required "set tls.secretName, or tls.enabled=false" $values.tls.secretName }}
+      secretName: {{ required "set tls.secretName, or tls.enabled=false" $values.tls.secretName | quote }}
       defaultMode: 0440
   {{- end }}
 {{- end }}

@@ -1,13 +1,13 @@
-{{- if .Values.backup.claimName }}
+{{- if (.Values.backup).claimName }}
 {{- $name := .Release.Name }}
 {{- $job := dict "root" . "component" "backup" }}
-{{- if and .Values.backup.fromListener (not .Values.listeners.replicas) }}
+{{- if and .Values.backup.fromListener (not (.Values.listeners).replicas) }}
 {{- fail "backup.fromListener needs listeners.replicas of 1 or more" }}
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-backup
+  name: "{{ $name }}-backup"
   labels: {{- include "holdfast.labels" $job | nindent 4 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
@@ -29,12 +29,12 @@ spec:
               {{- include "holdfast.container" $job | nindent 14 }}
               command:
                 - /usr/libexec/holdfast/scheduled-backup
-                - {{ $name }}
+                - {{ quote $name }}
                 - /var/lib/holdfast
                 - {{ int .Values.backup.keep | quote }}
                 - --deadline=2m
                 {{- if .Values.backup.fromListener }}
                 - --at
-                - {{ $name }}-listener-0.{{ $name }}-listener.{{ include "holdfast.domain" . }}:7101
+                - {{ printf "%s-listener-0.%s-listener.%s:7101" $name $name (include "holdfast.domain" .) | quote }}
                 {{- end }}
 {{- end }}

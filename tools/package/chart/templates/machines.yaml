@@ -1,5 +1,8 @@
 {{- range $component, $pods := dict "member" .Values.members "listener" .Values.listeners }}
-{{- if $pods.replicas }}
+{{- if ($pods).replicas }}
+{{- if not (regexMatch `^\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?\d+)?$` (trim $pods.storage)) }}
+{{- fail (printf "%ss.storage is %q; write a size of Kubernetes, like 10Gi or 10G" $component $pods.storage) }}
+{{- end }}
 {{- $name := print $.Release.Name (ternary "" "-listener" (eq $component "member")) }}
 {{- $set := dict "root" $ "component" $component "name" $name }}
 {{- $labels := include "holdfast.labels" $set }}
@@ -7,7 +10,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{- $labels | nindent 4 }}
 spec:
   clusterIP: None
@@ -23,7 +26,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-grpc
+  name: "{{ $name }}-grpc"
   labels: {{- $labels | nindent 4 }}
 spec:
   selector: {{- $labels | nindent 4 }}
@@ -34,7 +37,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{- $labels | nindent 4 }}
 spec:
   maxUnavailable: 1
@@ -44,10 +47,10 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  serviceName: {{ $name }}
+  serviceName: {{ quote $name }}
   replicas: {{ int $pods.replicas }}
   # No member is ready alone.
   podManagementPolicy: Parallel
@@ -60,7 +63,7 @@ spec:
       annotations:
         checksum/config: {{ include "holdfast.machineConfig" $set | sha256sum | quote }}
         {{- range $key, $value := $pods.podAnnotations }}
-        {{ $key }}: {{ quote $value }}
+        {{ quote $key }}: {{ include "holdfast.text" $value | quote }}
         {{- end }}
     spec:
       {{- include "holdfast.pod" $set | nindent 6 }}
@@ -70,7 +73,7 @@ spec:
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ . }}
+            - topologyKey: {{ quote . }}
               labelSelector:
                 matchLabels: {{- $labels | nindent 18 }}
       {{- end }}
@@ -117,9 +120,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $pods.storageClassName }}
-        storageClassName: {{ . }}
+        storageClassName: {{ ternary "" . (eq . "-") | quote }}
         {{- end }}
         resources:
-          requests: {storage: {{ $pods.storage }}}
+          requests: {storage: {{ trim $pods.storage | quote }}}
 {{- end }}
 {{- end }}

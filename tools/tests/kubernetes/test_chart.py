@@ -1,0 +1,184 @@
+"""What Helm renders from the chart, without a server.  These tests are skipped without Helm."""
+
+import json
+import os
+import shutil
+import subprocess
+import tomllib
+
+import pytest
+import yaml
+
+from charts import CHART, released_chart
+
+pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="PATH lacks helm")
+
+REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
+ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
+# YAML, TOML or a shell would read each of these as something other than text.
+TEXTS = ("on", "n", "null", "2026", "1e3", "a: b", "a #b", "[a]", "*a", "a\"b'c\\", "$(id) $$ `id`",
+         "a\nkind: Secret", "a\n---\nkind: Secret", "a\u2028b: c")
+
+
+class Refused(Exception):
+    pass
+
+
+@pytest.fixture
+def helm(tmp_path):
+    """Runs Helm.  Each dictionary among the arguments becomes a values file."""
+    def run(*arguments):
+        command = ["helm"]
+        for number, argument in enumerate(arguments):
+            if isinstance(argument, dict):
+                (tmp_path / f"{number}.yaml").write_text(json.dumps(argument))
+                argument = f"--values={number}.yaml"
+            command.append(argument)
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True,
+                              env={"PATH": os.environ["PATH"], "HOME": str(tmp_path)})
+        if done.returncode != 0:
+            raise Refused(done.stderr)
+        return done.stdout
+
+    return run
+
+
+@pytest.fixture
+def render(helm):
+    """Returns the objects by kind and name."""
+    def run(*arguments, name="a", chart=CHART):
+        text = helm("template", name, chart, "--kube-version=1.27.0", REQUIRED, *arguments)
+        return {f"{each['kind']}/{each['metadata']['name']}": each
+                for each in yaml.safe_load_all(text) if each}
+
+    return run
+
+
+def pods_of(objects):
+    """The templates of pods, by the key of their values."""
+    return {"members": objects["StatefulSet/a"]["spec"]["template"],
+            "listeners": objects["StatefulSet/a-listener"]["spec"]["template"],
+            "backup": objects["CronJob/a-backup"]["spec"]["jobTemplate"]["spec"]["template"]}
+
+
+def file_of(objects, name):
+    return tomllib.loads(objects["ConfigMap/a"]["data"][name])
+
+
+def claim_of(objects):
+    return objects["StatefulSet/a"]["spec"]["volumeClaimTemplates"][0]["spec"]
+
+
+def with_texts(text):
+    """Values with that text wherever any text is allowed."""
+    pods = {"podAnnotations": {text: text}, "nodeSelector": {text: text},
+            "tolerations": [{"key": text}]}
+    machines = pods | {"storageClassName": text, "spreadBy": text, "replicas": 3}
+    return {"image": text, "imagePullSecrets": [{"name": text}], "tls": {"secretName": text},
+            "roles": {"read": [text]}, "members": machines, "listeners": machines,
+            "backup": {"claimName": text, "schedule": text}}
+
+
+def comparable(objects):
+    """As JSON, with parsed files and without their checksum."""
+    data = objects["ConfigMap/a"]["data"]
+    data |= {name: tomllib.loads(text) for name, text in data.items() if name.endswith(".toml")}
+    for pod in pods_of(objects).values():
+        pod["metadata"].get("annotations", {}).pop("checksum/config", None)
+    return json.dumps(objects)
+
+
+def test_every_value_stays_text(render):
+    plain = comparable(render(with_texts("PLAIN")))
+    for text in TEXTS:
+        expected = plain.replace('"PLAIN"', json.dumps(text))
+        assert json.loads(comparable(render(with_texts(text)))) == json.loads(expected), text
+
+
+def test_no_end_of_a_line_leaves_the_configuration(render):
+    for end in ("\x85", "\u2028"):
+        objects = render({"roles": {"read": [f"a{end}  b: c"]},
+                          "extraConfig": f"[settings]\r\nd = 'e{end}  f: g'"})
+        assert objects["ConfigMap/a"]["data"].keys() == render()["ConfigMap/a"]["data"].keys()
+        file = file_of(objects, "member.toml")
+        assert (file["roles"]["read"], file["settings"]) == ([f"a{end}  b: c"],
+                                                             {"d": f"e{end}  f: g"})
+
+
+def test_a_release_may_have_the_name_of_a_truth_value(render):
+    def shape(name):
+        return json.dumps(list(render(ALL_PODS, {"grpc": True}, name=name).values()),
+                          default=str).replace('"plain"', '"on"').count('"on"')
+
+    assert shape("on") == shape("plain")
+
+
+def test_numbers_in_annotations_keep_their_digits(render):
+    given = {"a": 10000000, "b": 12345678, "c": 0.5, "d": True, "e": 0}
+    objects = render({"members": {"podAnnotations": given}}, "--set=members.podAnnotations.n=1")
+    found = objects["StatefulSet/a"]["spec"]["template"]["metadata"]["annotations"]
+    del found["checksum/config"]
+    assert found == {"a": "10000000", "b": "12345678", "c": "0.5", "d": "true", "e": "0", "n": "1"}
+
+
+def test_the_class_of_storage_may_be_none(render):
+    assert claim_of(render({"members": {"storageClassName": "-"}}))["storageClassName"] == ""
+    assert "storageClassName" not in claim_of(render())
+
+
+def test_empty_tables_mean_the_defaults(render):
+    assert render({"backup": None, "listeners": None}) == render()
+
+
+def test_values_that_cannot_work_are_refused(render):
+    for values, says in (
+            ({"members": None}, "members"),
+            ({"members": {"storage": "10GB"}}, "members.storage"),
+            ({"members": {"storage": "1Gi}, a: {b: c"}}, "members.storage"),
+            ({"listeners": {"replicas": 1, "storage": "10GiB"}}, "listeners.storage"),
+            ({"clusterId": "9223372036854775808"}, "below 2"),
+            ({"extraConfig": "# a\nwindow = 9\n[log]"}, "must begin with a table"),
+            ({"extraConfig": "read = []"}, "must begin with a table"),
+            ({"extraConfig": "[tunables] window = 9\n"}, "new line after"),
+            ('--namespace=a"', "namespace's name")):
+        with pytest.raises(Refused, match=says):
+            render(values)
+
+
+def test_values_that_work_by_chance_cause_a_warning(render, tmp_path):
+    # `helm template` prints no notes, so this copy has them in an object.
+    chart = shutil.copytree(CHART, tmp_path / "chart")
+    (chart / "templates/notes.yaml").write_text(
+        'kind: Notes\nmetadata: {name: a}\n'
+        'text: {{ include "holdfast/templates/NOTES.txt" . | quote }}\n')
+    assert "Warning" not in render({"extraConfig": "#\n [log] # a"}, chart=chart)["Notes/a"]["text"]
+    for values, says in (({"members": {"storage": "10"}}, "counts in bytes"),
+                         ({"roles": {"read": ["a"]}, "extraConfig": "append = []"}, "to [roles]")):
+        assert says in render(values, chart=chart)["Notes/a"]["text"]
+
+
+def contains(new, old):
+    if isinstance(old, dict):
+        return all(key in new and contains(new[key], value) for key, value in old.items())
+    if isinstance(old, list):
+        return all(any(contains(each, item) for each in new) for item in old)
+    return new == old
+
+
+def test_values_of_0_3_0_keep_their_meaning(render, tmp_path):
+    if not (released := released_chart(tmp_path)):
+        pytest.skip("this clone lacks the commit of release 0.3.0")
+    # `helm upgrade --reuse-values` gives the new templates the old defaults.
+    reused = shutil.copytree(CHART, tmp_path / "reused")
+    shutil.copy(released / "values.yaml", reused)
+    for values in ({}, with_texts("plain"), {"tls": {"enabled": False}, "grpc": True},
+                   {"stopped": True, "backup": {"fromListener": True}},
+                   {"roles": {"read": ["a"]}, "extraConfig": 'append = ["b"]\n[log]\nlevel="info"'},
+                   {"program": "ledger", "extraConfig": '[store]\nreserve = "1GiB"'}):
+        old, new = (render(ALL_PODS, values, chart=chart) for chart in (released, CHART))
+        assert render(ALL_PODS, values, chart=reused) == new
+        assert new.keys() == old.keys()
+        for name in ("StatefulSet/a", "StatefulSet/a-listener"):
+            for field in old[name]["spec"].keys() | new[name]["spec"].keys():
+                assert field == "template" or old[name]["spec"][field] == new[name]["spec"][field]
+        assert contains(json.loads(comparable(new)), json.loads(comparable(old))), values
