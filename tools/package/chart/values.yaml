@@ -1,5 +1,6 @@
 # docs/operate/kubernetes.md explains each value.
 image: ""
+imagePullPolicy: ""
 imagePullSecrets: []
 program: holdfastd
 clusterId: ""
@@ -15,6 +16,11 @@ extraConfig: ""
 minReadySeconds: 30
 stopped: false
 
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+
 members:
   replicas: 3
   storage: 10Gi
@@ -24,7 +30,11 @@ members:
     requests: {cpu: 500m, memory: 512Mi}
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  topologySpreadConstraints: []
+  podLabels: {}
   podAnnotations: {}
+  env: []
 
 listeners:
   replicas: 0
@@ -35,7 +45,11 @@ listeners:
     requests: {cpu: 250m, memory: 512Mi}
   nodeSelector: {}
   tolerations: []
+  priorityClassName: ""
+  topologySpreadConstraints: []
+  podLabels: {}
   podAnnotations: {}
+  env: []
 
 backup:
   claimName: ""
@@ -44,3 +58,10 @@ backup:
   fromListener: false
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  topologySpreadConstraints: []
+  podLabels: {}
+  podAnnotations: {}
+  env: []

@@ -69,8 +69,8 @@ def claim_of(objects):
     return objects["StatefulSet/a"]["spec"]["volumeClaimTemplates"][0]["spec"]
 
 
-def with_texts(text):
-    """Values with that text wherever any text is allowed."""
+def with_old_texts(text):
+    """Values with that text wherever the chart of 0.3.0 allows any."""
     pods = {"podAnnotations": {text: text}, "nodeSelector": {text: text},
             "tolerations": [{"key": text}]}
     machines = pods | {"storageClassName": text, "spreadBy": text, "replicas": 3}
@@ -79,20 +79,31 @@ def with_texts(text):
             "backup": {"claimName": text, "schedule": text}}
 
 
+def with_new_texts(text):
+    pods = {"podLabels": {text: text}, "podAnnotations": {text: text}, "priorityClassName": text,
+            "nodeSelector": {text: text}, "tolerations": [{"key": text}],
+            "topologySpreadConstraints": [{"topologyKey": text}],
+            "env": [{"name": text, "value": text}]}
+    return {"members": pods, "listeners": pods, "backup": pods,
+            "serviceAccount": {"create": True, "name": text, "annotations": {text: text}}}
+
+
 def comparable(objects):
     """As JSON, with parsed files and without their checksum."""
     data = objects["ConfigMap/a"]["data"]
     data |= {name: tomllib.loads(text) for name, text in data.items() if name.endswith(".toml")}
     for pod in pods_of(objects).values():
         pod["metadata"].get("annotations", {}).pop("checksum/config", None)
-    return json.dumps(objects)
+    return json.dumps(list(objects.values()))
 
 
 def test_every_value_stays_text(render):
-    plain = comparable(render(with_texts("PLAIN")))
+    def rendered(text):
+        return comparable(render(with_old_texts(text), with_new_texts(text)))
+
+    plain = rendered("PLAIN")
     for text in TEXTS:
-        expected = plain.replace('"PLAIN"', json.dumps(text))
-        assert json.loads(comparable(render(with_texts(text)))) == json.loads(expected), text
+        assert json.loads(rendered(text)) == json.loads(plain.replace('"PLAIN"', json.dumps(text)))
 
 
 def test_no_end_of_a_line_leaves_the_configuration(render):
@@ -126,8 +137,42 @@ def test_the_class_of_storage_may_be_none(render):
     assert "storageClassName" not in claim_of(render())
 
 
+def test_each_kind_of_pod_gets_its_own_values(render):
+    def values(kind):
+        return {"priorityClassName": kind, "nodeSelector": {"pool": kind},
+                "tolerations": [{"key": kind}], "podLabels": {"team": kind},
+                "podAnnotations": {"note": kind}, "env": [{"name": "KIND", "value": kind}],
+                "topologySpreadConstraints": [{"maxSkew": 1}, {"labelSelector": {"a": kind}}]}
+
+    plain = pods_of(render(ALL_PODS))
+    objects = render(ALL_PODS, {kind: values(kind) for kind in plain}, {"imagePullPolicy": "Never"})
+    for kind, pod in pods_of(objects).items():
+        spec, given, own = pod["spec"], values(kind), plain[kind]["metadata"]["labels"]
+        for key in ("priorityClassName", "nodeSelector", "tolerations"):
+            assert spec[key] == given[key]
+        assert spec["topologySpreadConstraints"] == [
+            {"maxSkew": 1, "labelSelector": {"matchLabels": own}}, {"labelSelector": {"a": kind}}]
+        assert pod["metadata"]["labels"] == own | {"team": kind}
+        assert pod["metadata"]["annotations"]["note"] == kind
+        assert spec["containers"][0]["env"] == given["env"]
+        assert spec["containers"][0]["imagePullPolicy"] == "Never"
+    # An upgrade cannot change a selector.
+    assert "team" not in objects["StatefulSet/a"]["spec"]["selector"]["matchLabels"]
+
+
+def test_service_account(render):
+    for account, used, made in (({}, None, []), ({"name": "b"}, "b", []),
+                                ({"create": True}, "a", ["ServiceAccount/a"]),
+                                ({"create": True, "name": "b"}, "b", ["ServiceAccount/b"])):
+        objects = render(ALL_PODS, {"serviceAccount": account})
+        assert [name for name in objects if name.startswith("ServiceAccount/")] == made
+        for pod in pods_of(objects).values():
+            assert pod["spec"].get("serviceAccountName") == used
+            assert pod["spec"]["automountServiceAccountToken"] is False
+
+
 def test_empty_tables_mean_the_defaults(render):
-    assert render({"backup": None, "listeners": None}) == render()
+    assert render(dict.fromkeys(("backup", "listeners", "serviceAccount"))) == render()
 
 
 def test_values_that_cannot_work_are_refused(render):
@@ -136,6 +181,9 @@ def test_values_that_cannot_work_are_refused(render):
             ({"members": {"storage": "10GB"}}, "members.storage"),
             ({"members": {"storage": "1Gi}, a: {b: c"}}, "members.storage"),
             ({"listeners": {"replicas": 1, "storage": "10GiB"}}, "listeners.storage"),
+            ({"members": {"podLabels": {"app.kubernetes.io/name": "b"}}}, "sets the label"),
+            ({"members": {"podLabels": {"version": 1.10}}}, "version"),
+            ({"members": {"env": [{"name": "A", "value": 1}]}}, "env"),
             ({"clusterId": "9223372036854775808"}, "below 2"),
             ({"extraConfig": "# a\nwindow = 9\n[log]"}, "must begin with a table"),
             ({"extraConfig": "read = []"}, "must begin with a table"),
@@ -171,7 +219,7 @@ def test_values_of_0_3_0_keep_their_meaning(render, tmp_path):
     # `helm upgrade --reuse-values` gives the new templates the old defaults.
     reused = shutil.copytree(CHART, tmp_path / "reused")
     shutil.copy(released / "values.yaml", reused)
-    for values in ({}, with_texts("plain"), {"tls": {"enabled": False}, "grpc": True},
+    for values in ({}, with_old_texts("plain"), {"tls": {"enabled": False}, "grpc": True},
                    {"stopped": True, "backup": {"fromListener": True}},
                    {"roles": {"read": ["a"]}, "extraConfig": 'append = ["b"]\n[log]\nlevel="info"'},
                    {"program": "ledger", "extraConfig": '[store]\nreserve = "1GiB"'}):

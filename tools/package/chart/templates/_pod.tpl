@@ -3,7 +3,11 @@
 {{ if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end }}
 {{- end }}
 
-{{/* Each of these takes `root`, and the `component`: member, listener or backup. */}}
+{{/*
+Each of these takes `root`, the `component` (member, listener or backup), and that component's
+values as `pods`.  Values that release 0.3.0 lacks may be missing, since
+`helm upgrade --reuse-values` keeps the defaults of the installed chart.
+*/}}
 
 {{- define "holdfast.labels" -}}
 app.kubernetes.io/name: holdfast
@@ -11,9 +15,51 @@ app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
+{{/* The labels `of` a component, and `more` of the user's. */}}
+{{- define "holdfast.labelsAnd" -}}
+{{- $own := include "holdfast.labels" .of -}}
+{{ $own }}
+{{- range $key, $value := .more }}
+{{- if hasKey (fromYaml $own) $key }}
+{{- fail (printf "the chart sets the label %s itself, and finds its pods by it" $key) }}
+{{- end }}
+{{ quote $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+
+{{- define "holdfast.podMetadata" -}}
+labels: {{- include "holdfast.labelsAnd" (dict "of" . "more" .pods.podLabels) | nindent 2 }}
+{{- with merge (dict) (.pods.podAnnotations | default dict) (.annotations | default dict) }}
+annotations:
+  {{- range $key, $value := . }}
+  {{ quote $key }}: {{ include "holdfast.text" $value | quote }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "holdfast.serviceAccount" -}}
+{{- $account := .root.Values.serviceAccount | default dict -}}
+{{ $account.name | default (ternary "" .root.Release.Name (empty $account.create)) }}
+{{- end }}
+
 {{/* Ends with the list of volumes, which the caller may continue. */}}
 {{- define "holdfast.pod" -}}
 {{- $values := .root.Values -}}
+nodeSelector: {{ .pods.nodeSelector | default dict | toJson }}
+tolerations: {{ .pods.tolerations | default list | toJson }}
+{{- with .pods.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with .pods.topologySpreadConstraints }}
+{{- $own := dict "matchLabels" (include "holdfast.labels" $ | fromYaml) }}
+topologySpreadConstraints:
+  {{- range . }}
+  - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $own) | toJson }}
+  {{- end }}
+{{- end }}
+{{- with include "holdfast.serviceAccount" . }}
+serviceAccountName: {{ quote . }}
+{{- end }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson $values.imagePullSecrets }}
@@ -43,6 +89,12 @@ volumes:
 {{- define "holdfast.container" -}}
 name: holdfast
 image: {{ required "image is missing" .root.Values.image | quote }}
+{{- with .root.Values.imagePullPolicy }}
+imagePullPolicy: {{ quote . }}
+{{- end }}
+{{- with .pods.env }}
+env: {{ toJson . }}
+{{- end }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false

@@ -1,6 +1,6 @@
 {{- if (.Values.backup).claimName }}
 {{- $name := .Release.Name }}
-{{- $job := dict "root" . "component" "backup" }}
+{{- $job := dict "root" . "component" "backup" "pods" .Values.backup }}
 {{- if and .Values.backup.fromListener (not (.Values.listeners).replicas) }}
 {{- fail "backup.fromListener needs listeners.replicas of 1 or more" }}
 {{- end }}
@@ -17,8 +17,7 @@ spec:
     spec:
       backoffLimit: 3
       template:
-        metadata:
-          labels: {{- include "holdfast.labels" $job | nindent 12 }}
+        metadata: {{- include "holdfast.podMetadata" $job | nindent 10 }}
         spec:
           restartPolicy: Never
           {{- include "holdfast.pod" $job | nindent 10 }}

@@ -4,7 +4,7 @@
 {{- fail (printf "%ss.storage is %q; write a size of Kubernetes, like 10Gi or 10G" $component $pods.storage) }}
 {{- end }}
 {{- $name := print $.Release.Name (ternary "" "-listener" (eq $component "member")) }}
-{{- $set := dict "root" $ "component" $component "name" $name }}
+{{- $set := dict "root" $ "component" $component "name" $name "pods" $pods }}
 {{- $labels := include "holdfast.labels" $set }}
 ---
 apiVersion: v1
@@ -59,16 +59,10 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
-      annotations:
-        checksum/config: {{ include "holdfast.machineConfig" $set | sha256sum | quote }}
-        {{- range $key, $value := $pods.podAnnotations }}
-        {{ quote $key }}: {{ include "holdfast.text" $value | quote }}
-        {{- end }}
+      {{- $checksum := dict "checksum/config" (include "holdfast.machineConfig" $set | sha256sum) }}
+      {{- include "holdfast.podMetadata" (set $set "annotations" $checksum) | nindent 6 }}
     spec:
       {{- include "holdfast.pod" $set | nindent 6 }}
-      nodeSelector: {{ toJson $pods.nodeSelector }}
-      tolerations: {{ toJson $pods.tolerations }}
       {{- with $pods.spreadBy }}
       affinity:
         podAntiAffinity:
