@@ -21,6 +21,20 @@ serviceAccount:
   name: ""
   annotations: {}
 
+podMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+prometheusRule:
+  enabled: false
+  labels: {}
+
+networkPolicy:
+  enabled: false
+  clients: []
+  monitors: []
+
 members:
   replicas: 3
   storage: 10Gi

@@ -21,12 +21,20 @@ from page_testing import ROOT, blocks_of, check, commands_of
 from pod_runner import PodRunner
 
 PAGE = (ROOT / "docs/operate/kubernetes.md").read_text()
+POD_VALUES = ("priorityClassName=high", "podLabels.n=y", "env[0].name=A", "env[0].value=on",
+              *(f"topologySpreadConstraints[0].{field}"
+                for field in ("maxSkew=1", "topologyKey=zone", "whenUnsatisfiable=DoNotSchedule")))
 # `kubectl exec` would call a kubelet.
 KUBECTL = """kubectl() {
   [[ $1 == exec ]] || { command kubectl "$@"; return; }
   while [[ $2 != -- ]]; do shift; done
   sh "$HOME/enter-$1" "${@:3}"
 }"""
+
+
+def commands_in(text):
+    return [command for _, language, block in blocks_of(text) if language == "console"
+            for command in commands_of(block)]
 
 
 class Clients:
@@ -91,15 +99,14 @@ class Operator:
                   f"PATH='{programs}:{os.environ['PATH']}' IMAGE=holdfast:a NEW_IMAGE=holdfast:b")
         self.must(KUBECTL)
         self.must("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
-        self.untyped = {command for block in blocks_of(PAGE) for command in commands_of(block[2])}
+        self.untyped = set(commands_in(PAGE))
 
     def follow(self, heading, instead=("", "")):
         section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
-        for _, _, block in blocks_of(section):
-            for command, shown in commands_of(block):
-                self.untyped.discard((command, shown))
-                command = command.replace("/usr/share/holdfast/chart", str(CHART))
-                self.must(command.replace(*instead), shown and "..." + shown.replace(*instead))
+        for command, shown in commands_in(section):
+            self.untyped.discard((command, shown))
+            command = command.replace("/usr/share/holdfast/chart", str(CHART))
+            self.must(command.replace(*instead), shown and "..." + shown.replace(*instead))
 
     def is_refused(self, command, says):
         code, said = self.shell.run(command)
@@ -136,7 +143,12 @@ def judge_values(operator):
     for values in ("tls.enabled=false,members.spreadBy=", "stopped=true",
                    "grpc=true,listeners.replicas=1,backup.claimName=b,members.storageClassName=c,"
                    "members.podAnnotations.a=1,members.nodeSelector.a=b,imagePullSecrets[0].name=p,"
-                   "members.tolerations[0].operator=Exists"):
+                   "members.tolerations[0].operator=Exists",
+                   "networkPolicy.enabled=true,networkPolicy.clients[0].ipBlock.cidr=192.0.2.0/24,"
+                   "serviceAccount.create=true,imagePullPolicy=Always,members.storageClassName=-,"
+                   "backup.claimName=b," + ",".join(
+                       f"{pods}.{value}" for pods in ("members", "backup") for value in POD_VALUES)
+                   ):
         operator.must(f"helm template {43 * 'a'} {given} --set '{values}' | kubectl create "
                       "--dry-run=server --validate=strict --warnings-as-errors -f -")
     for values, says in (("members.replicas=2", "replicas"), ("replicas=5", "replicas"),

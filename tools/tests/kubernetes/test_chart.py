@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from charts import CHART, released_chart
+from page_testing import ROOT, blocks_of
 
 pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="PATH lacks helm")
 
@@ -84,8 +85,23 @@ def with_new_texts(text):
             "nodeSelector": {text: text}, "tolerations": [{"key": text}],
             "topologySpreadConstraints": [{"topologyKey": text}],
             "env": [{"name": text, "value": text}]}
+    labelled = {"enabled": True, "labels": {text: text}}
+    peers = [{"podSelector": {"matchLabels": {text: text}}}]
     return {"members": pods, "listeners": pods, "backup": pods,
+            "podMonitor": labelled, "prometheusRule": labelled,
+            "networkPolicy": {"enabled": True, "clients": peers, "monitors": peers},
             "serviceAccount": {"create": True, "name": text, "annotations": {text: text}}}
+
+
+def values_of_the_manual():
+    page = (ROOT / "docs/operate/kubernetes.md").read_text()
+    return [yaml.safe_load(block) for _, language, block in blocks_of(page) if language == "yaml"]
+
+
+def selects(selector, labels):
+    return (selector["matchLabels"].items() <= labels.items()
+            and all(each["operator"] == "In" and labels.get(each["key"]) in each["values"]
+                    for each in selector.get("matchExpressions", [])))
 
 
 def comparable(objects):
@@ -117,11 +133,12 @@ def test_no_end_of_a_line_leaves_the_configuration(render):
 
 
 def test_a_release_may_have_the_name_of_a_truth_value(render):
-    def shape(name):
-        return json.dumps(list(render(ALL_PODS, {"grpc": True}, name=name).values()),
-                          default=str).replace('"plain"', '"on"').count('"on"')
+    def mentions(name):
+        objects = render(ALL_PODS, {"grpc": True, "serviceAccount": {"create": True}},
+                         *values_of_the_manual(), name=name)
+        return json.dumps(list(objects.values())).count(f'"{name}"')
 
-    assert shape("on") == shape("plain")
+    assert mentions("on") == mentions("plain")
 
 
 def test_numbers_in_annotations_keep_their_digits(render):
@@ -171,8 +188,58 @@ def test_service_account(render):
             assert pod["spec"]["automountServiceAccountToken"] is False
 
 
+def test_the_monitor_finds_members_and_listeners(render):
+    objects = render(ALL_PODS, *values_of_the_manual())
+    monitor, pods = objects["PodMonitor/a"], pods_of(objects)
+    assert monitor["metadata"]["labels"]["release"] == "prometheus"
+    assert [kind for kind, pod in pods.items() if selects(
+        monitor["spec"]["selector"], pod["metadata"]["labels"])] == ["members", "listeners"]
+    (endpoint,) = monitor["spec"]["podMetricsEndpoints"]
+    ports = pods["members"]["spec"]["containers"][0]["ports"]
+    assert {"name": endpoint["port"], "containerPort": 7201} in ports
+    assert {each["targetLabel"]: each["sourceLabels"] for each in endpoint["relabelings"]} == {
+        "instance": ["__meta_kubernetes_pod_name"]}
+
+
+def test_the_rules_are_those_of_the_manual_also_in_a_packed_chart(helm, render, tmp_path):
+    alerts = yaml.safe_load((ROOT / "docs/monitoring/alerts.yml").read_text())
+    helm("package", CHART)
+    for chart in (CHART, next(tmp_path.glob("holdfast-*.tgz"))):
+        assert render(*values_of_the_manual(), chart=chart)["PrometheusRule/a"]["spec"] == alerts
+
+
+def test_the_network_policy_admits_only_those_that_it_names(render):
+    def open_ports(*values):
+        objects = render(ALL_PODS, *values)
+        policy = objects["NetworkPolicy/a"]["spec"]
+        callers = {kind: {"podSelector": pod["metadata"]["labels"]}
+                   for kind, pod in pods_of(objects).items()}
+        assert policy["policyTypes"] == ["Ingress"]
+        assert all(selects(policy["podSelector"], callers[kind]["podSelector"])
+                   for kind in ("members", "listeners"))
+        other = callers["members"]["podSelector"] | {"app.kubernetes.io/instance": "b"}
+        callers |= {"other": {"podSelector": other}, "shop": {"podSelector": {"app": "shop"}},
+                    "monitor": {"namespaceSelector": {"kubernetes.io/metadata.name": "monitoring"}}}
+
+        def admits(rule, caller):
+            return not rule.get("from") or any(
+                all(selects(selector, caller.get(key, {})) for key, selector in peer.items())
+                for peer in rule["from"])
+
+        found = {name: {port["port"] for rule in policy["ingress"] if admits(rule, caller)
+                        for port in rule["ports"]} for name, caller in callers.items()}
+        return {name: ports for name, ports in found.items() if ports}
+
+    own = {"members": {7001, 7101, 7201}, "listeners": {7001, 7101, 7201}, "backup": {7101}}
+    assert open_ports({"networkPolicy": {"enabled": True}}) == own
+    assert open_ports(*values_of_the_manual()) == own | {"shop": {7101}, "monitor": {7201}}
+    assert open_ports(*values_of_the_manual(), {"grpc": True})["shop"] == {7101, 7301}
+
+
 def test_empty_tables_mean_the_defaults(render):
-    assert render(dict.fromkeys(("backup", "listeners", "serviceAccount"))) == render()
+    tables = ("backup", "listeners", "serviceAccount", "podMonitor", "prometheusRule",
+              "networkPolicy")
+    assert render(dict.fromkeys(tables)) == render()
 
 
 def test_values_that_cannot_work_are_refused(render):

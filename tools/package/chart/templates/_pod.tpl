@@ -15,6 +15,14 @@ app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
+{{/* Selects this release's pods of the `components`, in one line. */}}
+{{- define "holdfast.selector" -}}
+{{- $key := "app.kubernetes.io/component" }}
+{{- $release := omit (include "holdfast.labels" . | fromYaml) $key }}
+{{- $any := dict "key" $key "operator" "In" "values" .components }}
+{{- dict "matchLabels" $release "matchExpressions" (list $any) | toJson }}
+{{- end }}
+
 {{/* The labels `of` a component, and `more` of the user's. */}}
 {{- define "holdfast.labelsAnd" -}}
 {{- $own := include "holdfast.labels" .of -}}
