@@ -3,14 +3,18 @@ image: ""
 imagePullPolicy: ""
 imagePullSecrets: []
 program: holdfastd
+args: []
 clusterId: ""
 clusterDomain: cluster.local
 
 tls:
   enabled: true
   secretName: ""
+  reload: true
 roles: {}
 grpc: false
+service:
+  compare: true
 extraConfig: ""
 
 minReadySeconds: 30

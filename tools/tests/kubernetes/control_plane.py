@@ -82,7 +82,7 @@ class ControlPlane:
         with urllib.request.urlopen(request, context=self._tls, timeout=PATIENCE) as answer:
             return json.load(answer)
 
-    def all(self, kind: str) -> dict[str, Any]:
-        """The objects of this kind, by name."""
-        found = self.request("GET", f"{CORE}/{kind}")["items"]
+    def all(self, kind: str, labels: str = "") -> dict[str, Any]:
+        """The objects of this kind that the selector `labels` finds, by name."""
+        found = self.request("GET", f"{CORE}/{kind}?labelSelector={labels}")["items"]
         return {each["metadata"]["name"]: each for each in found}

@@ -8,6 +8,7 @@ of its own, so the network leads nowhere else.
 import base64
 import os
 import pathlib
+import shlex
 import shutil
 import socket
 import struct
@@ -53,6 +54,37 @@ class NameServer:
             self._socket.sendto(query[:2] + head + query[12:at + 5] + record, asker)
 
 
+class Projection:
+    """The files of a secret or a ConfigMap, behind links as a kubelet makes them."""
+
+    def __init__(self, folder: pathlib.Path, volume: Any, group: int) -> None:
+        self.folder, self._group = folder, group
+        self.kind = "secrets" if "secret" in volume else "configmaps"
+        self._source = volume.get("secret") or volume["configMap"]
+        self.name: str = self._source.get("secretName") or self._source["name"]
+        self._files: dict[str, bytes] = {}
+        shutil.rmtree(folder, ignore_errors=True)
+
+    def update(self, data: dict[str, str]) -> None:
+        """Changes all files at once."""
+        decode = base64.b64decode if self.kind == "secrets" else str.encode
+        items = self._source.get("items") or [{"key": key, "path": key} for key in data]
+        files = {item["path"]: decode(data[item["key"]]) for item in items}
+        if files == self._files:
+            return
+        self._files, version = files, f"..{time.time_ns()}"
+        for path, content in files.items():
+            file = self.folder / version / path
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(content)
+            os.chown(file, 0, self._group)
+            file.chmod(self._source["defaultMode"])
+        (self.folder / "..new").symlink_to(version)
+        (self.folder / "..new").replace(self.folder / "..data")
+        for name in {path.split("/")[0] for path in files} - set(os.listdir(self.folder)):
+            (self.folder / name).symlink_to(f"..data/{name}")
+
+
 class Pod:
     def __init__(self, manifest: Any, number: int, folder: pathlib.Path) -> None:
         self.name: str = manifest["metadata"]["name"]
@@ -63,6 +95,7 @@ class Pod:
         self.root = folder / self.link
         self.is_ready = self.is_stopping = False
         self.reported: object = None
+        self.projections: list[Projection] = []
         self._failures = 0
         self._next_probe = 0.0
 
@@ -75,12 +108,15 @@ class Pod:
              ip -n {link} link set eth0 up; ip -n {link} link set lo up""")
         user = "{runAsUser}:{runAsGroup}".format(**self.spec["securityContext"])
         enter = folder / f"enter-{self.name}"
+        variables = [f"{each['name']}={each['value']}" for each in self.container.get("env", [])]
+        command = [word.replace("$$", "$") for word in self.container["command"]]
         enter.write_text(
             f"exec nsenter --net=/run/netns/{link} chroot --userspec={user} {self.root} env -i "
-            f'PATH={machines.PATH} HOSTNAME={self.spec.get("hostname", self.name)} "$@"\n')
+            f'PATH={machines.PATH} HOSTNAME={self.spec.get("hostname", self.name)} '
+            f'{shlex.join(variables)} "$@"\n')
         with open(folder / f"{self.name}.log", "a") as log:
-            self.process = subprocess.Popen(["sh", enter, *self.container["command"]],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(["sh", enter, *command], stdin=subprocess.DEVNULL,
+                                            stdout=log, stderr=log)
         delay = self.container.get("readinessProbe", {}).get("initialDelaySeconds", 0)
         self._next_probe = time.monotonic() + delay
 
@@ -126,6 +162,8 @@ class PodRunner:
         self.starts: list[tuple[str, float]] = []
         # Pods of these names find no node.
         self.unschedulable: set[str] = set()
+        # A member that exits with one of these codes stays down.  Any other fails the test.
+        self.tolerated_codes: set[int] = set()
         call("mount", "-t", "tmpfs", "tmpfs", "/run")
         call("ip", "link", "add", "switch", "up", "address", "02:00:00:00:00:01", "type", "bridge")
         call("ip", "address", "add", f"{_GATEWAY}/24", "dev", "switch")
@@ -162,6 +200,10 @@ class PodRunner:
                 self._tend(self._pods[uid], manifest["metadata"])
             else:
                 self._schedule(manifest)
+        sources = {kind: self._api.all(kind, "owner!=helm") for kind in ("secrets", "configmaps")}
+        for projection in [each for pod in self._pods.values() for each in pod.projections]:
+            if source := sources[projection.kind].get(projection.name):
+                projection.update(source["data"])
         services, addresses = self._api.all("services"), {}
         for uid, pod in self._pods.items():
             service = services.get(pod.spec.get("subdomain"), {}).get("spec", {})
@@ -206,23 +248,10 @@ class PodRunner:
             os.chown(folder, 0, group)
             folder.chmod(0o2775)
             return folder
-        if source := volume.get("secret"):
-            data = self._api.request("GET", f"{CORE}/secrets/{source['secretName']}")["data"]
-            files = {key: base64.b64decode(value) for key, value in data.items()}
-        else:
-            source = volume["configMap"]
-            data = self._api.request("GET", f"{CORE}/configmaps/{source['name']}")["data"]
-            files = {item["path"]: data[item["key"]].encode() for item in source["items"]}
-        folder = self._folder / f"{pod.link}-{volume['name']}"
-        shutil.rmtree(folder, ignore_errors=True)
-        (folder / "..data").mkdir(parents=True)
-        for name, content in files.items():
-            # Links, as a kubelet makes them.
-            (folder / name).symlink_to(f"..data/{name}")
-            (folder / name).write_bytes(content)
-            os.chown(folder / name, 0, group)
-            (folder / name).chmod(source["defaultMode"])
-        return folder
+        files = Projection(self._folder / f"{pod.link}-{volume['name']}", volume, group)
+        files.update(self._api.request("GET", f"{CORE}/{files.kind}/{files.name}")["data"])
+        pod.projections.append(files)
+        return files.folder
 
     def _tend(self, pod: Pod, metadata: Any) -> None:
         path, code = f"{CORE}/pods/{pod.name}", pod.process.poll()
@@ -232,10 +261,12 @@ class PodRunner:
             pod.is_stopping, pod.is_ready = True, False
         elif code is None:
             pod.probe()
+        elif code in self.tolerated_codes:
+            pod.is_ready = False
         else:
             assert pod.spec["restartPolicy"] == "Never" and code == 0, f"{pod.name} ended: {code}"
             pod.is_ready = False
-        phase = "Running" if code is None else "Succeeded"
+        phase = "Running" if code is None or code in self.tolerated_codes else "Succeeded"
         if pod.reported != (phase, pod.is_ready):
             ready = {"type": "Ready", "status": str(pod.is_ready),
                      "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}

@@ -12,6 +12,7 @@ import threading
 import time
 import traceback
 import urllib.error
+import urllib.request
 
 import machines
 import page_testing
@@ -85,9 +86,10 @@ class Clients:
 
 
 class Operator:
-    def __init__(self, programs, folder):
+    def __init__(self, programs, folder, more_files=()):
         self.api = ControlPlane(folder)
         image = {f"usr/bin/{name}": programs / name for name in ("holdfast", "holdfastd")}
+        image.update(more_files)
         image["usr/libexec/holdfast/scheduled-backup"] = ROOT / "tools/package/scheduled-backup"
         self.runner = PodRunner(self.api, folder, image)
         page_testing.TIMEOUT = PATIENCE
@@ -184,6 +186,23 @@ def restart(operator, clients):
     clients.survive("uninstalled, and installed on the same claims")
 
 
+def renew(operator, clients):
+    def expiries():
+        found = []
+        for address in before:
+            with urllib.request.urlopen(f"http://{address}:7201/metrics", timeout=PATIENCE) as page:
+                found += re.findall(rb"^holdfast_certificate_expiry_seconds\S* (\S+)$", page.read(),
+                                    re.M)
+        return [float(each) for each in found]
+
+    before = operator.addresses()
+    old = max(expiries())
+    operator.follow("Renewing certificates")
+    until("all members use the new certificate", lambda: min(expiries()) > old)
+    check(before == operator.addresses(), "a renewal restarts no pod")
+    clients.survive("renewed certificates")
+
+
 def change(operator, clients):
     operator.follow("A volume is lost")
     operator.coordinator(3)
@@ -240,6 +259,7 @@ def live(programs, folder):
                         "keep these values")
     clients.survive("founded")
     restart(operator, clients)
+    renew(operator, clients)
     change(operator, clients)
     clients.end()
     back_up_and_restore(operator, clients)

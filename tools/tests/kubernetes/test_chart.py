@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tomllib
@@ -16,6 +17,8 @@ pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="PATH lacks hel
 
 REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
 ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
+NEWER_KEYS = {"service": {"compare": True}}
+NO_NEWER_KEYS = {"service": {"compare": False}}
 # YAML, TOML or a shell would read each of these as something other than text.
 TEXTS = ("on", "n", "null", "2026", "1e3", "a: b", "a #b", "[a]", "*a", "a\"b'c\\", "$(id) $$ `id`",
          "a\nkind: Secret", "a\n---\nkind: Secret", "a\u2028b: c")
@@ -236,9 +239,51 @@ def test_the_network_policy_admits_only_those_that_it_names(render):
     assert open_ports(*values_of_the_manual(), {"grpc": True})["shop"] == {7101, 7301}
 
 
+def command_of(objects):
+    return objects["StatefulSet/a"]["spec"]["template"]["spec"]["containers"][0]["command"]
+
+
+def test_arguments_reach_the_program_unchanged(render):
+    given = command_of(render({"args": list(TEXTS)}))[-len(TEXTS):]
+    # This is what a kubelet does with each word.
+    assert tuple(re.sub(r"\$(\$)|\$\(.*?\)", r"\1", word) for word in given) == TEXTS
+
+
+def test_newer_keys_are_only_in_the_newer_file(render):
+    objects = render()
+    for kind in ("member", "listener"):
+        plain = file_of(objects, f"{kind}.toml")
+        assert plain.keys() == {"cluster", "members", "tls", "member", "listen"}
+        assert file_of(objects, f"{kind}-newer.toml") == plain | NEWER_KEYS
+
+
+def test_newer_keys_join_the_tables_of_extra_config(render):
+    for text in ("[service]", '[log]\r\nlevel = "info"\r\n [ "service" ] # it\'s\r\n[tunables]\r\n',
+                 "[service]\ncompare = false", "[service]\n#compare = false\n[settings]\ncompare=1",
+                 '[settings]\na = """\n[service]\n"""\nb = \'\'\'\n[service]\n\'\'\'',
+                 '[settings]\na = "\'\'\'" # """\n[service]\n# """ \'\'\''):
+        objects = render({"extraConfig": text})
+        plain = file_of(objects, "member.toml")
+        assert file_of(objects, "member-newer.toml") == plain | {
+            table: keys | plain.get(table, {}) for table, keys in NEWER_KEYS.items()}, text
+
+
+def test_each_task_of_the_script_can_be_turned_off(render):
+    def checksum(objects):
+        return pods_of(objects)["members"]["metadata"]["annotations"]["checksum/config"]
+
+    no_reload = {"tls": {"reload": False}}
+    assert "/etc/holdfast-tls" in command_of(render(NO_NEWER_KEYS))
+    assert "/etc/holdfast-tls" not in command_of(render(no_reload))
+    objects = render(ALL_PODS, no_reload, NO_NEWER_KEYS)
+    assert command_of(objects) == ["holdfastd", "--config", "/etc/holdfast/holdfast.toml"]
+    assert file_of(objects, "member-newer.toml") == file_of(objects, "member.toml")
+    assert checksum(objects) != checksum(render(ALL_PODS))
+
+
 def test_empty_tables_mean_the_defaults(render):
     tables = ("backup", "listeners", "serviceAccount", "podMonitor", "prometheusRule",
-              "networkPolicy")
+              "networkPolicy", "service")
     assert render(dict.fromkeys(tables)) == render()
 
 

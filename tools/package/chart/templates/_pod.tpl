@@ -85,7 +85,13 @@ volumes:
   - name: config
     configMap:
       name: {{ quote .root.Release.Name }}
-      items: [{key: {{ .component }}.toml, path: holdfast.toml}]
+      items:
+        - {key: {{ .component }}.toml, path: holdfast.toml}
+        {{- if ne .component "backup" }}
+        # Commands without --config need the folder to have only one file of that kind.
+        - {key: {{ .component }}-newer.toml, path: start/holdfast.toml}
+        - {key: start.sh, path: start/start.sh}
+        {{- end }}
   {{- if $values.tls.enabled }}
   - name: tls
     secret:

@@ -34,7 +34,9 @@ data:
   fixed: {{ quote $fixed }}
   {{- /* Quoted, because YAML knows more ends of lines than nindent, and they would end a block. */}}
   {{- range $component, $set := dict "member" $name "listener" (print $name "-listener") }}
-  {{- $file := include "holdfast.machineConfig" (dict "root" $ "name" $set) }}
-  {{ $component }}.toml: {{ print $file "\n" | quote }}
+  {{- $pods := dict "root" $ "name" $set }}
+  {{ $component }}.toml: {{ print (include "holdfast.machineConfig" $pods) "\n" | quote }}
+  {{ $component }}-newer.toml: {{ print (include "holdfast.newerConfig" $pods) "\n" | quote }}
   {{- end }}
+  start.sh: {{ .Files.Get "start.sh" | quote }}
   backup.toml: {{ print (include "holdfast.clientConfig" .) "\n" | quote }}

@@ -6,6 +6,8 @@
 {{- $name := print $.Release.Name (ternary "" "-listener" (eq $component "member")) }}
 {{- $set := dict "root" $ "component" $component "name" $name "pods" $pods }}
 {{- $labels := include "holdfast.labels" $set }}
+{{- $config := include "holdfast.newerConfig" $set }}
+{{- $reloads := and $.Values.tls.enabled (ne (toJson $.Values.tls.reload) "false") }}
 ---
 apiVersion: v1
 kind: Service
@@ -59,7 +61,7 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      {{- $checksum := dict "checksum/config" (include "holdfast.machineConfig" $set | sha256sum) }}
+      {{- $checksum := dict "checksum/config" (sha256sum $config) }}
       {{- include "holdfast.podMetadata" (set $set "annotations" $checksum) | nindent 6 }}
     spec:
       {{- include "holdfast.pod" $set | nindent 6 }}
@@ -78,7 +80,20 @@ spec:
           {{- if $.Values.stopped }}
           command: [sleep, infinity]
           {{- else }}
-          command: [{{ quote $.Values.program }}, --config, /etc/holdfast/holdfast.toml]
+          command:
+            {{- if or $reloads (ne $config (include "holdfast.machineConfig" $set)) }}
+            - bash
+            - /etc/holdfast/start/start.sh
+            - {{ ternary "/etc/holdfast-tls" "" $reloads | quote }}
+            - /etc/holdfast/start/holdfast.toml
+            {{- end }}
+            - {{ quote $.Values.program }}
+            - --config
+            - /etc/holdfast/holdfast.toml
+            {{- /* Kubernetes would replace $(NAME) by a variable, and it turns $$ into $. */}}
+            {{- range $.Values.args }}
+            - {{ replace "$" "$$" . | quote }}
+            {{- end }}
           ports:
             - {name: members, containerPort: 7001}
             - {name: clients, containerPort: 7101}
