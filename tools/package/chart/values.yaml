@@ -71,6 +71,7 @@ listeners:
 
 backup:
   claimName: ""
+  secretName: ""
   schedule: "17 2 * * *"
   keep: 7
   fromListener: false

@@ -90,7 +90,7 @@ def with_new_texts(text):
             "env": [{"name": text, "value": text}]}
     labelled = {"enabled": True, "labels": {text: text}}
     peers = [{"podSelector": {"matchLabels": {text: text}}}]
-    return {"members": pods, "listeners": pods, "backup": pods,
+    return {"members": pods, "listeners": pods, "backup": pods | {"secretName": text},
             "podMonitor": labelled, "prometheusRule": labelled,
             "networkPolicy": {"enabled": True, "clients": peers, "monitors": peers},
             "serviceAccount": {"create": True, "name": text, "annotations": {text: text}}}
@@ -239,6 +239,19 @@ def test_the_network_policy_admits_only_those_that_it_names(render):
     assert open_ports(*values_of_the_manual(), {"grpc": True})["shop"] == {7101, 7301}
 
 
+def test_backups_may_have_a_key_of_their_own(render):
+    def secrets(*values):
+        return {kind: [volume["secret"]["secretName"] for volume in pod["spec"]["volumes"]
+                       if "secret" in volume]
+                for kind, pod in pods_of(render(ALL_PODS, *values)).items()}
+
+    own = {"backup": {"secretName": "own"}}
+    assert secrets() == {"members": ["s"], "listeners": ["s"], "backup": ["s"]}
+    assert secrets(own) == {"members": ["s"], "listeners": ["s"], "backup": ["own"]}
+    with pytest.raises(Refused, match="needs tls.enabled"):
+        secrets(own, {"tls": {"enabled": False}})
+
+
 def command_of(objects):
     return objects["StatefulSet/a"]["spec"]["template"]["spec"]["containers"][0]["command"]
 
@@ -341,4 +354,7 @@ def test_values_of_0_3_0_keep_their_meaning(render, tmp_path):
         for name in ("StatefulSet/a", "StatefulSet/a-listener"):
             for field in old[name]["spec"].keys() | new[name]["spec"].keys():
                 assert field == "template" or old[name]["spec"][field] == new[name]["spec"][field]
+        # Only members use this key.
+        data = old["ConfigMap/a"]["data"]
+        data["backup.toml"] = re.sub("client_authority.*", "", data["backup.toml"])
         assert contains(json.loads(comparable(new)), json.loads(comparable(old))), values

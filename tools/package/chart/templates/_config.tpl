@@ -11,7 +11,9 @@ grpc_address = "{{ .host }}:7301"
 {{- end }}
 {{- end }}
 
-{{/* Lists only the founders, so that scaling changes no file and restarts no pod. */}}
+{{/*
+Lists only the founders, so that scaling changes no file and restarts no pod.  Ends in [tls].
+*/}}
 {{- define "holdfast.clientConfig" -}}
 [cluster]
 id = {{ required "clusterId is missing; give it with --set-string" .Values.clusterId }}
@@ -29,7 +31,6 @@ id = {{ add1 . }}
 certificate = "/etc/holdfast-tls/tls.crt"
 key = "/etc/holdfast-tls/tls.key"
 authority = "/etc/holdfast-tls/ca.crt"
-client_authority = "/etc/holdfast-tls/clients.crt"
 {{- end }}
 {{- end }}
 
@@ -46,6 +47,9 @@ pods with an older image read it too: during an upgrade, and if the values name 
 {{- $values := .root.Values }}
 {{- $host := printf "${HOSTNAME}.%s.%s" .name (include "holdfast.domain" .root) }}
 {{- include "holdfast.clientConfig" .root }}
+{{- if $values.tls.enabled }}
+client_authority = "/etc/holdfast-tls/clients.crt"
+{{- end }}
 
 [member]
 data_directory = "/var/lib/holdfast/data"

@@ -95,7 +95,7 @@ volumes:
   {{- if $values.tls.enabled }}
   - name: tls
     secret:
-      secretName: {{ required "set tls.secretName, or tls.enabled=false" $values.tls.secretName | quote }}
+      secretName: {{ .pods.secretName | default $values.tls.secretName | required "set tls.secretName, or tls.enabled=false" | quote }}
       defaultMode: 0440
   {{- end }}
 {{- end }}

@@ -4,6 +4,9 @@
 {{- if and .Values.backup.fromListener (not (.Values.listeners).replicas) }}
 {{- fail "backup.fromListener needs listeners.replicas of 1 or more" }}
 {{- end }}
+{{- if and .Values.backup.secretName (not .Values.tls.enabled) }}
+{{- fail "backup.secretName needs tls.enabled" }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
