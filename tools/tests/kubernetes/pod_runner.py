@@ -67,9 +67,10 @@ class Projection:
 
     def update(self, data: dict[str, str]) -> None:
         """Changes all files at once."""
-        decode = base64.b64decode if self.kind == "secrets" else str.encode
         items = self._source.get("items") or [{"key": key, "path": key} for key in data]
-        files = {item["path"]: decode(data[item["key"]]) for item in items}
+        texts = {item["path"]: data[item["key"]] for item in items}
+        files = {path: base64.b64decode(text) if self.kind == "secrets" else text.encode()
+                 for path, text in texts.items()}
         if files == self._files:
             return
         self._files, version = files, f"..{time.time_ns()}"
