@@ -15,6 +15,8 @@ roles: {}
 grpc: false
 service:
   compare: true
+store:
+  onDamage: repair
 extraConfig: ""
 
 minReadySeconds: 30

@@ -17,8 +17,8 @@ pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="PATH lacks hel
 
 REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
 ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
-NEWER_KEYS = {"service": {"compare": True}}
-NO_NEWER_KEYS = {"service": {"compare": False}}
+NEWER_KEYS = {"service": {"compare": True}, "store": {"on_damage": "repair"}}
+NO_NEWER_KEYS = {"service": {"compare": False}, "store": {"onDamage": "stop"}}
 # YAML, TOML or a shell would read each of these as something other than text.
 TEXTS = ("on", "n", "null", "2026", "1e3", "a: b", "a #b", "[a]", "*a", "a\"b'c\\", "$(id) $$ `id`",
          "a\nkind: Secret", "a\n---\nkind: Secret", "a\u2028b: c")
@@ -270,8 +270,18 @@ def test_newer_keys_are_only_in_the_newer_file(render):
         assert file_of(objects, f"{kind}-newer.toml") == plain | NEWER_KEYS
 
 
+def test_the_member_knows_every_key(render, programs, tmp_path):
+    objects = render({"tls": {"enabled": False}, "grpc": True, "extraConfig": "[store]"})
+    text = objects["ConfigMap/a"]["data"]["member-newer.toml"]
+    (tmp_path / "a.toml").write_text(text.replace("/var/lib/holdfast", str(tmp_path)).replace(
+        "default.svc.cluster.local", "localhost"))
+    subprocess.run([programs / "holdfastd", "--check", "--config", tmp_path / "a.toml"],
+                   env={"HOSTNAME": "a-0"}, check=True)
+
+
 def test_newer_keys_join_the_tables_of_extra_config(render):
-    for text in ("[service]", '[log]\r\nlevel = "info"\r\n [ "service" ] # it\'s\r\n[tunables]\r\n',
+    for text in ('[store]\nreserve = "1GiB"', '[store]\non_damage = "stop"\n[service]',
+                 "[service]", '[log]\r\nlevel = "info"\r\n [ "service" ] # it\'s\r\n[tunables]\r\n',
                  "[service]\ncompare = false", "[service]\n#compare = false\n[settings]\ncompare=1",
                  '[settings]\na = """\n[service]\n"""\nb = \'\'\'\n[service]\n\'\'\'',
                  '[settings]\na = "\'\'\'" # """\n[service]\n# """ \'\'\''):
@@ -296,7 +306,7 @@ def test_each_task_of_the_script_can_be_turned_off(render):
 
 def test_empty_tables_mean_the_defaults(render):
     tables = ("backup", "listeners", "serviceAccount", "podMonitor", "prometheusRule",
-              "networkPolicy", "service")
+              "networkPolicy", "service", "store")
     assert render(dict.fromkeys(tables)) == render()
 
 

@@ -77,6 +77,10 @@ data_directory = "/var/lib/holdfast/data"
 {{- if ne (toJson (.root.Values.service).compare) "false" }}
 {{- $text = include "holdfast.withKey" (dict "text" $text "table" "service" "key" "compare" "value" "true") }}
 {{- end }}
+{{- /* Kubernetes restarts a member that has stopped, so an operator would hardly notice. */}}
+{{- if ne (toString (.root.Values.store).onDamage) "stop" }}
+{{- $text = include "holdfast.withKey" (dict "text" $text "table" "store" "key" "on_damage" "value" `"repair"`) }}
+{{- end }}
 {{- $text }}
 {{- end }}
 
