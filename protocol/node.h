@@ -118,6 +118,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The size of the entries that this coordinator has in flight.
   std::size_t window_bytes() const { return coordinator_.window_bytes(); }
 
+  // See CatchUp::fetched_bytes().
+  std::uint64_t fetched_bytes() const { return catchup_.fetched_bytes(); }
+
   // Every stored record has been checked, or written, within this time.  Absent without a scrub.
   std::optional<Duration> scrub_age() const { return replica_.scrub_age(); }
 

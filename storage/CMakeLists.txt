@@ -3,13 +3,18 @@ holdfast_layer(storage
   HEADERS damage_note.h database.h durable_store.h file_scrub.h inspect.h key_format.h learned_mark.h
     leveldb_store.h memory_store.h
     learned_state.h note_keeper.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
+    known_state.h repair/damaged_survivor.h repair/findings.h repair/rebuild.h repair/repairing_store.h
+    repair/replacement.h repair/salvage.h repair/sequence_spans.h repair/version_merge.h
   SOURCES
     # The stores.
     damage_note.cc database.cc durable_store.cc file_scrub.cc key_format.cc learned_mark.cc leveldb_store.cc
-    memory_store.cc learned_state.cc
+    memory_store.cc known_state.cc learned_state.cc
     note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
     # Work on the directory of a stopped member.
     NEXT_UNIT inspect.cc inspect_report.cc rescue.cc restorer.cc survivor.cc
+    # Work on a damaged directory.
+    NEXT_UNIT repair/damaged_survivor.cc repair/findings.cc repair/rebuild.cc repair/repairing_store.cc
+    repair/replacement.cc repair/salvage.cc repair/version_merge.cc
   WITH_OBJECTS_OF store_files
   DEPS protocol codec store_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)
@@ -25,6 +30,8 @@ holdfast_test(store_test PROGRAM storage_tests
   SOURCES store_conformance.h tests/runs_test.cc tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(inspect_test PROGRAM storage_tests SOURCES tests/inspect_test.cc DEPS storage)
 holdfast_test(rescue_test PROGRAM storage_tests SOURCES tests/rescue_test.cc DEPS storage)
+
+holdfast_fuzz(salvage_fuzz SOURCE repair/salvage_fuzz.cc DEPS storage)
 
 add_executable(store_bench store_bench.cc)
 target_link_libraries(store_bench PRIVATE holdfast::storage holdfast_warnings benchmark::benchmark)

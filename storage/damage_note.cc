@@ -1,7 +1,7 @@
 #include "storage/damage_note.h"
 
 #include <algorithm>
-#include <memory>
+#include <utility>
 
 #include "storage/files/file_checks.h"
 
@@ -14,10 +14,7 @@ constexpr std::size_t kFindingBytesMax = 16 << 10;
 
 bool note_damage(leveldb::Env& env, const std::string& directory, std::string_view finding) {
   if (!noted_damage(env, directory).value_or("").empty()) return true;
-  leveldb::WritableFile* opened = nullptr;
-  if (!env.NewWritableFile(directory + "/" + kDamageName, &opened).ok()) return false;
-  const std::unique_ptr<leveldb::WritableFile> file(opened);
-  return file->Append(std::string(finding) + "\n").ok() && file->Sync().ok() && file->Close().ok();
+  return write_whole(env, directory + "/" + kDamageName, std::string(finding) + "\n").ok();
 }
 
 std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& directory) {
@@ -26,6 +23,10 @@ std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& di
   std::string text;
   if (!read_start(env, name, kFindingBytesMax, text).ok()) return "";
   text.erase(text.find_last_not_of(std::string_view("\n\0", 2)) + 1);
+  return printable_finding(std::move(text));
+}
+
+std::string printable_finding(std::string text) {
   const auto is_unprintable = [](char c) { return c < ' ' || c > '~'; };
   std::ranges::replace_if(text, is_unprintable, '?');
   return text;

@@ -21,4 +21,7 @@ bool note_damage(leveldb::Env& env, const std::string& directory, std::string_vi
 // file cannot be read.
 std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& directory);
 
+// Replaces each character that a terminal would not show as text.
+std::string printable_finding(std::string text);
+
 }  // namespace holdfast::storage

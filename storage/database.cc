@@ -1,13 +1,16 @@
 #include "storage/database.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
+#include <system_error>
 #include <utility>
 
 #include "storage/damage_note.h"
 #include "storage/files/file_checks.h"
 #include "storage/files/log_file.h"
 #include "storage/files/synced_file.h"
+#include "storage/known_state.h"
 
 namespace holdfast::storage {
 
@@ -97,8 +100,7 @@ std::string_view advice(StoreError::Kind kind) {
     case StoreError::Kind::kFull:
       return "free some space";
     case StoreError::Kind::kCorrupt:
-      return "do not start it again: run `holdfast check` on it, keep a copy, and replace the "
-             "member's disk";
+      return "the files are damaged; `holdfast check` lists the damage";
     case StoreError::Kind::kLocked:
       return "stop the process that has it open";
     case StoreError::Kind::kForeign:
@@ -120,6 +122,11 @@ StoreError store_error(const leveldb::Status& status,
   std::string text = path + ": while " + std::string(doing) + ": " + what + " (";
   text.append(advice(kind)).append(")");
   return {kind, std::move(text)};
+}
+
+bool is_device_error(const StoreError& error) {
+  return error.kind == StoreError::Kind::kIo &&
+         has(error.text, std::generic_category().message(EIO));
 }
 
 std::optional<FileName> parse_file_name(std::string_view name) {
@@ -178,7 +185,8 @@ StoreResult<void> Database::recognise(leveldb::Env& env) {
                     " is there: the log was damaged (" +
                     std::string(advice(StoreError::Kind::kCorrupt)) + ")");
   };
-  if (env.FileExists(path_ + "/" + kDamageName)) return damaged(kDamageName);
+  for (const char* const name : {kDamageName, kStateName})
+    if (env.FileExists(path_ + "/" + name)) return damaged(name);
   if (read_synced(env, path_).logs.front().number != 0) return damaged(kSyncedName);
   for (const std::string& name : names) {
     if (name == "." || name == ".." || name == kSyncedName) continue;

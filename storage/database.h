@@ -132,4 +132,7 @@ StoreError store_error(const leveldb::Status& status,
                        const std::string& path,
                        std::string_view doing);
 
+// Returns true for the error EIO, which is how a bad sector appears.
+bool is_device_error(const StoreError& error);
+
 }  // namespace holdfast::storage

@@ -10,6 +10,7 @@
 
 #include "protocol/model/replica_store.h"
 
+#include "storage/files/directory_syncing_env.h"
 #include "storage/files/file_env.h"
 #include "storage/leveldb_store.h"
 
@@ -24,8 +25,29 @@ struct DurableOptions {
   bool syncs_directories = true;
 };
 
-// Creates a LevelDbStore in the directory `path` that makes file names durable as well as file
-// contents.  `files` must outlive the store.
+// LevelDB's Env for one database, which makes file names durable as well as file contents.
+class DurableEnv {
+ public:
+  // `files` must outlive this object.
+  DurableEnv(Files& files, const DurableOptions& options);
+
+  leveldb::Env& get() { return syncing_env_; }
+
+  // See FileEnv::note_clean_stop().
+  bool note_clean_stop() { return file_env_.note_clean_stop(); }
+
+ private:
+  FileEnv file_env_;
+  DirectorySyncingEnv syncing_env_;
+};
+
+// Creates a LevelDbStore in the directory `path`, on a DurableEnv.  `files` must outlive the store.
+std::shared_ptr<LevelDbStore> make_leveldb_store(Files& files,
+                                                 const std::string& path,
+                                                 const LevelDbOptions& options = {},
+                                                 const DurableOptions& durable = {});
+
+// The same, as a ReplicaStore.
 std::shared_ptr<ReplicaStore> make_durable_store(Files& files,
                                                  const std::string& path,
                                                  const LevelDbOptions& options = {},

@@ -1,7 +1,5 @@
 #include "storage/leveldb_store.h"
 
-#include <cerrno>
-#include <system_error>
 #include <utility>
 
 #include "storage/damage_note.h"
@@ -36,10 +34,8 @@ Slice slice(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-// Returns true if `result` is the error EIO, which is how a bad sector appears.
 bool is_failed_read(const StoreResult<void>& result) {
-  return !result && result.error().kind == StoreError::Kind::kIo &&
-         result.error().text.find(std::generic_category().message(EIO)) != std::string::npos;
+  return !result && is_device_error(result.error());
 }
 
 }  // namespace
@@ -74,7 +70,7 @@ StoreResult<void> LevelDbStore::alive() const {
 }
 
 bool LevelDbStore::is_sound() const {
-  return database_ != nullptr && alive() && env_.failure().ok();
+  return was_closed_sound_ || (database_ != nullptr && alive() && env_.failure().ok());
 }
 
 tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
@@ -128,13 +124,47 @@ StoreResult<void> LevelDbStore::check_noted_damage() {
 StoreResult<Restored> LevelDbStore::open() {
   HOLDFAST_REQUIRE(database_ == nullptr);
   if (auto sound = check_noted_damage(); !sound) return die(std::move(sound.error()));
+  if (auto file = read_state(device_, path_).value_or(std::nullopt)) {
+    if (auto whole = check_logs(device_, path_, *file); !whole) return die(whole.error());
+    known_.emplace(std::move(file->state));
+  }
   auto database = Database::open(env_, path_, options_.database);
   if (!database) return die(std::move(database.error()));
   database_ = std::move(*database);
+  notes_ = database_->notes();
   auto restored = scan();
   if (!restored) return die(std::move(restored.error()));
   if (const leveldb::Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
+  known_.emplace(KnownState::of(*restored));
+  // The opening has made the file void, so it does no harm if it stays.
+  if (const std::string state = path_ + "/" + kStateName; device_.FileExists(state))
+    maybe(device_.RemoveFile(state).ok());
   return restored;
+}
+
+// LevelDB writes its memtable before it compacts a range, and no key is in this one.
+StoreResult<void> LevelDbStore::flush() {
+  const Slice beyond = "~";
+  if (database_ != nullptr && env_.failure().ok()) database_->db().CompactRange(&beyond, &beyond);
+  if (const leveldb::Status status = outcome({}); !status.ok())
+    return die(status, "writing a table");
+  return {};
+}
+
+void LevelDbStore::close() {
+  if (database_ == nullptr) return;
+  was_closed_sound_ = is_sound();
+  file_scrub_.reset();
+  packer_.reset();
+  database_.reset();
+  if (!known_ || device_.files().oldest_log == 0) return;
+  StateFile file{known_->state(), device_.files(), {}};
+  for (const auto& [name, bytes] : device_.lengths().logs) {
+    const std::uint64_t number = parse_file_name(name.substr(name.rfind('/') + 1))->number;
+    if (number >= file.files.oldest_log) file.log_bytes[number] = bytes;
+  }
+  // Without the file, the member recovers if it finds damage at its next start.
+  maybe(write_state(device_, path_, file).ok());
 }
 
 RecordCursor LevelDbStore::cursor() {
@@ -203,6 +233,7 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     status_changed_ = true;
   }
   learned_.became_durable();
+  known_->apply(batch);
   for (const Action& action : batch.actions)
     lower_erase_from(action.position);
   return {};

@@ -19,6 +19,7 @@
 #include "storage/database.h"
 #include "storage/files/fail_stop_env.h"
 #include "storage/files/synced_lengths_env.h"
+#include "storage/known_state.h"
 #include "storage/learned_mark.h"
 
 namespace holdfast::storage {
@@ -88,11 +89,18 @@ class LevelDbStore : public ReplicaStore {
                                std::size_t bytes_max) override;
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override;
 
+  // Writes what LevelDB has in memory into a table.  It also works after damage was found.
+  StoreResult<void> flush();
+
+  // Closes the database, and writes the file STATE if the state is known (known_state.h).  It also
+  // works after an error.  Requires: no other call runs or follows.
+  void close();
+
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
-  const std::vector<std::string>& notes() const { return database_->notes(); }
+  const std::vector<std::string>& notes() const { return notes_; }
 
  protected:
-  // Returns true if the store is open, and has had no error.
+  // Returns true if the store has been opened, and has had no error.
   bool is_sound() const;
 
  private:
@@ -129,6 +137,9 @@ class LevelDbStore : public ReplicaStore {
   const LevelDbOptions options_;
   std::unique_ptr<Database> database_;
 
+  std::vector<std::string> notes_;
+  bool was_closed_sound_ = false;
+
   LearnedMark learned_;
 
   // The following fields are used by the commit lane.
@@ -137,6 +148,7 @@ class LevelDbStore : public ReplicaStore {
   std::string value_;
   std::unique_ptr<RunPacker> packer_;
   std::unique_ptr<NoteKeeper> keeper_;
+  std::optional<StateTracker> known_;
   // True if the last batch had WriteBatch::apart set, a hint that its positions are far below those
   // of other batches.  The store begins a new LevelDB table file whenever this value changes, so
   // that distant positions do not share a file.

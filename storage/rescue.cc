@@ -210,8 +210,10 @@ std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors
                        "are of different logs with the same cluster id; merge those of one log");
       }
       // Two directories with the same identity are refused as copies only if both have records,
-      // because an empty one may have been started in the place of the other.
-      const bool has_both = survivors[j].end && survivors[i].end;
+      // because an empty one may have been started in the place of the other.  A damaged directory
+      // may be the one from which the other was rebuilt.
+      const bool has_both = survivors[j].end && survivors[i].end && !survivors[j].is_damaged &&
+                            !survivors[i].is_damaged;
       if (has_both && a.member == b.member && a.incarnation == b.incarnation &&
           a.directory == b.directory) {
         return foreign(survivors[j],
@@ -260,6 +262,9 @@ std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors) {
   const KnownList* const latest = lists.latest();
   if (latest == nullptr) return {};
   std::vector<NodeId> here = present(latest->list, survivors);
+  for (const Survivor& survivor : survivors)
+    if (survivor.is_damaged || !survivor.metadata.lost.empty())
+      std::erase(here, survivor.metadata.member);
   if (!Quorum(latest->list.members.size()).reached(here.size())) here.clear();
   return here;
 }
@@ -383,6 +388,22 @@ void Rescue::finish() {
   for (const Reader& reader : readers_)
     survivors.push_back(reader.survivor);
   report_.may_miss = may_miss(survivors, report_.certain_upto);
+  if (report_.may_miss.empty()) report_.may_miss = lost_for_good();
+}
+
+std::string Rescue::lost_for_good() const {
+  for (const UncertainRange& range : report_.uncertain) {
+    for (const Reader& reader : readers_) {
+      const auto lost = reader.survivor.metadata.lost.first_from(range.positions.first);
+      if (!lost || *lost > range.positions.last) continue;
+      return fmt::format(
+          "damage has destroyed the chosen entry of position {} in {}, and no other directory has "
+          "learned it",
+          lost->value,
+          reader.survivor.name);
+    }
+  }
+  return "";
 }
 
 }  // namespace holdfast::storage

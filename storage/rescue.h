@@ -37,6 +37,10 @@
 // needed but no survivor knows that version, because its record was truncated, the merge cannot
 // rule out missing entries.  If the members never changed, the initial list is the only list.
 //
+// A directory with lost positions (Metadata::lost) is in D, but a chosen value may be missing at
+// each of these positions unless another directory has learned it.  A damaged directory whose state
+// is unknown counts as recovering.
+//
 // All of this assumes the most recent directory of each member.  An older copy is not counted in D
 // if another directory knows that the member voted with a later incarnation (a number that rises
 // when a member loses its disk).  Otherwise an older copy cannot be detected.
@@ -65,6 +69,8 @@ struct Survivor {
   std::optional<Position> end;
   // The records that hold member lists, including those below `begin`.
   std::vector<Action> lists;
+  // True if the salvage reader has read the directory (repair/damaged_survivor.h).
+  bool is_damaged = false;
 
   bool operator==(const Survivor&) const = default;
 };
@@ -77,13 +83,28 @@ class SurvivorRecords {
   virtual StoreResult<std::optional<Action>> next() = 0;
 };
 
+// Returns the records of a list, which must outlive this object.
+class ListedRecords final : public SurvivorRecords {
+ public:
+  explicit ListedRecords(const std::vector<Action>& records) : records_(records) {}
+
+  StoreResult<std::optional<Action>> next() override {
+    if (next_ == records_.size()) return std::nullopt;
+    return records_[next_++];
+  }
+
+ private:
+  const std::vector<Action>& records_;
+  std::size_t next_ = 0;
+};
+
 // Checks that all `survivors` belong to the same log and that no directory appears twice.  Returns
 // a kForeign error if not, and nullopt if they can be merged.
 std::optional<StoreError> refuse_to_merge(const std::vector<Survivor>& survivors);
 
 // Returns the voting members of the latest member list whose directories are among `survivors`,
-// provided that they form a quorum, in which case nothing is lost.  Otherwise returns an empty
-// vector.
+// undamaged and without lost positions, provided that they form a quorum, in which case nothing is
+// lost.  Otherwise returns an empty vector.
 std::vector<NodeId> quorum_among(const std::vector<Survivor>& survivors);
 
 // Returns the rules for automatic truncation, which are stored in the member list.  The rules are
@@ -167,6 +188,7 @@ class Rescue {
   bool is_void(const Action& vote) const;
   void note(Interval positions, Certainty certainty);
   void finish();
+  std::string lost_for_good() const;
 
   std::vector<Reader> readers_;
   Position begin_;

@@ -14,8 +14,7 @@ namespace holdfast::storage {
 // True if a store with this metadata may hold runs, notes and summaries.  No older release opens
 // it.
 inline bool allows_runs(const Metadata& metadata) {
-  return metadata.confirmed_format >= kFormat3 ||
-         (metadata.list && metadata.list->format >= kFormat3);
+  return metadata.stored_format() >= kFormat3;
 }
 
 // A part of the text of each error about a summary.

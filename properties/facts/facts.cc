@@ -74,6 +74,7 @@ std::optional<Decision> Facts::apply(const Event& e) {
   switch (e.kind) {
     case EventKind::kBooted:
     case EventKind::kStopped:
+    case EventKind::kRestoredLost:
     case EventKind::kRefused:
     case EventKind::kCanvassing:
     case EventKind::kCanvassed:

@@ -23,6 +23,7 @@ Monotonic::Monotonic(const JudgeContext& context)
     : Judge(kMonotonic,
             {EventKind::kRestored,
              EventKind::kRestoredLearned,
+             EventKind::kRestoredLost,
              EventKind::kRestoredAction,
              EventKind::kPromised,
              EventKind::kAccepted,
@@ -77,7 +78,8 @@ void Monotonic::on_event(const Event& e) {
     accepted(e, d);
   } else if (e.kind == EventKind::kRestored) {
     restored(e, d);
-  } else if (e.kind == EventKind::kRestoredLearned) {
+  } else if (e.kind == EventKind::kRestoredLearned || e.kind == EventKind::kRestoredLost) {
+    // A lost position is as final as a learned one.
     d.found_learned.add({e.word(0)}, {e.word(1)});
   } else if (e.kind == EventKind::kKnown && d.restoring) {
     d.found_known.raise(known_of(e));

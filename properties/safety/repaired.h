@@ -1,6 +1,7 @@
 #pragma once
 
-// The property `repaired`.  Trace events do not show it, so it is checked on copies of the disks
+// The property `repaired`.  Trace events do not show it, so it is checked on the disks
+// (scenarios/cluster/cluster_damage.cc), and on copies of them
 // (scenarios/backups/directory_audit.h).
 
 #include "properties/facts/judge.h"
@@ -9,7 +10,10 @@ namespace holdfast::properties {
 
 inline constexpr PropertyInfo kRepaired{
     .name = "repaired",
-    .statement = "a member never starts again from files in which it has found damage",
+    .statement =
+        "a member never starts again from files in which it has found damage; one that is "
+        "set to repair gets the whole log again if a quorum keeps its state and each entry has a "
+        "copy",
     .reference = "docs/internals/storage.md, Damage",
 };
 

@@ -47,6 +47,8 @@ std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) 
 }
 
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
+  if (status.lost > 0)
+    return "damage has destroyed " + std::to_string(status.lost) + " positions, which it fetches";
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
     staleness = status.service->is_suspended

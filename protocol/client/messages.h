@@ -508,8 +508,15 @@ struct MemberStatus {
   std::optional<ServiceStatus> service{};
   // Tells the machine's log from others with the same cluster id.
   Founding founding{};
-  // The established connections to other members.  Releases up to 0.3.0 report none.
+  // The established connections to other members.  Releases up to 0.3.0 report none, nor the
+  // following fields.
   std::vector<LinkStatus> links{};
+  // The number of positions that damage has destroyed here, and that are not fetched yet.
+  std::uint64_t lost = 0;
+  // When the machine last dealt with damage of its disk, in Unix milliseconds; 0 if it never did.
+  std::uint64_t damage_found_ms = 0;
+  // True from a rebuild until nothing is left to fetch or to recover.
+  bool is_repairing = false;
 
   bool operator==(const MemberStatus&) const = default;
 };

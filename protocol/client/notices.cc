@@ -172,6 +172,28 @@ void note_scrubs(const Survey& found, Notices& notices) {
   }
 }
 
+void note_damage(const Survey& found, Notices& notices) {
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status) continue;
+    const MemberStatus& status = *row.status;
+    const std::uint64_t age_s =
+        (status.clock_ms - std::min(status.clock_ms, status.damage_found_ms)) / 1000;
+    if (status.lost > 0) {
+      notices.push_back({"damage",
+                         "Damage on the disk of member " + id_of(row) + " has destroyed " +
+                             std::to_string(status.lost) + " positions, which it has yet to fetch.",
+                         "Start the members that are down. If this lasts although all run, no copy "
+                         "is left: see docs/operate/disasters.md, Damage."});
+    } else if (status.is_repairing || (status.damage_found_ms != 0 && age_s < kDay)) {
+      notices.push_back({"damage",
+                         "Member " + id_of(row) + " found damage on its disk " +
+                             seconds_text(static_cast<std::int64_t>(age_s)) + " ago, and " +
+                             (status.is_repairing ? "is repairing it." : "has repaired it."),
+                         "Check that disk, and replace it if it fails."});
+    }
+  }
+}
+
 void note_logs(const Survey& found, Notices& notices) {
   for (const Survey::Row& one : found.rows) {
     for (const Survey::Row& other : found.rows) {
@@ -264,6 +286,7 @@ Notices notices_of(const Survey& found) {
                        "and run `holdfast member cancel`."});
   }
   note_logs(found, notices);
+  note_damage(found, notices);
   note_entry_limits(found, notices);
   note_hold(found, notices);
   note_lags(found, notices);

@@ -13,8 +13,8 @@
 namespace holdfast::protocol_client {
 
 struct Notice {
-  // One of "change", "logs", "retention", "members", "listeners", "certificate", "scrub", "roles",
-  // "versions", "clock", "service" and "limits".
+  // One of "change", "damage", "logs", "retention", "members", "listeners", "certificate", "scrub",
+  // "roles", "versions", "clock", "service" and "limits".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;

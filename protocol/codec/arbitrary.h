@@ -144,6 +144,8 @@ inline Metadata pick_metadata() {
   metadata.settled = {{pick_number()}, pick_position()};
   metadata.known = pick_incarnations();
   metadata.founding = pick_founding();
+  while (pick_bool())
+    metadata.lost.add(pick_position());
   return metadata;
 }
 

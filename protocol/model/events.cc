@@ -37,6 +37,7 @@ constexpr Row kRows[] = {
     {EventKind::kRestoredAction,
      {{{"position"}, {"promised"}, {"performed"}, {"flags"}, {"digest"}}}},
     {EventKind::kStopped, {{{"error"}}}},
+    {EventKind::kRestoredLost, {{{"from"}, {"to"}}}},
     {EventKind::kPromised, {{{"position", kOrNone}, {"ballot"}}}},
     {EventKind::kAccepted, {{{"position"}, {"ballot"}, {"flags"}, {"digest"}}}},
     {EventKind::kLearned, {{{"position"}, {"flags"}, {"digest"}, {"truncate_to"}}}},

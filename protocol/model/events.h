@@ -84,100 +84,102 @@ inline constexpr EventWord kEventWords[] = {
 
 // Each row has an event's enumerator, number and name.  The event's words are listed in
 // protocol/model/events.cc.  Recorded runs store the numbers, so never reuse a number.
-#define HOLDFAST_EVENTS(X)                                                                      \
-  /* The process has started. */                                                                \
-  X(kBooted, 1, "booted")                                                                       \
-  /* The data directory was opened; the words give the state found in it. */                    \
-  X(kRestored, 2, "restored")                                                                   \
-  /* Follows kRestored, once for each interval of learned positions in the directory. */        \
-  X(kRestoredLearned, 3, "restored_learned")                                                    \
-  /* Follows kRestored, once for each record in the directory that is not learned. */           \
-  X(kRestoredAction, 4, "restored_action")                                                      \
-  /* The store failed and the node stops.  The event's bytes hold the error message. */         \
-  X(kStopped, 5, "stopped")                                                                     \
-  /* A replica answered a promise request with ACCEPT. */                                       \
-  X(kPromised, 10, "promised")                                                                  \
-  /* A replica answered a write request with ACCEPT. */                                         \
-  X(kAccepted, 11, "accepted")                                                                  \
-  /* A replica learned a position, so far only in memory. */                                    \
-  X(kLearned, 12, "learned")                                                                    \
-  /* A truncation became durable and moved the start of the log. */                             \
-  X(kBegin, 13, "begin")                                                                        \
-  /* A replica answered a request with REJECT, IGNORED or TRUNCATED. */                         \
-  X(kRefused, 14, "refused")                                                                    \
-  /* A change of the replica's status became durable. */                                        \
-  X(kStatus, 15, "status")                                                                      \
-  /* A replica noted in memory two incarnations of a member: the highest that the member has    \
-     registered, and the highest that the member has announced as about to vote. */             \
-  X(kKnown, 16, "known")                                                                        \
-  /* A replica answered a member that registers.  The words are the same as for kKnown. */      \
-  X(kVouched, 17, "vouched")                                                                    \
-  /* A new member list took effect in memory.  The words "ids" have one bit for each member. */ \
-  X(kMembersChanged, 18, "members_changed")                                                     \
-  /* elect() was called. */                                                                     \
-  X(kElecting, 20, "electing")                                                                  \
-  /* A coordinator was elected, and has learned all positions up to the end of the log. */      \
-  X(kElected, 21, "elected")                                                                    \
-  /* elect() ended without success. */                                                          \
-  X(kElectionLost, 22, "election_lost")                                                         \
-  /* The coordinator stepped down. */                                                           \
-  X(kSteppedDown, 23, "stepped_down")                                                           \
-  /* A proposer sends a write for the first time. */                                            \
-  X(kProposed, 24, "proposed")                                                                  \
-  /* A proposer counted a quorum of ACCEPTs at one ballot. */                                   \
-  X(kChosen, 25, "chosen")                                                                      \
-  /* A member heard no live coordinator, and asks the others whether they would support its     \
-     election. */                                                                               \
-  X(kCanvassing, 26, "canvassing")                                                              \
-  /* The result of kCanvassing: the number of supporters, including the member itself, and      \
-     whether they are enough. */                                                                \
-  X(kCanvassed, 27, "canvassed")                                                                \
-  /* A coordinator stepped down in favour of another member. */                                 \
-  X(kHandedOver, 28, "handed_over")                                                             \
-  /* A replica began, or finished, catching up on a range of positions. */                      \
-  X(kCatchingUp, 30, "catching_up")                                                             \
-  X(kCaughtUp, 31, "caught_up")                                                                 \
-  /* A recovering replica has registered with a quorum, and must learn [begin, end]. */         \
-  X(kRegistered, 32, "registered")                                                              \
-  /* A replica answered ACCEPT in the last phase of an election.  If the word "whole" is 1,     \
-     it instead confirmed, before a membership change, that its disk has the whole log. */      \
-  X(kSettled, 33, "settled")                                                                    \
-  /* A member list became durable. */                                                           \
-  X(kMembersStored, 34, "members_stored")                                                       \
-  /* A listener changed its source of the log.  "upstream" is the directory id of the source (0 \
-     for a member), and "depth" is the distance from a member (0 if there is no source). */     \
-  X(kListening, 35, "listening")                                                                \
-  /* This machine accepted another listener.  The words give the number of its listeners and    \
-     the limit. */                                                                              \
-  X(kFeeding, 36, "feeding")                                                                    \
-  /* This member's data directory is an older copy: the member in the word "member"             \
-     remembers a later state of that directory. */                                              \
-  X(kOlderCopy, 37, "older_copy")                                                               \
-  /* Client operations, as the application saw them. */                                         \
-  X(kAppendCalled, 40, "append_called")                                                         \
-  X(kAppendReturned, 41, "append_returned")                                                     \
-  X(kTruncateCalled, 42, "truncate_called")                                                     \
-  X(kTruncateReturned, 43, "truncate_returned")                                                 \
-  X(kElectCalled, 44, "elect_called")                                                           \
-  X(kElectReturned, 45, "elect_returned")                                                       \
-  X(kReadCalled, 46, "read_called")                                                             \
-  /* Recorded once for each entry that a read returns, before kReadReturned. */                 \
-  X(kReadEntry, 47, "read_entry")                                                               \
-  X(kReadReturned, 48, "read_returned")                                                         \
-  X(kCatchupCalled, 49, "catchup_called")                                                       \
-  X(kCatchupReturned, 50, "catchup_returned")                                                   \
-  /* The reason why a read failed.  Recorded before the event for the return of the call. */    \
-  X(kReadRefused, 51, "read_refused")                                                           \
-  X(kBarrierCalled, 52, "barrier_called")                                                       \
-  X(kBarrierReturned, 53, "barrier_returned")                                                   \
-  X(kAwaitCalled, 54, "await_called")                                                           \
-  X(kAwaitReturned, 55, "await_returned")                                                       \
-  /* Events in tests of a user's state machine (protocol/host.h): a call to it, its answer, a   \
-     note for the trace, and a place in its code at which the simulator may crash the member.   \
-     The event's bytes hold the text. */                                                        \
-  X(kAsked, 56, "asked")                                                                        \
-  X(kAnswered, 57, "answered")                                                                  \
-  X(kNoted, 58, "noted")                                                                        \
+#define HOLDFAST_EVENTS(X)                                                                       \
+  /* The process has started. */                                                                 \
+  X(kBooted, 1, "booted")                                                                        \
+  /* The data directory was opened; the words give the state found in it. */                     \
+  X(kRestored, 2, "restored")                                                                    \
+  /* Follows kRestored, once for each interval of learned positions in the directory. */         \
+  X(kRestoredLearned, 3, "restored_learned")                                                     \
+  /* Follows kRestored, once for each record in the directory that is not learned. */            \
+  X(kRestoredAction, 4, "restored_action")                                                       \
+  /* The store failed and the node stops.  The event's bytes hold the error message. */          \
+  X(kStopped, 5, "stopped")                                                                      \
+  /* Follows kRestored, once for each interval of chosen positions that damage has destroyed. */ \
+  X(kRestoredLost, 6, "restored_lost")                                                           \
+  /* A replica answered a promise request with ACCEPT. */                                        \
+  X(kPromised, 10, "promised")                                                                   \
+  /* A replica answered a write request with ACCEPT. */                                          \
+  X(kAccepted, 11, "accepted")                                                                   \
+  /* A replica learned a position, so far only in memory. */                                     \
+  X(kLearned, 12, "learned")                                                                     \
+  /* A truncation became durable and moved the start of the log. */                              \
+  X(kBegin, 13, "begin")                                                                         \
+  /* A replica answered a request with REJECT, IGNORED or TRUNCATED. */                          \
+  X(kRefused, 14, "refused")                                                                     \
+  /* A change of the replica's status became durable. */                                         \
+  X(kStatus, 15, "status")                                                                       \
+  /* A replica noted in memory two incarnations of a member: the highest that the member has     \
+     registered, and the highest that the member has announced as about to vote. */              \
+  X(kKnown, 16, "known")                                                                         \
+  /* A replica answered a member that registers.  The words are the same as for kKnown. */       \
+  X(kVouched, 17, "vouched")                                                                     \
+  /* A new member list took effect in memory.  The words "ids" have one bit for each member. */  \
+  X(kMembersChanged, 18, "members_changed")                                                      \
+  /* elect() was called. */                                                                      \
+  X(kElecting, 20, "electing")                                                                   \
+  /* A coordinator was elected, and has learned all positions up to the end of the log. */       \
+  X(kElected, 21, "elected")                                                                     \
+  /* elect() ended without success. */                                                           \
+  X(kElectionLost, 22, "election_lost")                                                          \
+  /* The coordinator stepped down. */                                                            \
+  X(kSteppedDown, 23, "stepped_down")                                                            \
+  /* A proposer sends a write for the first time. */                                             \
+  X(kProposed, 24, "proposed")                                                                   \
+  /* A proposer counted a quorum of ACCEPTs at one ballot. */                                    \
+  X(kChosen, 25, "chosen")                                                                       \
+  /* A member heard no live coordinator, and asks the others whether they would support its      \
+     election. */                                                                                \
+  X(kCanvassing, 26, "canvassing")                                                               \
+  /* The result of kCanvassing: the number of supporters, including the member itself, and       \
+     whether they are enough. */                                                                 \
+  X(kCanvassed, 27, "canvassed")                                                                 \
+  /* A coordinator stepped down in favour of another member. */                                  \
+  X(kHandedOver, 28, "handed_over")                                                              \
+  /* A replica began, or finished, catching up on a range of positions. */                       \
+  X(kCatchingUp, 30, "catching_up")                                                              \
+  X(kCaughtUp, 31, "caught_up")                                                                  \
+  /* A recovering replica has registered with a quorum, and must learn [begin, end]. */          \
+  X(kRegistered, 32, "registered")                                                               \
+  /* A replica answered ACCEPT in the last phase of an election.  If the word "whole" is 1,      \
+     it instead confirmed, before a membership change, that its disk has the whole log. */       \
+  X(kSettled, 33, "settled")                                                                     \
+  /* A member list became durable. */                                                            \
+  X(kMembersStored, 34, "members_stored")                                                        \
+  /* A listener changed its source of the log.  "upstream" is the directory id of the source (0  \
+     for a member), and "depth" is the distance from a member (0 if there is no source). */      \
+  X(kListening, 35, "listening")                                                                 \
+  /* This machine accepted another listener.  The words give the number of its listeners and     \
+     the limit. */                                                                               \
+  X(kFeeding, 36, "feeding")                                                                     \
+  /* This member's data directory is an older copy: the member in the word "member"              \
+     remembers a later state of that directory. */                                               \
+  X(kOlderCopy, 37, "older_copy")                                                                \
+  /* Client operations, as the application saw them. */                                          \
+  X(kAppendCalled, 40, "append_called")                                                          \
+  X(kAppendReturned, 41, "append_returned")                                                      \
+  X(kTruncateCalled, 42, "truncate_called")                                                      \
+  X(kTruncateReturned, 43, "truncate_returned")                                                  \
+  X(kElectCalled, 44, "elect_called")                                                            \
+  X(kElectReturned, 45, "elect_returned")                                                        \
+  X(kReadCalled, 46, "read_called")                                                              \
+  /* Recorded once for each entry that a read returns, before kReadReturned. */                  \
+  X(kReadEntry, 47, "read_entry")                                                                \
+  X(kReadReturned, 48, "read_returned")                                                          \
+  X(kCatchupCalled, 49, "catchup_called")                                                        \
+  X(kCatchupReturned, 50, "catchup_returned")                                                    \
+  /* The reason why a read failed.  Recorded before the event for the return of the call. */     \
+  X(kReadRefused, 51, "read_refused")                                                            \
+  X(kBarrierCalled, 52, "barrier_called")                                                        \
+  X(kBarrierReturned, 53, "barrier_returned")                                                    \
+  X(kAwaitCalled, 54, "await_called")                                                            \
+  X(kAwaitReturned, 55, "await_returned")                                                        \
+  /* Events in tests of a user's state machine (protocol/host.h): a call to it, its answer, a    \
+     note for the trace, and a place in its code at which the simulator may crash the member.    \
+     The event's bytes hold the text. */                                                         \
+  X(kAsked, 56, "asked")                                                                         \
+  X(kAnswered, 57, "answered")                                                                   \
+  X(kNoted, 58, "noted")                                                                         \
   X(kMoment, 59, "moment")
 
 enum class EventKind : std::uint16_t {

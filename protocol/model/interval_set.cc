@@ -97,6 +97,13 @@ std::vector<Interval> IntervalSet::absent(Position first, Position last, std::si
   return gaps;
 }
 
+std::uint64_t IntervalSet::positions() const {
+  std::uint64_t count = 0;
+  for (const auto& [first, last] : intervals_)
+    count += last.value - first.value + 1;
+  return count;
+}
+
 std::vector<Interval> IntervalSet::list() const {
   std::vector<Interval> all;
   all.reserve(intervals_.size());

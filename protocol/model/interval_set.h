@@ -33,6 +33,14 @@ class IntervalSet {
   // Returns the number of intervals.
   std::size_t intervals() const { return intervals_.size(); }
 
+  // Returns the number of positions.
+  std::uint64_t positions() const;
+
+  // Returns the highest position, if there is one.
+  std::optional<Position> last() const {
+    return empty() ? std::nullopt : std::optional(intervals_.rbegin()->second);
+  }
+
   // Adding a position that is already in the set, or removing one that is not, has no effect.
   // Requires: first <= last <= Position::max().
   void add(Position first, Position last);

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "protocol/model/founding.h"
 #include "protocol/model/incarnations.h"
+#include "protocol/model/interval_set.h"
 #include "protocol/model/lineage.h"
 #include "protocol/model/member_list.h"
 #include "protocol/model/types.h"
@@ -75,7 +77,22 @@ struct Metadata {
   // Empty unless the log was founded in format 3.
   Founding founding{};
 
+  // From format 4 on: learned positions whose records damage has destroyed.  Those that are learned
+  // again or truncated no longer count (docs/internals/proofs.md, 15).
+  IntervalSet lost{};
+
   bool operator==(const Metadata&) const = default;
+
+  // An empty directory never promises.  So this promise marks one that was rebuilt without its
+  // state, and must not help to found a log.
+  static constexpr Ballot kPromiseOfRebuilt{1};
+
+  // The newest format that the directory may hold.  No older release opens it.
+  std::uint32_t stored_format() const {
+    return std::max(confirmed_format, list ? list->format : kFormat2);
+  }
+
+  bool is_rebuilt_empty() const { return status == Status::kEmpty && promised != Ballot{}; }
 };
 
 }  // namespace holdfast

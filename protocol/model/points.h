@@ -131,7 +131,9 @@ namespace holdfast {
   X(kFreeingBehind, "replica: appends wait until truncated records are deleted", true)            \
   X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)                       \
   X(kScrubbed, "storage: a scrub has checked every record", true)                                 \
-  X(kRunVoted, "acceptor: one decision votes for several positions", false)
+  X(kRunVoted, "acceptor: one decision votes for several positions", false)                       \
+  X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
+  X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <tl/expected.hpp>
@@ -51,6 +52,25 @@ using StoreResult = tl::expected<T, StoreError>;
 inline Position garbage_bound(const Begin& begin) {
   if (begin.position == Position{0}) return Position{0};
   return std::min(begin.position.previous(), begin.made_at.value_or(Position::max()));
+}
+
+// Returns the record with which a replica skips a prefix that another replica has truncated: a
+// learned tombstone (a NOP that marks a truncation) at begin - 1.  `begin` is the start of the
+// other replica's log.  Returns nullopt if `begin` is not above `local`, the start of this
+// replica's log.
+[[nodiscard]] inline std::optional<Action> tombstone_for(const Begin& begin, const Begin& local) {
+  if (begin.position <= local.position) return std::nullopt;
+  Value value = Value::nop();
+  value.tombstone = true;
+  value.begin_at = begin.made_at;
+  // A tombstone is a learned NOP that stands for a truncated prefix of the log.  Its ballots decide
+  // nothing, because no replica votes at a truncated position.  They are 1 because readers of the
+  // format expect a record with a value to have ballots.
+  return Action{.position = begin.position.previous(),
+                .promised = Ballot{1},
+                .performed = Ballot{1},
+                .learned = true,
+                .value = std::move(value)};
 }
 
 // Collects the positions at which an election may have replaced an append by a NOP.  The stamps of

@@ -292,6 +292,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     ++answers;
     answered = w_.scheduler.now();
     if (!reply.actions.empty()) answer_bytes_ = size_of(reply);
+    if (!reply.actions.empty()) fetched_bytes_ += answer_bytes_;
     const bool learned = take(request, reply);
     if (learned) window_.on_reply(reply);
     progressed = progressed || learned;
@@ -417,9 +418,10 @@ void CatchUp::follow() {
   const LogImage& image = w_.replica.image();
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
-    const bool behind = chosen.ballot != Ballot{} && image.metadata().status != Status::kEmpty &&
-                        w_.replica.has_membership() &&
-                        image.first_missing(Position{}) <= chosen.upto;
+    const bool lacks_chosen =
+        chosen.ballot != Ballot{} && image.first_missing(Position{}) <= chosen.upto;
+    const bool behind = (lacks_chosen || !image.lost().empty()) &&
+                        image.metadata().status != Status::kEmpty && w_.replica.has_membership();
     if (!behind || turns_ > 0) {
       w_.scheduler.rest(behind ? "another catches up" : "caught up");
       chosen_rose_.wait();
@@ -430,7 +432,7 @@ void CatchUp::follow() {
     w_.scheduler.sleep_for(w_.options.fetch_delay);
     const Instant deadline = w_.scheduler.now() + w_.options.election_deadline;
     const RetryLimit patience{deadline, [this] { return turns_ > 0; }};
-    const Position to = w_.peers.chosen().upto;
+    const Position to = std::max(w_.peers.chosen().upto, image.lost().last().value_or(Position{}));
     const Position from = image.first_missing(Position{});
     const bool is_arriving = from <= to && from > fetchable_upto(to);
     const bool complete = !is_arriving && learn_up_to(to, Means::kFetch, patience);

@@ -45,6 +45,9 @@ class CatchUp {
   // its own fiber.
   void follow();
 
+  // The size of the values in all answers to fetches so far, also of those that were not needed.
+  std::uint64_t fetched_bytes() const { return fetched_bytes_; }
+
   // Call when more positions have become known to be chosen.
   void on_chosen_rose() { chosen_rose_.notify_all(); }
 
@@ -80,6 +83,7 @@ class CatchUp {
   Duration answer_time_;
   // The size in bytes of the last reply that contained entries.
   std::size_t answer_bytes_ = 0;
+  std::uint64_t fetched_bytes_ = 0;
   // The members that have not answered in this catch-up when they were asked alone.
   std::set<NodeId> silent_;
   // The number of calls of complete() in progress.

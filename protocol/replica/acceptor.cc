@@ -86,7 +86,7 @@ PromiseStep on_promise(const AcceptorView& view, const PromiseRequest& request) 
   HOLDFAST_REQUIRE(!request.settles || !request.position, request.ballot);
   HOLDFAST_REQUIRE(!request.whole || request.settles, request.ballot);
   PromiseStep step;
-  if (view.status != Status::kVoting) {
+  if (view.status != Status::kVoting || view.is_lost) {
     step.reply.answer = Answer::kIgnored;
     step.reply.ballot = request.ballot;
   } else if (request.position) {
@@ -108,7 +108,7 @@ WriteStep on_write(const AcceptorView& view, const WriteRequest& request) {
   WriteStep step;
   step.reply.position = request.position;
   step.reply.ballot = request.ballot;
-  if (!votes_on_writes(view.status)) {
+  if (!votes_on_writes(view.status) || view.is_lost) {
     step.reply.answer = Answer::kIgnored;
     return step;
   }

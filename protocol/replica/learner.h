@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "protocol/model/messages.h"
+#include "protocol/model/replica_store.h"
 
 namespace holdfast {
 
@@ -31,11 +32,5 @@ enum class LearnStep : std::uint8_t {
 
 // Requires: action.learned.
 [[nodiscard]] LearnStep on_learned(const LearnerView& view, const Action& action);
-
-// Returns the record with which a replica skips a prefix that another replica has truncated: a
-// learned tombstone (a NOP that marks a truncation) at begin - 1.  `begin` is the start of the
-// other replica's log.  Returns nullopt if `begin` is not above `local`, the start of this
-// replica's log.
-[[nodiscard]] std::optional<Action> tombstone_for(const Begin& begin, const Begin& local);
 
 }  // namespace holdfast

@@ -15,6 +15,11 @@ void LogImage::restore(Restored restored) {
   HOLDFAST_CHECK(begin_.position == Position{0} || end_->next() >= begin_.position,
                  begin_.position);
   learned_ = std::move(restored.learned);
+  for (const Interval& lost : metadata_.lost.list()) {
+    for (const Interval& still : missing(lost.first, lost.last, SIZE_MAX))
+      lost_.add(still.first, still.last);
+    raise_end(lost.last);
+  }
   last_stamp_ = restored.last_stamp;
   filled_.positions = std::move(restored.filled);
   const std::uint64_t end = voting_end().value;
@@ -72,6 +77,7 @@ AcceptorView LogImage::view(std::optional<Position> p) const {
   if (p && *p >= begin_.position) {
     HOLDFAST_REQUIRE(!on_disk_only(*p), *p);
     if (const Action* action = find(*p)) view.action = *action;
+    view.is_lost = lost_.contains(*p);
   }
   return view;
 }
@@ -107,6 +113,7 @@ const Action* LogImage::learn_append(Position p) {
 
 void LogImage::note_learned(const Action& action) {
   learned_.add(action.position);
+  if (!lost_.empty()) lost_.remove(action.position);
   filled_.note(action);
   last_stamp_.note(action.position, action.value->stamp);
   if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
@@ -128,6 +135,7 @@ void LogImage::raise_end(Position p) {
 
 bool LogImage::overtaken(Position p, Ballot ballot) const {
   if (begin_.position > p.next() || learned_.first_from(p.next())) return true;
+  if (lost_.first_from(p.next())) return true;
   for (auto at = entries_.first_from(p.next()); at; at = entries_.first_from(at->next()))
     if (entries_.find(*at)->action.promised > ballot) return true;
   return false;
@@ -168,6 +176,7 @@ void LogImage::move_begin(const Begin& begin) {
   begin_ = begin;
   if (begin.position > Position{0}) {
     learned_.remove(Position{0}, begin.position.previous());
+    lost_.remove(Position{0}, begin.position.previous());
     raise_end(begin.position.previous());
   }
   HOLDFAST_CHECK(end_ && end_->next() >= begin.position, begin.position);

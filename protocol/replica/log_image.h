@@ -56,6 +56,9 @@ class LogImage {
   // Returns true if `p` is neither learned nor truncated.
   bool missing(Position p) const { return p >= begin_.position && !learned_.contains(p); }
 
+  // The missing positions that were learned here before damage destroyed their records.
+  const IntervalSet& lost() const { return lost_; }
+
   // Returns the lowest missing position that is >= from.
   Position first_missing(Position from) const;
 
@@ -116,8 +119,8 @@ class LogImage {
   // See FilledPositions (protocol/model/replica_store.h).
   const IntervalSet& filled() const { return filled_.positions; }
 
-  // Returns true if any position above `p` is learned, truncated, or promised to a ballot above
-  // `ballot`.
+  // Returns true if any position above `p` is learned, lost, truncated, or promised to a ballot
+  // above `ballot`.
   bool overtaken(Position p, Ballot ballot) const;
 
   // Returns the positions <= upto that are not learned and at which the replica voted under
@@ -158,6 +161,7 @@ class LogImage {
   Begin begin_;
   std::optional<Position> end_;
   IntervalSet learned_;
+  IntervalSet lost_;
   KeyTable keys_;
   LastStamp last_stamp_;
   FilledPositions filled_;

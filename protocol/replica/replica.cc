@@ -157,6 +157,8 @@ void Replica::record_restored() {
   for (const Interval& run : image_.learned_intervals()) {
     tracer.record(EventKind::kRestoredLearned, {run.first.value, run.last.value});
   }
+  for (const Interval& lost : image_.lost().list())
+    tracer.record(EventKind::kRestoredLost, {lost.first.value, lost.last.value});
   if (!image_.end()) return;
   const auto unlearned = image_.in_memory(image_.begin().position, *image_.end());
   for (const Action& action : unlearned) {
@@ -175,8 +177,17 @@ void Replica::record_restored() {
   if (gaps > unlearned.size()) tracer.reach(Point::kRestoredHoles);
 }
 
+// The metadata goes into one batch with the fetched entries that are not durable yet.  So no crash
+// leaves a position that is neither learned nor lost.
+void Replica::end_repair() {
+  image_.metadata().lost = {};
+  commits_.stage(image_.metadata());
+  commits_.when_durable([this] { ports_.tracer.reach(Point::kLostFetched); });
+}
+
 void Replica::begin_commit() {
   stage_boot();
+  if (!image_.metadata().lost.empty() && image_.lost().empty()) end_repair();
   commits_.begin([this](const WriteBatch& batch) {
     for (const Action& record : batch.actions)
       image_.became_durable(record);
@@ -423,6 +434,8 @@ void Replica::answer_write(const Asker& asker, WriteStep step, const WriteReques
 
 void Replica::note_promise(const PromiseStep& step, const PromiseRequest& request) {
   if (step.reply.answer == Answer::kIgnored) ports_.tracer.reach(Point::kNonVoterAsked);
+  if (request.position && image_.lost().contains(*request.position))
+    ports_.tracer.reach(Point::kLostAsked);
   if (step.reply.answer == Answer::kTruncated) ports_.tracer.reach(Point::kPromiseOnTruncated);
   if (step.reply.answer == Answer::kReject && request.settles) {
     ports_.tracer.reach(Point::kSettleRefused);
@@ -490,7 +503,8 @@ void Replica::register_incarnation(NodeId member, const RecoverRequest& request)
 
 void Replica::on_recover(const Asker& asker, const RecoverRequest& request) {
   RecoverReply reply;
-  reply.status = image_.metadata().status;
+  const bool was_used = image_.metadata().is_rebuilt_empty();
+  reply.status = was_used ? Status::kRecovering : image_.metadata().status;
   if (reply.status == Status::kVoting && request.registering) {
     register_incarnation(asker.node, request);
   }

@@ -268,6 +268,7 @@ class Replica {
   void record_restored();
   bool has_this_boot(const Metadata& metadata) const;
   void stage_boot();
+  void end_repair();
   void stage_witnessed();
   void send(const Asker& asker, Message reply);
   // Sends `reply` when all changes staged so far are durable, and calls `said` just before sending.

@@ -16,7 +16,9 @@ constexpr std::size_t kFetchesOfARound = 64;
 }  // namespace
 
 void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
-  if (image_.metadata().status == Status::kEmpty || request.to < request.from) return;
+  const Metadata& metadata = image_.metadata();
+  const bool is_empty = metadata.status == Status::kEmpty && !metadata.is_rebuilt_empty();
+  if (is_empty || request.to < request.from) return;
   const std::size_t held = reads_in_flight_ + waiting_fetches_.size();
   if (held >= std::max(options_.reads_in_flight_max, kFetchesOfARound)) return;
   waiting_fetches_.emplace_back(asker, request);
@@ -112,11 +114,10 @@ Replica::LearnedRange Replica::read_learned(Position from, Position to, std::siz
     const auto found = std::ranges::upper_bound(range.actions, last, {}, &Action::position) -
                        std::ranges::lower_bound(range.actions, first, {}, &Action::position);
     if (first > last || static_cast<std::uint64_t>(found) > last.value - first.value) continue;
-    listener_.on_store_failed(
-        {StoreError::Kind::kCorrupt,
-         "the directory has lost an entry among the positions " + std::to_string(first.value) +
-             " to " + std::to_string(last.value) +
-             ": run `holdfast check` on it, keep a copy, and replace the member's disk"});
+    listener_.on_store_failed({StoreError::Kind::kCorrupt,
+                               "the directory has lost an entry among the positions " +
+                                   std::to_string(first.value) + " to " +
+                                   std::to_string(last.value)});
     // The failure stops the node, which cancels this fiber, so the wait never returns.
     progress_.await([] { return false; });
   }

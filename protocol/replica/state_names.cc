@@ -88,6 +88,10 @@ void add_to(StateHash& hash, const Metadata& metadata) {
   }
   add_to(hash, metadata.marks);
   if (!metadata.founding.empty()) hash.add(metadata.founding.bytes());
+  for (const Interval& lost : metadata.lost.list()) {
+    hash.add(lost.first);
+    hash.add(lost.last);
+  }
 }
 
 void add_to(StateHash& hash, const Begin& begin) {

@@ -608,7 +608,8 @@ MemberStatus RequestHandler::status() const {
       .age = node_.feeds().age(),
       .out_of_touch = node_.feeds().is_out_of_touch(),
       .scrub_age = node_.scrub_age(),
-      .founding = node_.members().founding()};
+      .founding = node_.members().founding(),
+      .lost = image.lost().positions()};
   for (const NodeId id : node_.members().now().members) {
     const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
     if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);

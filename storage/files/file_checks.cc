@@ -16,14 +16,8 @@ namespace {
 
 constexpr std::size_t kCurrentBytesMax = 256;
 
-// A table's footer has the offsets and sizes of two blocks, then zeros, and then kTableMagic.
-constexpr std::size_t kFooterBytes = 48;
-constexpr std::size_t kTableMagicBytes = 8;
-constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57;
-// Each block of a table is followed by a byte for its compression, and a checksum of the block and
-// that byte.
-constexpr std::size_t kChecksumBytes = 4;
-constexpr std::size_t kBlockTrailerBytes = 1 + kChecksumBytes;
+constexpr std::size_t kTableMagicBytes = sizeof kTableMagic;
+constexpr std::size_t kChecksumBytes = kBlockTrailerBytes - 1;
 
 Status open_file(leveldb::Env& env,
                  const std::string& name,
@@ -31,18 +25,6 @@ Status open_file(leveldb::Env& env,
   leveldb::RandomAccessFile* opened = nullptr;
   const Status status = env.NewRandomAccessFile(name, &opened);
   file.reset(opened);
-  return status;
-}
-
-// Reads `count` bytes at the offset `at`, or fewer if the file ends before.
-Status read_piece(const leveldb::RandomAccessFile& file,
-                  std::uint64_t at,
-                  std::size_t count,
-                  std::string& bytes) {
-  bytes.resize(count);
-  Slice got;
-  const Status status = file.Read(at, count, &got, bytes.data());
-  bytes.assign(got.data(), status.ok() ? got.size() : 0);
   return status;
 }
 
@@ -102,6 +84,26 @@ Status read_start(leveldb::Env& env,
   return status;
 }
 
+Status read_piece(const leveldb::RandomAccessFile& file,
+                  std::uint64_t at,
+                  std::size_t count,
+                  std::string& bytes) {
+  bytes.resize(count);
+  Slice got;
+  const Status status = file.Read(at, count, &got, bytes.data());
+  bytes.assign(got.data(), status.ok() ? got.size() : 0);
+  return status;
+}
+
+Status write_whole(leveldb::Env& env, const std::string& name, const std::string& bytes) {
+  leveldb::WritableFile* opened = nullptr;
+  Status status = env.NewWritableFile(name, &opened);
+  const std::unique_ptr<leveldb::WritableFile> file(opened);
+  if (status.ok()) status = file->Append(bytes);
+  if (status.ok()) status = file->Sync();
+  return status.ok() ? file->Close() : status;
+}
+
 Status read_current(leveldb::Env& env, const std::string& directory, std::string& text) {
   return read_start(env, directory + "/CURRENT", kCurrentBytesMax, text);
 }
@@ -151,7 +153,8 @@ std::string table_file(leveldb::Env& env, const std::string& directory, std::uin
 Status check_table_end(leveldb::Env& env,
                        const std::string& name,
                        std::uint64_t size,
-                       std::size_t& budget) {
+                       std::size_t& budget,
+                       std::string* index) {
   std::unique_ptr<leveldb::RandomAccessFile> file;
   if (const Status status = open_file(env, name, file); !status.ok()) return status;
   std::string bytes;
@@ -172,6 +175,7 @@ Status check_table_end(leveldb::Env& env,
     if (masked_crc(block) != little_endian(std::string_view(bytes).substr(block.size())))
       return Status::Corruption(name, "checksum mismatch in an index of the table");
   }
+  if (index != nullptr) *index = std::move(bytes);
   return Status::OK();
 }
 

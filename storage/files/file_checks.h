@@ -15,6 +15,20 @@
 
 namespace holdfast::storage {
 
+// A table's footer has the offsets and sizes of two blocks, then zeros, and then kTableMagic.
+inline constexpr std::size_t kFooterBytes = 48;
+inline constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57;
+// Each block of a table is followed by a byte for its compression, and a checksum of the block and
+// that byte.
+inline constexpr std::size_t kBlockTrailerBytes = 5;
+
+// Calls `read`, and once more if the device has refused it.
+template <typename Read>
+leveldb::Status twice(Read read) {
+  const leveldb::Status status = read();
+  return status.IsIOError() ? read() : status;
+}
+
 // Returns the path of LevelDB's file with this number and `ending`, such as ".log".
 std::string numbered_file(const std::string& directory,
                           std::uint64_t number,
@@ -25,6 +39,15 @@ leveldb::Status read_start(leveldb::Env& env,
                            const std::string& name,
                            std::size_t bytes_max,
                            std::string& bytes);
+
+// Reads `count` bytes at the offset `at`, or fewer if the file ends before.
+leveldb::Status read_piece(const leveldb::RandomAccessFile& file,
+                           std::uint64_t at,
+                           std::size_t count,
+                           std::string& bytes);
+
+// Replaces the contents of the file `name`, and syncs it.
+leveldb::Status write_whole(leveldb::Env& env, const std::string& name, const std::string& bytes);
 
 // Reads the file CURRENT, which names the MANIFEST.  A file that is too long for a name is cut.
 leveldb::Status read_current(leveldb::Env& env, const std::string& directory, std::string& text);
@@ -75,9 +98,11 @@ std::string table_file(leveldb::Env& env, const std::string& directory, std::uin
 
 // Verifies the two indexes and the footer, which follow the records in a table of `size` bytes.
 // LevelDB reads them only when it opens the table.  Subtracts the bytes read from `budget`.
+// `index`, if not null, gets the index of the records, with its trailer.
 leveldb::Status check_table_end(leveldb::Env& env,
                                 const std::string& name,
                                 std::uint64_t size,
-                                std::size_t& budget);
+                                std::size_t& budget,
+                                std::string* index = nullptr);
 
 }  // namespace holdfast::storage

@@ -125,22 +125,31 @@ constexpr EditField kEditFields[] = {
     {9, 1, 0},                // previous log
 };
 
-// Removes the field that follows `tag` from `edit`, and returns its varints.
-std::optional<std::array<std::uint64_t, 3>> take_field(std::uint64_t tag, std::string_view& edit) {
+struct FieldValues {
+  std::array<std::uint64_t, 3> numbers{};
+  std::array<std::string_view, 2> strings{};
+};
+
+// Removes the field that follows `tag` from `edit`.
+std::optional<FieldValues> take_field(std::uint64_t tag, std::string_view& edit) {
   const EditField* const field = std::ranges::find(kEditFields, tag, &EditField::tag);
   if (field == std::end(kEditFields)) return std::nullopt;
-  std::array<std::uint64_t, 3> numbers{};
+  FieldValues values;
   for (std::size_t i = 0; i < field->varints; ++i) {
     const auto number = take_varint(edit);
     if (!number) return std::nullopt;
-    numbers.at(i) = *number;
+    values.numbers.at(i) = *number;
   }
   for (std::size_t i = 0; i < field->strings; ++i) {
-    const auto size = take_varint(edit);
-    if (!size || *size > edit.size()) return std::nullopt;
-    edit.remove_prefix(*size);
+    const auto text = take_string(edit);
+    if (!text) return std::nullopt;
+    values.strings.at(i) = *text;
   }
-  return numbers;
+  return values;
+}
+
+std::string without_suffix(std::string_view key) {
+  return std::string(key.substr(0, key.size() - std::min(key.size(), kKeySuffixBytes)));
 }
 
 constexpr const char* kNoEnd = "a fragmented batch has no end";
@@ -227,8 +236,36 @@ bool lengths_add_up(std::string_view last_block) {
   return true;
 }
 
-std::uint32_t masked_crc(std::string_view bytes) {
-  std::uint32_t crc = 0xffffffffu;
+void BatchReader::add(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const std::string_view part = bytes.substr(0, kLogBlockBytes - offset_ % kLogBlockBytes);
+    walk(part);
+    offset_ += part.size();
+    bytes.remove_prefix(part.size());
+  }
+}
+
+void BatchReader::walk(std::string_view part) {
+  for (std::size_t at = 0; at + kHeaderBytes <= part.size();) {
+    const Header header = header_at(part, at);
+    const auto type = static_cast<RecordType>(header.type);
+    const bool is_intact = intact(part, at);
+    const bool begins = type == RecordType::kFull || type == RecordType::kFirst;
+    if (!is_intact || begins == batch_.has_value()) {
+      has_skipped_ = true;
+      batch_.reset();
+    }
+    if (is_intact && begins) batch_.emplace();
+    if (batch_) batch_->append(part.substr(at + kHeaderBytes, header.length));
+    at += kHeaderBytes + header.length;
+    if (!batch_ || type == RecordType::kFirst || type == RecordType::kMiddle) continue;
+    end_of_batches_ = offset_ + at;
+    on_batch_(*std::exchange(batch_, std::nullopt), std::exchange(has_skipped_, false));
+  }
+}
+
+void Crc::add(std::string_view bytes) {
+  std::uint32_t crc = crc_;
   for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
     const auto part = [bytes](std::size_t i, std::uint32_t carried) {
       return kCrcTables[7 - i][(static_cast<std::uint8_t>(bytes[i]) ^ carried) & 0xff];
@@ -238,8 +275,13 @@ std::uint32_t masked_crc(std::string_view bytes) {
   }
   for (const char c : bytes)
     crc = kCrcTables[0][(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
-  crc ^= 0xffffffffu;
-  return (crc >> 15 | crc << 17) + 0xa282ead8u;
+  crc_ = crc;
+}
+
+std::uint32_t masked_crc(std::string_view bytes) {
+  Crc crc;
+  crc.add(bytes);
+  return crc.masked();
 }
 
 std::uint64_t little_endian(std::string_view bytes) {
@@ -261,14 +303,56 @@ std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
   return std::nullopt;
 }
 
+std::optional<std::string_view> take_string(std::string_view& bytes) {
+  const auto size = take_varint(bytes);
+  if (!size || *size > bytes.size()) return std::nullopt;
+  return std::exchange(bytes, bytes.substr(*size)).substr(0, *size);
+}
+
+void put_little_endian(std::uint64_t value, std::string& out) {
+  for (int shift = 0; shift < 64; shift += 8)
+    out += static_cast<char>(value >> shift);
+}
+
+void put_varint(std::uint64_t value, std::string& out) {
+  for (; value >= 0x80; value >>= 7)
+    out += static_cast<char>(value | 0x80);
+  out += static_cast<char>(value);
+}
+
+void put_string(std::string_view bytes, std::string& out) {
+  put_varint(bytes.size(), out);
+  out += bytes;
+}
+
 void Manifest::apply(std::string_view edit) {
   while (const auto tag = take_varint(edit)) {
-    const auto numbers = take_field(*tag, edit);
-    if (!numbers) return;
-    if (*tag == kLogNumberTag) oldest_log = (*numbers)[0];
-    if (*tag == kDeletedFileTag) tables.erase((*numbers)[1]);
-    if (*tag == kNewFileTag) tables[(*numbers)[1]] = (*numbers)[2];
+    const auto field = take_field(*tag, edit);
+    if (!field) return;
+    const auto& [numbers, strings] = *field;
+    if (*tag == kLogNumberTag) oldest_log = numbers[0];
+    if (*tag == kDeletedFileTag) {
+      tables.erase(numbers[1]);
+      keys.erase(numbers[1]);
+    } else if (*tag == kNewFileTag) {
+      tables[numbers[1]] = numbers[2];
+      keys[numbers[1]] = {without_suffix(strings[0]), without_suffix(strings[1])};
+    }
   }
+}
+
+std::string Manifest::as_edit() const {
+  const std::string suffix(kKeySuffixBytes, '\0');
+  std::string edit;
+  for (const std::uint64_t number : {kLogNumberTag, oldest_log})
+    put_varint(number, edit);
+  for (const auto& [table, size] : tables) {
+    for (const std::uint64_t number : {kNewFileTag, std::uint64_t{0}, table, size})
+      put_varint(number, edit);
+    put_string(keys.at(table).first + suffix, edit);
+    put_string(keys.at(table).last + suffix, edit);
+  }
+  return edit;
 }
 
 std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest) {

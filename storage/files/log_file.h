@@ -90,7 +90,45 @@ static_assert(last_block_start(kLogBlockBytes + 1) == kLogBlockBytes);
 
 bool all_zeros(std::string_view bytes);
 
-// CRC-32C as LevelDB stores it.
+// Reads the intact batches of a file, also behind damage.  It goes on behind a damaged record by
+// that record's length, or else at the next block.  It does not search for a record, because an
+// entry of a user may look like one.
+class BatchReader {
+ public:
+  // Gets the data of a batch, and whether bytes between it and the batch before were left out.
+  using OnBatch = std::function<void(std::string_view batch, bool follows_damage)>;
+
+  explicit BatchReader(OnBatch on_batch) : on_batch_(std::move(on_batch)) {}
+
+  // Adds the next bytes of the file.  Requires: they end with a record or with a block.
+  void add(std::string_view bytes);
+
+  // The file offset of the end of the last batch.
+  std::uint64_t end_of_batches() const { return end_of_batches_; }
+
+ private:
+  void walk(std::string_view part);
+
+  OnBatch on_batch_;
+  std::uint64_t offset_ = 0;
+  std::uint64_t end_of_batches_ = 0;
+  // The fragments of a batch whose end has not come yet.
+  std::optional<std::string> batch_;
+  bool has_skipped_ = false;
+};
+
+// CRC-32C.
+class Crc {
+ public:
+  void add(std::string_view bytes);
+
+  // Returns the checksum as LevelDB stores it.
+  std::uint32_t masked() const { return (~crc_ >> 15 | ~crc_ << 17) + 0xa282ead8u; }
+
+ private:
+  std::uint32_t crc_ = 0xffffffffu;
+};
+
 std::uint32_t masked_crc(std::string_view bytes);
 
 // Returns the number that all of `bytes` hold, lowest byte first.  Requires: at most 8 bytes.
@@ -99,6 +137,23 @@ std::uint64_t little_endian(std::string_view bytes);
 // Removes a varint from the front of `bytes`.  Returns nullopt if there is no complete one.
 std::optional<std::uint64_t> take_varint(std::string_view& bytes);
 
+// Removes a varint and that many bytes from the front of `bytes`, and returns those bytes.
+std::optional<std::string_view> take_string(std::string_view& bytes);
+
+// These append what the three functions above read.  put_little_endian() appends 8 bytes.
+void put_little_endian(std::uint64_t value, std::string& out);
+void put_varint(std::uint64_t value, std::string& out);
+void put_string(std::string_view bytes, std::string& out);
+
+// In tables and MANIFESTs, each key is followed by its sequence number and its kind.
+inline constexpr std::size_t kKeySuffixBytes = 8;
+
+// Includes both ends.
+struct KeyRange {
+  std::string first;
+  std::string last;
+};
+
 // The files in use according to the batches of a MANIFEST.
 struct Manifest {
   // The number of the oldest write-ahead log; 0 if no batch names one.
@@ -106,7 +161,13 @@ struct Manifest {
   // The size of each table, by its number.
   std::map<std::uint64_t, std::uint64_t> tables;
 
+  // The keys of each table, by its number.
+  std::map<std::uint64_t, KeyRange> keys;
+
   void apply(std::string_view edit);
+
+  // Returns an edit that makes this object of an empty one.
+  std::string as_edit() const;
 };
 
 // Returns the number of the oldest write-ahead log in use according to the intact part of a

@@ -2,6 +2,7 @@
 
 // A LevelDB Env (its interface to the file system) that remembers how much of the MANIFEST and of
 // each write-ahead log is durable.  With that, a scrub can verify these files while they grow.
+// It also follows the edits of the MANIFEST, so that it knows the files in use if that is damaged.
 
 #include <cstdint>
 #include <map>
@@ -11,6 +12,8 @@
 #include <string>
 
 #include <leveldb/env.h>
+
+#include "storage/files/log_file.h"
 
 namespace holdfast::storage {
 
@@ -36,12 +39,22 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
   // log may already hold another log.
   bool was_removed(const std::string& name) const;
 
+  // Returns the files in use according to the durable edits, and the present lengths.  Requires:
+  // the database is closed.
+  const Manifest& files() const { return files_; }
+
+  const Lengths& lengths() const { return lengths_; }
+
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status RemoveFile(const std::string& name) override;
 
  private:
   mutable std::mutex mutex_;
   Lengths lengths_;
+  Manifest files_;
+  // The bytes of the MANIFEST since its last sync.
+  std::string unsynced_edits_;
+  std::optional<BatchReader> edits_;
   std::optional<std::set<std::string>> removed_;
 };
 

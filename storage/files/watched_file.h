@@ -16,13 +16,16 @@ class WatchedFile final : public leveldb::WritableFile {
   // Gets the number of bytes that are durable.  Its result is that of the sync.
   using OnSynced = std::function<leveldb::Status(std::uint64_t bytes)>;
 
-  // Takes ownership of `file`, which must be empty.
-  WatchedFile(leveldb::WritableFile* file, OnSynced on_synced)
+  // Takes ownership of `file`, which must be empty.  All bytes are also appended to `copy`, unless
+  // that is null.
+  WatchedFile(leveldb::WritableFile* file, OnSynced on_synced, std::string* copy = nullptr)
       : file_(file),
-        on_synced_(std::move(on_synced)) {}
+        on_synced_(std::move(on_synced)),
+        copy_(copy) {}
 
   leveldb::Status Append(const leveldb::Slice& bytes) override {
     bytes_ += bytes.size();
+    if (copy_ != nullptr) copy_->append(bytes.data(), bytes.size());
     return file_->Append(bytes);
   }
 
@@ -38,6 +41,7 @@ class WatchedFile final : public leveldb::WritableFile {
  private:
   const std::unique_ptr<leveldb::WritableFile> file_;
   const OnSynced on_synced_;
+  std::string* const copy_;
   std::uint64_t bytes_ = 0;
 };
 

@@ -349,6 +349,9 @@ void print(const MemberStatus& in, client::Response& out) {
     status.add_unheard(id.value);
   for (const LinkStatus& link : in.links)
     print(link, *status.add_links());
+  if (in.lost != 0) status.set_lost(in.lost);
+  if (in.damage_found_ms != 0) status.set_damage_found_ms(in.damage_found_ms);
+  if (in.is_repairing) status.set_is_repairing(true);
   if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
@@ -597,6 +600,9 @@ bool parse(const client::MemberStatus& in, Response& out) {
   if (in.has_scrub_age_ms())
     status.scrub_age = Duration::milliseconds(static_cast<std::int64_t>(in.scrub_age_ms()));
   status.out_of_touch = in.out_of_touch();
+  status.lost = in.lost();
+  status.damage_found_ms = in.damage_found_ms();
+  status.is_repairing = in.is_repairing();
   const auto founding = Founding::of_bytes(in.founding());
   if (!founding) return false;
   status.founding = *founding;
@@ -732,6 +738,9 @@ std::string encode(const Response& response, std::uint16_t version) {
   if (version < kLinksVersion && message.has_status()) {
     client::MemberStatus& status = *message.mutable_status();
     status.clear_links();
+    status.clear_lost();
+    status.clear_damage_found_ms();
+    status.clear_is_repairing();
     if (status.has_service()) status.mutable_service()->clear_program();
   }
   if (version < kAgesVersion) leave_out_version_5(message);

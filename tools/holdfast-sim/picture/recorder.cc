@@ -24,7 +24,12 @@ using Fate = PictureMessage::Fate;
 // This table assigns the members' kinds of events to the groups by which the page filters.
 constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
     {PictureGroup::kLife,
-     {K::kBooted, K::kRestored, K::kRestoredLearned, K::kRestoredAction, K::kStopped}},
+     {K::kBooted,
+      K::kRestored,
+      K::kRestoredLearned,
+      K::kRestoredLost,
+      K::kRestoredAction,
+      K::kStopped}},
     {PictureGroup::kPromise, {K::kPromised, K::kSettled}},
     {PictureGroup::kVote, {K::kAccepted}},
     {PictureGroup::kLearn, {K::kLearned}},

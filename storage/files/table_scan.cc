@@ -1,0 +1,193 @@
+#include "storage/files/table_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <leveldb/iterator.h>
+#include <leveldb/options.h>
+#include <leveldb/table.h>
+
+#include "storage/files/file_checks.h"
+
+namespace holdfast::storage {
+namespace {
+
+constexpr std::size_t kPieceBytes = 64 << 10;
+// The blocks of records are followed by an empty block, which has this size.
+constexpr std::uint64_t kEmptyBlockBytes = 8;
+
+std::string key_above(std::string key) {
+  return key += '\0';
+}
+
+}  // namespace
+
+// Walks over one block.  LevelDB decodes and uncompresses blocks only as parts of a table, so the
+// block gets an index and a footer of its own.
+class TableScan::Block final : private leveldb::RandomAccessFile {
+ public:
+  // `bytes` include the block's trailer.
+  explicit Block(std::string bytes) : bytes_(std::move(bytes)) {
+    const std::size_t index_at = bytes_.size();
+    std::string place(1, '\0');
+    put_varint(index_at - kBlockTrailerBytes, place);
+    bytes_.append(2, '\0').append(1, static_cast<char>(place.size())).append(place);
+    put_little_endian(std::uint64_t{1} << 32, bytes_);
+    std::string footer(2, '\0');
+    put_varint(index_at, footer);
+    put_varint(bytes_.size() - index_at, footer);
+    footer.resize(kFooterBytes - sizeof kTableMagic);
+    put_little_endian(kTableMagic, footer);
+    bytes_.append(kBlockTrailerBytes, '\0').append(footer);
+    leveldb::Table* table = nullptr;
+    const leveldb::Status opened = leveldb::Table::Open({}, this, bytes_.size(), &table);
+    table_.reset(table);
+    leveldb::ReadOptions verified;
+    verified.verify_checksums = true;
+    entries_.reset(opened.ok() ? table_->NewIterator(verified) : leveldb::NewErrorIterator(opened));
+  }
+
+  // Goes to the next entry.  Returns false at the end, and at damage.
+  bool advance() {
+    std::exchange(has_begun_, true) ? entries_->Next() : entries_->SeekToFirst();
+    return entries_->Valid() && entries_->key().size() >= kKeySuffixBytes;
+  }
+
+  // Requires: advance() has returned false.
+  bool was_whole() const { return !entries_->Valid() && entries_->status().ok(); }
+
+  // These two require that advance() has returned true.
+  std::string_view value() const { return {entries_->value().data(), entries_->value().size()}; }
+
+  KeyVersion entry() const {
+    const std::string_view key(entries_->key().data(), entries_->key().size());
+    const std::uint64_t suffix = little_endian(key.substr(key.size() - kKeySuffixBytes));
+    KeyVersion version{key.substr(0, key.size() - kKeySuffixBytes), suffix >> 8};
+    if ((suffix & 0xff) != 0) version.value = value();
+    return version;
+  }
+
+ private:
+  leveldb::Status Read(std::uint64_t at,
+                       std::size_t count,
+                       leveldb::Slice* result,
+                       char*) const override {
+    *result = {bytes_.data() + at, count};
+    return {};
+  }
+
+  std::string bytes_;
+  std::unique_ptr<leveldb::Table> table_;
+  std::unique_ptr<leveldb::Iterator> entries_;
+  bool has_begun_ = false;
+};
+
+TableScan::TableScan(leveldb::Env& env,
+                     const std::string& name,
+                     std::uint64_t size,
+                     KeyRange keys,
+                     std::set<std::uint64_t> skipped)
+    : keys_(std::move(keys)) {
+  damage_.blocks = std::move(skipped);
+  leveldb::RandomAccessFile* file = nullptr;
+  const leveldb::Status opened = twice([&] { return env.NewRandomAccessFile(name, &file); });
+  file_.reset(file);
+  std::string index;
+  std::size_t budget = SIZE_MAX;
+  const leveldb::Status status =
+      opened.ok() ? twice([&] { return check_table_end(env, name, size, budget, &index); })
+                  : opened;
+  if (status.IsIOError()) ++damage_.failed_reads;
+  damage_.has_bad_index = !status.ok() || !take_index(std::move(index), size);
+  if (damage_.has_bad_index) find_blocks();
+}
+
+TableScan::~TableScan() = default;
+
+// Returns false if the read fails.  `bytes` may be fewer than `count`.
+bool TableScan::read(std::uint64_t at, std::uint64_t count, std::string& bytes) {
+  if (twice([&] { return read_piece(*file_, at, count, bytes); }).ok()) return true;
+  ++damage_.failed_reads;
+  return false;
+}
+
+bool TableScan::take_index(std::string bytes, std::uint64_t size) {
+  Block index(std::move(bytes));
+  std::uint64_t end = 0;
+  while (index.advance()) {
+    std::string_view place = index.value();
+    const auto offset = take_varint(place);
+    const auto count = take_varint(place);
+    if (offset != end || !count || *count > size - std::min(size, end)) return false;
+    places_.push_back({end, *count, std::min(std::string(index.entry().key), keys_.last)});
+    end += *count + kBlockTrailerBytes;
+  }
+  return index.was_whole();
+}
+
+// A block ends where the next bytes are the checksum of all bytes since its start.
+void TableScan::find_blocks() {
+  places_.clear();
+  Crc crc;
+  std::uint64_t start = 0;
+  std::string piece;
+  for (std::uint64_t at = 0; file_ != nullptr && read(at, kPieceBytes, piece);) {
+    const std::string_view bytes = piece;
+    std::size_t i = 0;
+    while (i + kBlockTrailerBytes <= bytes.size()) {
+      crc.add(bytes.substr(i++, 1));
+      if (crc.masked() != little_endian(bytes.substr(i, kBlockTrailerBytes - 1))) continue;
+      const std::uint64_t size = at + i - 1 - start;
+      if (size <= kEmptyBlockBytes) return;
+      places_.push_back({start, size, keys_.last});
+      i += kBlockTrailerBytes - 1;
+      start = at + i;
+      crc = {};
+    }
+    if (i == 0) return;
+    at += i;
+  }
+}
+
+void TableScan::hide_block() {
+  const Place& place = places_[opened_ - 1];
+  if (!has_used_block_) damage_.blocks.insert(place.offset);
+  const bool has_limit_before = opened_ > 1 && !damage_.has_bad_index;
+  damage_.hidden.push_back(
+      {has_limit_before ? key_above(places_[opened_ - 2].limit) : keys_.first, place.limit});
+}
+
+bool TableScan::open_next_block() {
+  block_.reset();
+  while (opened_ < places_.size()) {
+    const Place& place = places_[opened_++];
+    has_used_block_ = false;
+    const std::uint64_t count = place.size + kBlockTrailerBytes;
+    std::string bytes;
+    if (!damage_.blocks.contains(place.offset) && read(place.offset, count, bytes) &&
+        bytes.size() == count) {
+      block_ = std::make_unique<Block>(std::move(bytes));
+      return true;
+    }
+    hide_block();
+  }
+  if (!std::exchange(has_ended_, true) && damage_.has_bad_index)
+    damage_.hidden.push_back({last_key_ ? key_above(*last_key_) : keys_.first, keys_.last});
+  return false;
+}
+
+const KeyVersion* TableScan::next() {
+  do {
+    if (block_ == nullptr) continue;
+    if (block_->advance() && !(block_->entry().key < last_key_)) {
+      version_ = block_->entry();
+      last_key_ = version_.key;
+      has_used_block_ = true;
+      return &version_;
+    }
+    if (!block_->was_whole()) hide_block();
+  } while (open_next_block());
+  return nullptr;
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,180 @@
+#include "storage/known_state.h"
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "protocol/env/hash.h"
+
+#include "protocol/codec/codec.h"
+
+#include "storage/database.h"
+#include "storage/files/file_checks.h"
+
+namespace holdfast::storage {
+namespace {
+
+constexpr std::string_view kStateMagic = "holdfast state 1\n";
+constexpr std::size_t kStateChecksumBytes = 8;
+// The file holds the entries in flight, which a member has had in memory.
+constexpr std::uint64_t kStateBytesMax = std::uint64_t{1} << 30;
+
+// Every opening of a database creates a log with a higher number than all before.
+leveldb::Status find_newest_log(leveldb::Env& env,
+                                const std::string& directory,
+                                std::uint64_t& number) {
+  std::vector<std::string> names;
+  const leveldb::Status listed = env.GetChildren(directory, &names);
+  number = 0;
+  for (const std::string& name : names) {
+    const auto file = parse_file_name(name);
+    if (file && file->kind == FileKind::kLog) number = std::max(number, file->number);
+  }
+  return listed;
+}
+
+std::string encode(const StateFile& file, std::uint64_t newest_log) {
+  std::string out(kStateMagic);
+  put_varint(newest_log, out);
+  put_string(file.files.as_edit(), out);
+  put_varint(file.log_bytes.size(), out);
+  for (const auto& [number, bytes] : file.log_bytes) {
+    put_varint(number, out);
+    put_varint(bytes, out);
+  }
+  Codec codec;
+  std::string record;
+  Codec::encode_record(StoreSummary{.begin = file.state.begin, .learned = file.state.learned},
+                       record);
+  put_string(record, out);
+  codec.encode_record(file.state.metadata, record);
+  put_string(record, out);
+  for (const Action& action : file.state.unlearned) {
+    codec.encode_record(action, record);
+    put_string(record, out);
+  }
+  put_little_endian(hash_bytes(out), out);
+  return out;
+}
+
+std::optional<KnownState> decode_state(std::string_view bytes) {
+  Codec codec;
+  auto summary = Codec::decode_summary(take_string(bytes).value_or(""));
+  auto metadata = codec.decode_record(take_string(bytes).value_or(""));
+  if (!summary || !metadata || !std::holds_alternative<Metadata>(*metadata)) return std::nullopt;
+  KnownState state{
+      std::get<Metadata>(std::move(*metadata)), summary->begin, std::move(summary->learned), {}};
+  for (Position from = state.begin.position; !bytes.empty();) {
+    auto record = codec.decode_record(take_string(bytes).value_or(""));
+    Action* const action = record ? std::get_if<Action>(&*record) : nullptr;
+    if (action == nullptr || action->learned || action->position < from) return std::nullopt;
+    from = action->position.next();
+    state.unlearned.push_back(std::move(*action));
+  }
+  return state;
+}
+
+std::optional<StateFile> decode(std::string_view bytes, std::uint64_t newest_log) {
+  if (bytes.size() < kStateMagic.size() + kStateChecksumBytes) return std::nullopt;
+  const std::uint64_t checksum = little_endian(bytes.substr(bytes.size() - kStateChecksumBytes));
+  bytes.remove_suffix(kStateChecksumBytes);
+  if (!bytes.starts_with(kStateMagic) || hash_bytes(bytes) != checksum) return std::nullopt;
+  bytes.remove_prefix(kStateMagic.size());
+  if (take_varint(bytes) != newest_log) return std::nullopt;
+  StateFile file;
+  file.files.apply(take_string(bytes).value_or(""));
+  for (std::uint64_t left = take_varint(bytes).value_or(0); left > 0 && !bytes.empty(); --left) {
+    const std::uint64_t number = take_varint(bytes).value_or(0);
+    file.log_bytes[number] = take_varint(bytes).value_or(0);
+  }
+  auto state = decode_state(bytes);
+  if (!state) return std::nullopt;
+  file.state = std::move(*state);
+  return file;
+}
+
+}  // namespace
+
+IntervalSet KnownState::chosen() const {
+  IntervalSet all = learned;
+  for (const Interval& earlier : metadata.lost.list())
+    all.add(earlier.first, earlier.last);
+  if (begin.position > Position{0}) all.remove({0}, begin.position.previous());
+  return all;
+}
+
+std::optional<Begin> begin_made_by(const Action& action) {
+  const auto begin = begin_from(action);
+  if (!begin) return std::nullopt;
+  return Begin{*begin, action.value->tombstone ? action.value->begin_at : action.position};
+}
+
+StateTracker::StateTracker(KnownState state) : state_(std::move(state)) {
+  for (Action& action : std::exchange(state_.unlearned, {}))
+    unlearned_.set(action.position, action);
+}
+
+void StateTracker::apply(const WriteBatch& batch) {
+  if (batch.metadata) state_.metadata = *batch.metadata;
+  state_.metadata.count = std::max(state_.metadata.count, batch.count);
+  for (const Action& action : batch.actions) {
+    if (!action.learned) {
+      unlearned_.emplace(action.position, action);
+      continue;
+    }
+    unlearned_.erase(action.position);
+    state_.learned.add(action.position);
+    if (action.value->type == ValueType::kAppend) continue;
+    if (const auto begin = begin_made_by(action); begin > state_.begin) state_.begin = *begin;
+  }
+  const Position begin = state_.begin.position;
+  if (begin > Position{0}) state_.learned.remove({0}, begin.previous());
+  unlearned_.erase_below(begin);
+}
+
+KnownState StateTracker::state() const {
+  KnownState state = state_;
+  unlearned_.for_each(
+      {}, Position::max(), [&](const Action& action) { state.unlearned.push_back(action); });
+  return state;
+}
+
+leveldb::Status write_state(leveldb::Env& env,
+                            const std::string& directory,
+                            const StateFile& file) {
+  std::uint64_t newest_log = 0;
+  const leveldb::Status listed = find_newest_log(env, directory, newest_log);
+  if (!listed.ok()) return listed;
+  return write_whole(env, directory + "/" + kStateName, encode(file, newest_log));
+}
+
+StoreResult<std::optional<StateFile>> read_state(leveldb::Env& env, const std::string& directory) {
+  const std::string name = directory + "/" + kStateName;
+  if (!env.FileExists(name)) return std::nullopt;
+  std::uint64_t size = 0;
+  std::uint64_t newest_log = 0;
+  std::string bytes;
+  const leveldb::Status read = twice([&] {
+    leveldb::Status status = find_newest_log(env, directory, newest_log);
+    if (status.ok()) status = env.GetFileSize(name, &size);
+    return status.ok() ? read_start(env, name, size > kStateBytesMax ? 0 : size, bytes) : status;
+  });
+  if (!read.ok()) return tl::unexpected(store_error(read, directory, "reading " + name));
+  return decode(bytes, newest_log);
+}
+
+StoreResult<void> check_logs(leveldb::Env& env,
+                             const std::string& directory,
+                             const StateFile& file) {
+  for (const auto& [number, bytes] : file.log_bytes) {
+    const std::string name = numbered_file(directory, number, ".log");
+    LogScan scan;
+    leveldb::Status status = scan_log_file(env, name, scan);
+    if (status.ok() || status.IsNotFound()) status = check_synced_bytes(name, scan, bytes);
+    if (!status.ok()) return tl::unexpected(store_error(status, directory, "reading its logs"));
+  }
+  return {};
+}
+
+}  // namespace holdfast::storage

@@ -1,0 +1,61 @@
+#include "storage/repair/replacement.h"
+
+#include <vector>
+
+#include "storage/database.h"
+#include "storage/files/directory_syncing_env.h"
+#include "storage/files/file_env.h"
+
+namespace holdfast::storage {
+
+StoreResult<void> Replacement::result_of(int error) const {
+  if (error == 0) return {};
+  return tl::unexpected(
+      store_error(status_of(error, new_), path_, "putting a rebuilt copy in its place"));
+}
+
+int Replacement::rename(const std::string& from, const std::string& to) {
+  int error = files_.rename(from, to);
+  if (error == 0) error = files_.sync_directory(parent_directory(to));
+  return error == 0 ? files_.sync_directory(parent_directory(from)) : error;
+}
+
+int Replacement::remove(const std::string& directory) {
+  if (!files_.exists(directory)) return 0;
+  std::vector<std::string> names;
+  int error = files_.list(directory, &names);
+  for (const std::string& name : names) {
+    if (error == 0 && name != kUsersFolder && name != "." && name != "..")
+      error = files_.remove(directory + "/" + name);
+  }
+  if (error == 0) error = files_.remove_directory(directory);
+  return error == 0 ? files_.sync_directory(parent_directory(directory)) : error;
+}
+
+// An earlier release that starts between the two renames makes an empty store, recovers and votes.
+// So a store at `path_` always outranks the copy.  prepare() removes `log.damaged` before the copy
+// begins, so the copy is complete if that directory exists.
+StoreResult<void> Replacement::resume() {
+  if (!has_damaged()) return result_of(remove_new());
+  // A process that was killed may have left a rename that is not durable yet.
+  int error = files_.sync_directory(parent_directory(path_));
+  if (error == 0 && files_.exists(new_))
+    error = files_.exists(path_) ? remove_new() : rename(new_, path_);
+  const std::string folder = std::string("/") + kUsersFolder;
+  if (error == 0 && files_.exists(path_) && files_.exists(damaged_ + folder) &&
+      !files_.exists(path_ + folder)) {
+    error = rename(damaged_ + folder, path_ + folder);
+  }
+  return result_of(error);
+}
+
+StoreResult<std::string> Replacement::prepare() {
+  const int error = remove_new();
+  return result_of(error != 0 ? error : remove_damaged()).map([this] { return new_; });
+}
+
+StoreResult<void> Replacement::commit() {
+  return result_of(rename(path_, damaged_)).and_then([this] { return resume(); });
+}
+
+}  // namespace holdfast::storage

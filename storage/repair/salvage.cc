@@ -1,0 +1,285 @@
+#include "storage/repair/salvage.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "storage/database.h"
+#include "storage/files/file_checks.h"
+#include "storage/files/synced_file.h"
+#include "storage/key_format.h"
+
+namespace holdfast::storage {
+namespace {
+
+// Returns the writes of one batch of a log, or nothing if the batch is malformed.
+std::vector<KeyVersion> versions_in(std::string_view batch) {
+  constexpr std::size_t kHeaderBytes = 12;
+  if (batch.size() < kHeaderBytes) return {};
+  std::uint64_t sequence = little_endian(batch.substr(0, 8));
+  std::vector<KeyVersion> versions;
+  for (batch.remove_prefix(kHeaderBytes); !batch.empty();) {
+    const bool has_value = batch.front() != 0;
+    batch.remove_prefix(1);
+    const auto key = take_string(batch);
+    const auto value = has_value ? take_string(batch) : std::nullopt;
+    if (!key || has_value != value.has_value()) return {};
+    versions.push_back({*key, sequence++, value});
+  }
+  return versions;
+}
+
+std::string name_in(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+}  // namespace
+
+class Salvage::Records final : public SurvivorRecords {
+ public:
+  explicit Records(const Salvage& salvage)
+      : salvage_(salvage),
+        state_(salvage.state()),
+        merge_(salvage.env_, salvage.tables_, salvage.logs_),
+        from_(salvage.begin_.position) {}
+
+  StoreResult<std::optional<Action>> next() override {
+    while (!ahead_ && (taken_ < record_.actions.size() || read_record()))
+      take(record_.actions[taken_++]);
+    if (!merge_.changed_table().empty()) {
+      return tl::unexpected(StoreError{
+          StoreError::Kind::kIo,
+          merge_.changed_table() + ": reads differently each time (check the device, and retry)"});
+    }
+    if (state_ != nullptr && known_taken_ < state_->unlearned.size() &&
+        (!ahead_ || state_->unlearned[known_taken_].position < ahead_->position)) {
+      return state_->unlearned[known_taken_++];
+    }
+    return std::exchange(ahead_, std::nullopt);
+  }
+
+ private:
+  bool is_hidden(const std::string& key) {
+    const std::vector<KeyRange>& hidden = salvage_.hidden_;
+    for (; passed_ranges_ < hidden.size() && hidden[passed_ranges_].first <= key; ++passed_ranges_)
+      hidden_upto_ = std::max(hidden_upto_, hidden[passed_ranges_].last);
+    return key <= hidden_upto_;
+  }
+
+  // Reads the next record that has positions.  Returns false at the end.
+  bool read_record() {
+    RecordCheck check(salvage_.path_, codec_);
+    taken_ = 0;
+    while (merge_.advance()) {
+      const OwnedVersion& version = merge_.version();
+      if (!version.value || !position_of(merge_.key()) ||
+          !check.decode(merge_.key(), *version.value, {}, record_) || record_.actions.empty()) {
+        continue;
+      }
+      learned_below_ = salvage_.spans_.mark_beside(version.sequence);
+      if (is_hidden(merge_.key())) return true;
+      // Only the lowest run can hold truncated votes that a mark has passed over.
+      const bool is_lowest = !std::exchange(has_lower_record_, true);
+      if (state_ != nullptr || !is_lowest || !record_.is_run())
+        learned_below_ = std::max(learned_below_, salvage_.firm_mark_);
+      return true;
+    }
+    record_.actions.clear();
+    return false;
+  }
+
+  void take(Action& action) {
+    const Position at = action.position;
+    // A run that has been dissolved comes after the records that replace it.
+    if (at < from_) return;
+    from_ = at.next();
+    action.learned |= !record_.mark.alone && action.value && at < learned_below_;
+    // A write that has failed may be on the disk, but is not in the state.
+    const bool is_in_state = state_ == nullptr || (state_->learned.contains(at) && action.value &&
+                                                   !action.value->tombstone);
+    if (is_in_state) ahead_ = std::move(action);
+  }
+
+  const Salvage& salvage_;
+  const KnownState* const state_;
+  VersionMerge merge_;
+  Codec codec_;
+  StoredRecord record_;
+  // The number of actions that have been taken from `record_`, and from the state.
+  std::size_t taken_ = 0;
+  std::size_t known_taken_ = 0;
+  // The votes of `record_` below this position are learned.
+  Position learned_below_;
+  Position from_;
+  std::optional<Action> ahead_;
+  std::size_t passed_ranges_ = 0;
+  std::string hidden_upto_;
+  bool has_lower_record_ = false;
+};
+
+StoreResult<std::unique_ptr<Salvage>> Salvage::open(leveldb::Env& env, const std::string& path) {
+  std::unique_ptr<Salvage> salvage(new Salvage(env, path));
+  return salvage->survey().map([&] { return std::move(salvage); });
+}
+
+std::unique_ptr<SurvivorRecords> Salvage::records() const {
+  return std::make_unique<Records>(*this);
+}
+
+StoreResult<void> Salvage::survey() {
+  std::vector<std::string> names;
+  const leveldb::Status listed = twice([&] { return env_.GetChildren(path_, &names); });
+  if (!listed.ok()) return tl::unexpected(store_error(listed, path_, "listing the files"));
+  auto state = read_state(env_, path_);
+  if (!state) return tl::unexpected(state.error());
+  state_file_ = std::move(*state);
+  const std::optional<Manifest> in_use = state_file_ ? state_file_->files : read_manifest();
+  std::set<std::uint64_t> logs;
+  std::ranges::sort(names);
+  for (const std::string& name : names) {
+    const auto file = parse_file_name(name);
+    if (file && file->kind == FileKind::kLog && (!in_use || file->number >= in_use->oldest_log))
+      logs.insert(file->number);
+    if (file && file->kind == FileKind::kTable && !in_use) survey_table(file->number, {}, {});
+  }
+  if (in_use) {
+    for (const auto& [number, size] : in_use->tables)
+      survey_table(number, size, in_use->keys.at(number));
+    logs.insert(in_use->oldest_log);
+  }
+  survey_logs({logs.begin(), logs.end()}, in_use ? in_use->oldest_log : 0);
+  if (!in_use) firm_mark_ = {};
+  if (state_file_) take_state();
+  std::ranges::stable_sort(tables_, {}, &SurveyedTable::first);
+  std::ranges::stable_sort(hidden_, {}, &KeyRange::first);
+  return {};
+}
+
+void Salvage::take_state() {
+  const KnownState& state = state_file_->state;
+  metadata_ = state.metadata;
+  begin_ = state.begin;
+  end_ = std::max(state.learned.last(), state.metadata.lost.last());
+  if (!state.unlearned.empty()) end_ = std::max(end_, {state.unlearned.back().position});
+  if (begin_.position > Position{0}) end_ = std::max(end_, {begin_.position.previous()});
+  // The state says which positions are learned, so it serves as the last mark.
+  if (check_logs(env_, path_, *state_file_)) firm_mark_ = Position::max();
+}
+
+// Returns nullopt if the MANIFEST may have lost an edit that matters.  LevelDB removes files after
+// such an edit, so one of the files that the rest names is then missing.
+std::optional<Manifest> Salvage::read_manifest() {
+  std::string name;
+  LogScan scan;
+  Manifest in_use;
+  leveldb::Status status = twice([&] { return read_current(env_, path_, name); });
+  if (name.ends_with('\n')) name.pop_back();
+  const bool is_named = parse_file_name(name) && env_.FileExists(path_ + "/" + name);
+  if (is_named)
+    status = twice([&] { return scan_manifest(env_, path_ + "/" + name, scan, in_use = {}); });
+  if (status.IsIOError()) ++failed_reads_;
+  const auto exists = [this](const auto& table) {
+    return env_.FileExists(table_file(env_, path_, table.first));
+  };
+  if (status.ok() && is_named && !(scan.damage && scan.damage->intact_behind) &&
+      env_.FileExists(numbered_file(path_, in_use.oldest_log, ".log")) &&
+      std::ranges::all_of(in_use.tables, exists)) {
+    return in_use;
+  }
+  damaged_files_.push_back(is_named ? name : "CURRENT");
+  return std::nullopt;
+}
+
+void Salvage::survey_table(std::uint64_t number,
+                           std::optional<std::uint64_t> size,
+                           const KeyRange& keys) {
+  SurveyedTable table{
+      .name = table_file(env_, path_, number), .size = size.value_or(0), .first = ""};
+  if (!size) maybe(env_.GetFileSize(table.name, &table.size).ok());
+  TableScan scan(env_, table.name, table.size, keys);
+  while (const KeyVersion* const version = scan.next()) {
+    if (table.versions++ == 0) table.first = version->key;
+    firm_mark_ = std::max(firm_mark_, survey_version(*version));
+  }
+  const TableScan::Damage& damage = scan.damage();
+  if (damage.any()) damaged_files_.push_back(name_in(table.name));
+  failed_reads_ += damage.failed_reads;
+  hidden_.insert(hidden_.end(), damage.hidden.begin(), damage.hidden.end());
+  table.damaged_blocks = damage.blocks;
+  if (table.versions > 0) tables_.push_back(std::move(table));
+}
+
+// A mark in a log is firm if the logs have every sequence number from their start up to it.
+void Salvage::survey_logs(const std::vector<std::uint64_t>& numbers, std::uint64_t oldest) {
+  std::optional<std::uint64_t> expected;
+  bool is_firm = true;
+  for (const std::uint64_t number : numbers) {
+    const bool is_whole = read_log(number, [&](std::string_view batch, bool follows_damage) {
+      for (const KeyVersion& version : versions_in(batch)) {
+        is_firm &= expected ? version.sequence == *expected : number == oldest && !follows_damage;
+        expected = version.sequence + 1;
+        const Position mark = survey_version(version);
+        if (is_firm) firm_mark_ = std::max(firm_mark_, mark);
+        OwnedVersion& newest = logs_[std::string(version.key)];
+        if (version.sequence < newest.sequence) continue;
+        newest.sequence = version.sequence;
+        newest.value = version.value;
+      }
+    });
+    if (!is_whole) damaged_files_.push_back(name_in(numbered_file(path_, number, ".log")));
+  }
+}
+
+// Returns false if the log is damaged.  An unfinished write at its end is no damage.
+bool Salvage::read_log(std::uint64_t number, const BatchReader::OnBatch& on_batch) {
+  const std::string name = numbered_file(path_, number, ".log");
+  leveldb::RandomAccessFile* opened = nullptr;
+  std::uint64_t size = 0;
+  leveldb::Status status = twice([&] { return env_.GetFileSize(name, &size); });
+  if (status.ok()) status = twice([&] { return env_.NewRandomAccessFile(name, &opened); });
+  const std::unique_ptr<leveldb::RandomAccessFile> file(opened);
+  if (status.IsIOError()) ++failed_reads_;
+  bool is_whole = status.ok();
+  BatchReader reader([&](std::string_view batch, bool follows_damage) {
+    is_whole &= !follows_damage;
+    on_batch(batch, follows_damage);
+  });
+  std::string block;
+  for (std::uint64_t at = 0; file != nullptr && at < size; at += kLogBlockBytes) {
+    if (!twice([&] { return read_piece(*file, at, kLogBlockBytes, block); }).ok()) ++failed_reads_;
+    block.resize(kLogBlockBytes);
+    reader.add(block);
+  }
+  return is_whole && reader.end_of_batches() >= read_synced(env_, path_).bytes_of(number);
+}
+
+// Takes what holds whether or not a newer version replaces this one.  Returns the version's mark.
+Position Salvage::survey_version(const KeyVersion& version) {
+  Position mark;
+  if (version.value) {
+    // A record that cannot be decoded may be a truncation, so it leaves a gap in the spans.
+    if (!RecordCheck(path_, codec_)
+             .decode(version.key, *version.value, {.has_payloads = false}, record_)) {
+      return mark;
+    }
+    if (record_.has_positions()) mark = record_.mark.learned_below;
+    if (const auto* const note = std::get_if<StoreNote>(&record_.other)) mark = note->learned_below;
+    if (const auto* const summary = std::get_if<StoreSummary>(&record_.other)) {
+      mark = summary->learned_below;
+      begin_ = std::max(begin_, summary->begin);
+    }
+    auto* const metadata = std::get_if<Metadata>(&record_.other);
+    if (metadata == nullptr) {
+      end_ = std::max(end_, {record_.positions.last});
+    } else if (version.sequence >= metadata_sequence_) {
+      metadata_ = std::move(*metadata);
+      metadata_sequence_ = version.sequence;
+    }
+    for (const Action& action : record_.actions)
+      if (const auto begin = begin_made_by(action); begin > begin_) begin_ = *begin;
+  }
+  spans_.add(version.sequence, mark);
+  return mark;
+}
+
+}  // namespace holdfast::storage

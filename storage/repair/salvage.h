@@ -1,0 +1,89 @@
+#pragma once
+
+// The salvage reader: reads what verifies in the files of a damaged store, and changes nothing.
+//
+// Leaving out a damaged block can expose an older vote for another value, which a mark would then
+// declare learned.  So a vote counts as learned only if no damage can hide a later record of its
+// position (docs/internals/proofs.md, 15).
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <leveldb/env.h>
+
+#include "storage/known_state.h"
+#include "storage/record_check.h"
+#include "storage/repair/sequence_spans.h"
+#include "storage/repair/version_merge.h"
+#include "storage/rescue.h"
+
+namespace holdfast::storage {
+
+class Salvage {
+ public:
+  // Reads all files once.  Fails if the directory cannot be listed, or if its file STATE cannot be
+  // read.  `env` must outlive the result.
+  static StoreResult<std::unique_ptr<Salvage>> open(leveldb::Env& env, const std::string& path);
+
+  // What the member knew when it stopped, or null.
+  const KnownState* state() const { return state_file_ ? &state_file_->state : nullptr; }
+
+  // The metadata of state(), or else the newest intact one, which may be out of date.
+  const std::optional<Metadata>& metadata() const { return metadata_; }
+
+  // Without state(), damage may hide a later truncation.
+  const Begin& begin() const { return begin_; }
+
+  // The highest position that is known to have had a record.
+  std::optional<Position> end() const { return end_; }
+
+  // The names of the damaged files, without their directory.
+  const std::vector<std::string>& damaged_files() const { return damaged_files_; }
+
+  // The number of reads that the device has refused twice.
+  std::size_t failed_reads() const { return failed_reads_; }
+
+  // Reads the records from begin() on, in ascending order.  A record is `learned` only if its value
+  // is surely chosen.  With state(), every record that was not learned is among them.  If a call
+  // fails, all earlier results are void.  This object must outlive the result.
+  std::unique_ptr<SurvivorRecords> records() const;
+
+ private:
+  class Records;
+
+  Salvage(leveldb::Env& env, std::string path) : env_(env), path_(std::move(path)) {}
+
+  StoreResult<void> survey();
+  std::optional<Manifest> read_manifest();
+  void survey_table(std::uint64_t number, std::optional<std::uint64_t> size, const KeyRange& keys);
+  void survey_logs(const std::vector<std::uint64_t>& numbers, std::uint64_t oldest);
+  bool read_log(std::uint64_t number, const BatchReader::OnBatch& on_batch);
+  Position survey_version(const KeyVersion& version);
+  void take_state();
+
+  leveldb::Env& env_;
+  const std::string path_;
+  Codec codec_;
+  StoredRecord record_;
+  std::optional<StateFile> state_file_;
+  std::optional<Metadata> metadata_;
+  std::uint64_t metadata_sequence_ = 0;
+  Begin begin_;
+  std::optional<Position> end_;
+  std::vector<std::string> damaged_files_;
+  std::size_t failed_reads_ = 0;
+
+  std::vector<SurveyedTable> tables_;
+  VersionsByKey logs_;
+  SequenceSpans spans_;
+  // The keys that damaged parts of tables may hold.
+  std::vector<KeyRange> hidden_;
+  // The highest mark that no damaged record of a log precedes.  It stays 0 unless the files in use
+  // are known.
+  Position firm_mark_;
+};
+
+}  // namespace holdfast::storage
