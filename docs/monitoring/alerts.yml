@@ -109,6 +109,25 @@ groups:
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} had to recover, as after the loss of its disk"
           runbook: "operate/disasters.md, A disk is lost"
+      - alert: HoldfastDamageFound
+        expr: holdfast_damage_found_seconds > 0 and time() - holdfast_damage_found_seconds < 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} has found damage on its disk"
+          runbook: "operate/disasters.md, Damage"
+      - alert: HoldfastPositionsLost
+        expr: holdfast_lost_positions > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} cannot fetch entries that damage has destroyed"
+          runbook: "operate/disasters.md, Damage"
+      - alert: HoldfastScrubOld
+        expr: holdfast_scrub_age_seconds > 7 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} has entries that no scrub has checked for a week"
+          runbook: "operate/maintenance.md, The scrub"
       - alert: HoldfastMemberLags
         expr: max by (cluster) (holdfast_learned) - on (cluster) group_right () holdfast_learned > 10000
         for: 5m

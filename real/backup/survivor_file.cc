@@ -51,6 +51,7 @@ BackupResult<std::unique_ptr<SurvivorWriter>> SurvivorWriter::create(
   if (survivor.begin.made_at) head.set_begin_at(survivor.begin.made_at->value);
   if (survivor.end) head.set_end(survivor.end->value);
   head.set_taken(taken);
+  if (survivor.is_damaged) head.set_is_damaged(true);
   auto out = RecordFileWriter::create(file, kSurvivorMagic, record);
   if (!out) return tl::unexpected(out.error());
   return std::unique_ptr<SurvivorWriter>(new SurvivorWriter(std::move(*out)));
@@ -110,6 +111,7 @@ BackupResult<void> SurvivorFile::take_head() {
   survivor_.begin.position = Position{head.begin()};
   if (head.has_begin_at()) survivor_.begin.made_at = Position{head.begin_at()};
   if (head.has_end()) survivor_.end = Position{head.end()};
+  survivor_.is_damaged = head.is_damaged();
   taken_ = head.taken();
   return {};
 }

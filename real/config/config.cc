@@ -338,7 +338,12 @@ class Loader : public ConfigReader {
 
   void load_store(const toml::table& store) {
     enter("store");
-    known(store, {"write_buffer", "reserve"});
+    known(store, {"write_buffer", "reserve", "on_damage"});
+    const std::string choices = "\"stop\" or \"repair\"";
+    const auto on_damage = text(store, "on_damage", choices, Need::kOptional);
+    config_.repairs_damage = on_damage == "repair";
+    if (on_damage && *on_damage != "stop" && !config_.repairs_damage)
+      fail(*store.get("on_damage"), "store.on_damage", "must be " + choices);
     const auto reserve =
         parsed(store, "reserve", "a size like \"64MiB\"", Need::kOptional, parse_size);
     if (reserve) config_.disk_reserve_bytes = *reserve;

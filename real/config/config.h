@@ -96,6 +96,10 @@ struct Config {
   // The key service.compare, and the table [settings], which only a service's program reads.
   bool service_compares = false;
   std::map<std::string, std::string> service_settings = {};
+  // True if store.on_damage is "repair".
+  bool repairs_damage = false;
+  // Set by `holdfastd --repair`: this start repairs damage, also after many findings.
+  bool repairs_at_start = false;
 
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;

@@ -36,8 +36,8 @@ std::string_view advice_for(StoreError::Kind kind) {
              "this log, truncate the log, and if `holdfast status` shows all other members VOTING, "
              "start this one with an empty directory";
     case StoreError::Kind::kCorrupt:
-      return "run `holdfast check` on the directory; if it confirms the damage, move the directory "
-             "away and start the member with an empty one";
+      return "start the member once with --repair, unless the cause says why that cannot work; "
+             "`holdfast check` lists the damage (docs/operate/disasters.md, Damage)";
     case StoreError::Kind::kLocked:
       return "stop the other process, or configure another directory";
     case StoreError::Kind::kForeign:

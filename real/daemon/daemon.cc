@@ -174,7 +174,8 @@ class Daemon final : public MemberPorts {
   }
 
   bool end_for_restart(Config& config) override {
-    if (member_.end() != ExitCode::kDone) return false;
+    config.repairs_at_start = false;
+    if (member_.end() != ExitCode::kDone) return member_.needs_repair() && !signal_;
     if (const auto id = member_.invited()) {
       config.give_id(*id);
       return true;
@@ -247,6 +248,8 @@ class Daemon final : public MemberPorts {
   Server::Settings server_settings() const {
     const auto describe = [this](MemberStatus& status) {
       status.version = options_.extras.build.version;
+      status.damage_found_ms = member_.damage().found_ms;
+      status.is_repairing = member_.damage().is_repairing;
       if (const auto expiry = certificates_.expiry()) status.certificate_expires = expiry->at;
     };
     const auto configured_address_of = [this](NodeId id) {
@@ -352,7 +355,8 @@ class Daemon final : public MemberPorts {
             .reads_waiting_for_memory = client_port_.page_budget()->waiting(),
             .watches = server_.dispatcher().watches(),
             .of_service =
-                server_.service() == nullptr ? ServiceMetrics() : server_.service()->metrics()};
+                server_.service() == nullptr ? ServiceMetrics() : server_.service()->metrics(),
+            .fetched_bytes = member_.node().fetched_bytes()};
   }
 
   bool has_open_change() const {
@@ -488,7 +492,8 @@ std::optional<ExitCode> run_member(Config& config,
   if (!pause_in_crash_loop((*member)->flight(), signals, journal)) return (*member)->end();
   const auto daemon = std::make_unique<Daemon>(config, options, journal, **member);
   const ExitCode code = daemon->run_alone(signals);
-  if (code == ExitCode::kDone && daemon->end_for_restart(config)) return std::nullopt;
+  const bool may_go_on = code == ExitCode::kDone || (*member)->needs_repair();
+  if (may_go_on && daemon->end_for_restart(config)) return std::nullopt;
   journal.say(Level::kInfo, "ended", {{"exit_code", std::to_string(static_cast<int>(code))}});
   return code;
 }

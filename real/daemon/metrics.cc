@@ -146,6 +146,12 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_scrub_age_seconds",
         "Every stored entry has been checked or written within this time; -1: there is no scrub",
         status.scrub_age ? seconds(*status.scrub_age) : -1);
+  gauge("holdfast_damage_found_seconds",
+        "When this machine last dealt with damage of its disk, in Unix time; 0: never",
+        static_cast<double>(status.damage_found_ms) / 1000);
+  gauge("holdfast_lost_positions",
+        "Positions that damage has destroyed here, and that are not fetched yet",
+        static_cast<double>(status.lost));
   gauge("holdfast_manifest_bytes",
         "Size of LevelDB's list of changes to its tables, which the next start reads",
         static_cast<double>(now.manifest_bytes));
@@ -232,6 +238,9 @@ void add_retention(prometheus::Registry& scrape,
         .Add({})
         .Increment(static_cast<double>(value));
   };
+  counter("holdfast_fetched_bytes_total",
+          "Bytes of entries that other members have sent in answer to this member's fetches",
+          now.fetched_bytes);
   counter("holdfast_forwarded_total",
           "Writes that this member passed on to the coordinator",
           now.forwarded);

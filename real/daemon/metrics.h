@@ -69,6 +69,7 @@ struct MetricsSnapshot {
   // The waiting queries of a service, and the result of its report().
   std::size_t watches = 0;
   ServiceMetrics of_service{};
+  std::uint64_t fetched_bytes = 0;
 };
 
 // Reads the counts of discarded frames from the member's tracer.

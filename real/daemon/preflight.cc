@@ -143,8 +143,10 @@ Said look_at_directory(const Config& config) {
   // Damage that an earlier run recorded in the directory is only a warning here, because the member
   // checks its store again when it starts, and that check may pass.
   if (const auto noted = taken ? damage_noted_in(path) : std::nullopt) {
-    return path + " belongs to this member; warning: the member has found damage, and starts " +
-           "only if `holdfast check` passes: " + *noted;
+    return path + " belongs to this member; warning: the member has found damage, " +
+           (config.repairs_damage ? "which its next start repairs: "
+                                  : "and starts only if `holdfast check` passes: ") +
+           *noted;
   }
   if (taken) return path + " belongs to this member";
   if (taken.error().kind != StoreError::Kind::kLocked) {

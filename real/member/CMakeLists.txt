@@ -1,9 +1,9 @@
 # One member in a process, by itself: what a program that embeds one links.
 holdfast_layer(real_member
-  HEADERS data_directory.h event_text.h frame_kind.h hosted_member.h member.h member_ports.h noted_damage.h
+  HEADERS data_directory.h event_text.h frame_kind.h hosted_member.h member.h member_ports.h noted_damage.h repair_log.h
           overflow_line.h service_mark.h
   SOURCES data_directory.cc event_text.cc first_start.cc first_start.h founders_inquiry.cc
-          founders_inquiry.h frame_kind.cc hosted_member.cc member.cc noted_damage.cc overflow_line.cc service_mark.cc
+          founders_inquiry.h frame_kind.cc hosted_member.cc member.cc noted_damage.cc repair_log.cc overflow_line.cc service_mark.cc
   DEPS real_disk real_record storage
   LIBS protobuf::libprotobuf-lite)
 

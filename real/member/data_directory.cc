@@ -35,8 +35,8 @@
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
-#include "storage/durable_store.h"
 #include "storage/files/synced_file.h"
+#include "storage/repair/repairing_store.h"
 
 namespace holdfast::real {
 namespace {
@@ -65,8 +65,9 @@ constexpr const char* kListed = "listed";
 // system's lost+found, and old contents that the steps of a restore have moved aside.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
-         name == "flight" || name == "flight.crashed" || name == "flight.killed" ||
-         name == "ballast" || name == kListed || name == kServiceMark || name == "lost+found" ||
+         name == "log.new" || name == "log.damaged" || name == "flight" ||
+         name == "flight.crashed" || name == "flight.killed" || name == "ballast" ||
+         name == kListed || name == kServiceMark || name == "lost+found" ||
          name.starts_with("old.");
 }
 
@@ -288,6 +289,21 @@ StoreResult<void> learn_identity(const std::string& path) {
   return *found ? check_noted_identity(path, **found) : StoreResult<void>();
 }
 
+int write_identity_file(const std::string& path, const std::string& contents) {
+  const std::string file = path + "/identity";
+  const int code = write_file(file + ".new", contents);
+  return code == 0 ? machine_files().rename(file + ".new", file) : code;
+}
+
+// Writes the file `identity` again, with the contents that this process remembers.
+void repair_identity(const std::string& path) {
+  KnownIdentities& known = known_identities();
+  const std::lock_guard lock(known.mutex);
+  const std::optional<std::string>& expected = known.by_directory[path];
+  maybe(expected && write_identity_file(path, *expected) == 0 &&
+        machine_files().sync_directory(path) == 0);
+}
+
 // Fails if the file `identity` cannot be read, or differs from the contents that this process
 // remembers.  A missing file is not damage, because the next start writes it again.
 StoreResult<void> scrub_identity(const std::string& path) {
@@ -314,8 +330,7 @@ StoreResult<void> edit_identity(const std::string& path,
   if (!found) return tl::unexpected(found.error());
   const std::string wanted = edit(found->value_or(fallback));
   if (*found == wanted) return {};
-  int code = write_file(file + ".new", wanted);
-  if (code == 0) code = machine_files().rename(file + ".new", file);
+  int code = write_identity_file(path, wanted);
   if (code == 0) known.by_directory[path] = wanted;
   if (code == 0) code = machine_files().sync_directory(path);
   if (code != 0) return fail(code, file + ": cannot be written");
@@ -327,12 +342,9 @@ std::string with_format(const std::string& identity, std::uint32_t format) {
 }
 
 std::uint32_t format_of(const WriteBatch& batch) {
-  const auto of_list = [](const MemberListPtr& list) { return list ? list->format : kFormat2; };
-  const auto& metadata = batch.metadata;
-  std::uint32_t format =
-      metadata ? std::max(metadata->confirmed_format, of_list(metadata->list)) : 0;
+  std::uint32_t format = batch.metadata ? batch.metadata->stored_format() : 0;
   for (const Action& action : batch.actions)
-    if (action.value) format = std::max(format, of_list(action.value->list));
+    if (action.value && action.value->list) format = std::max(format, action.value->list->format);
   return format;
 }
 
@@ -341,17 +353,18 @@ std::uint32_t format_of(const WriteBatch& batch) {
 // syncs `log/SYNCED` once a second.
 class DirectoryStore final : public ReplicaStore {
  public:
-  DirectoryStore(std::shared_ptr<ReplicaStore> store, std::string path, std::string identity)
+  DirectoryStore(std::shared_ptr<storage::RepairingStore> store,
+                 std::string path,
+                 const Config& config)
       : store_(std::move(store)),
         path_(std::move(path)),
-        identity_(std::move(identity)),
+        identity_(identity_of(config)),
+        repairs_(config.repairs_damage),
         synced_(path_ + "/log/" + storage::kSyncedName, Duration::seconds(1)) {}
 
   StoreResult<Restored> open() override { return store_->open(); }
 
-  const std::vector<std::string>& notes() const {
-    return dynamic_cast<const storage::LevelDbStore&>(*store_).notes();
-  }
+  storage::RepairingStore& log() const { return *store_; }
 
   StoreResult<void> write(const WriteBatch& batch) override {
     if (const std::uint32_t format = format_ < kNewestFormat ? format_of(batch) : 0;
@@ -388,13 +401,16 @@ class DirectoryStore final : public ReplicaStore {
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
     auto scrubbed = store_->scrub(end, bytes_max);
     if (!scrubbed || scrubbed->is_in_round || bytes_max == 0) return scrubbed;
-    return scrub_identity(path_).map([&] { return *scrubbed; });
+    const auto same = scrub_identity(path_);
+    if (!same && repairs_) repair_identity(path_);
+    return same.map([&] { return *scrubbed; });
   }
 
  private:
-  const std::shared_ptr<ReplicaStore> store_;
+  const std::shared_ptr<storage::RepairingStore> store_;
   const std::string path_;
   const std::string identity_;
+  const bool repairs_;
   // The file `identity` is known to name at least this format.
   std::uint32_t format_ = kFormat2;
   PeriodicSync synced_;
@@ -596,17 +612,35 @@ std::uint64_t manifest_bytes(const Config& config) {
 
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config) {
   const std::size_t memtable = memtable_bytes(config.write_buffer_bytes, config.self->id);
-  auto store = storage::make_durable_store(machine_files(),
-                                           directory.log_path(),
-                                           {.database = {.write_buffer_bytes = memtable},
-                                            .verifies_at_start = config.verifies_at_start,
-                                            .wall_ms = wall_clock_ms,
-                                            .bypass_cache = bypass_file_cache});
-  return std::make_shared<DirectoryStore>(std::move(store), directory.path(), identity_of(config));
+  const storage::LevelDbOptions options{.database = {.write_buffer_bytes = memtable},
+                                        .verifies_at_start = config.verifies_at_start,
+                                        .wall_ms = wall_clock_ms,
+                                        .bypass_cache = bypass_file_cache};
+  storage::RepairOptions repair{.rebuilds = config.repairs_damage || config.repairs_at_start,
+                                .members = config.node.newcomer ? 0 : config.members.size()};
+  if (config.repairs_at_start) repair.findings_max = SIZE_MAX;
+  auto store = std::make_shared<storage::RepairingStore>(
+      machine_files(), directory.log_path(), options, storage::DurableOptions(), repair);
+  return std::make_shared<DirectoryStore>(std::move(store), directory.path(), config);
+}
+
+storage::RepairingStore& log_store_of(const ReplicaStore& store) {
+  return dynamic_cast<const DirectoryStore&>(store).log();
 }
 
 std::vector<std::string> dropped_writes(const ReplicaStore& store) {
-  return dynamic_cast<const DirectoryStore&>(store).notes();
+  return log_store_of(store).notes();
+}
+
+std::optional<Metadata> owner_in(const std::string& identity_file) {
+  std::istringstream words(read_file(identity_file).value_or(std::nullopt).value_or(""));
+  std::string word;
+  Metadata owner;
+  unsigned id = 0;
+  if (!(words >> word >> word >> word >> owner.cluster >> word >> owner.log >> word >> id))
+    return std::nullopt;
+  owner.member = {static_cast<std::uint8_t>(id)};
+  return owner;
 }
 
 StoreResult<void> initialise(const Config& config) {
@@ -624,7 +658,7 @@ StoreResult<void> initialise(const Config& config) {
                     " of cluster " + std::to_string(metadata.cluster) + ", log " +
                     std::to_string(metadata.log) + "; configure a directory for this member alone");
   }
-  if (metadata.status != Status::kEmpty || restored->end) {
+  if (metadata.status != Status::kEmpty || restored->end || metadata.is_rebuilt_empty()) {
     return fail(StoreError::Kind::kForeign,
                 path + ": is already initialised, and nothing was changed; start the member");
   }

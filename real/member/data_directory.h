@@ -12,6 +12,10 @@
 
 #include "real/config/config.h"
 
+namespace holdfast::storage {
+class RepairingStore;
+}
+
 namespace holdfast::real {
 
 // The data directory of one member.  It contains `lock`, a file that is locked while this object
@@ -96,6 +100,12 @@ std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member);
 
 // Creates the store of the member in `config`, on the real file system.
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config);
+
+// Returns the store of the folder `log` within `store`.  Requires: `store` is from make_store().
+storage::RepairingStore& log_store_of(const ReplicaStore& store);
+
+// Returns metadata with the cluster, log and member that a file `identity` names, and nothing else.
+std::optional<Metadata> owner_in(const std::string& identity_file);
 
 // Describes each unfinished write that was left out when `store` was opened.  Requires: the store
 // is from make_store(), and open.

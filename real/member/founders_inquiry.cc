@@ -17,7 +17,7 @@ constexpr std::uint64_t kRoundsPerSeedCall = 2;
 
 bool has_empty_directory(const Node& node) {
   return node.image().metadata().status == Status::kEmpty && !node.image().end() &&
-         !node.members().list();
+         !node.members().list() && !node.image().metadata().is_rebuilt_empty();
 }
 
 FoundersInquiry::FoundersInquiry(Host host, Differs differs)

@@ -52,13 +52,19 @@ tl::expected<void, ExitCode> HostedMemberBase::boot() {
   return member_->boot(with_host(callbacks, *host_));
 }
 
-ExitCode HostedMemberBase::run() {
-  if (ports_ == nullptr) {
-    member_->loop().catch_signals({SIGTERM, SIGINT}, [this](int) { is_signalled_ = true; });
-    member_->run_until([this] { return is_signalled_; });
-    return end();
+// Returns true if the member is to be started again.
+bool HostedMemberBase::run_once() {
+  if (ports_ != nullptr) {
+    ports_->run();
+    return ports_->end_for_restart(config_);
   }
-  for (ports_->run(); ports_->end_for_restart(config_); ports_->run()) {
+  member_->loop().catch_signals({SIGTERM, SIGINT}, [this](int) { is_signalled_ = true; });
+  member_->run_until([this] { return is_signalled_; });
+  return member_->failed() && member_->end() != ExitCode::kDone && member_->needs_repair();
+}
+
+ExitCode HostedMemberBase::run() {
+  while (run_once()) {
     ports_ = nullptr;
     host_.reset();
     {

@@ -66,6 +66,7 @@ class HostedMemberBase {
 
  private:
   tl::expected<void, ExitCode> boot();
+  bool run_once();
   void spawn_posted();
 
   Config config_;

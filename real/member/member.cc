@@ -13,12 +13,13 @@
 #include "real/member/event_text.h"
 #include "real/member/founders_inquiry.h"
 #include "real/member/frame_kind.h"
-#include "real/member/noted_damage.h"
 #include "real/member/overflow_line.h"
+#include "real/member/repair_log.h"
 #include "real/member/service_mark.h"
 #include "real/ports/connection.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/tls_care.h"
+#include "storage/repair/repairing_store.h"
 
 namespace holdfast::real {
 namespace {
@@ -137,7 +138,8 @@ Member::Member(const Config& config,
       recording_(std::move(resources.recording)),
       machine_(loop_, journal_, machine_options(extras.clock_rate)),
       store_(make_store(directory_, config_)),
-      node_(node_options(config, extras), ports(), store(), node_callbacks()) {
+      node_(node_options(config, extras), ports(), store(), node_callbacks()),
+      repair_log_(std::make_unique<RepairLog>(loop_, journal_, log_store_of(*store_))) {
   node_.log().take_time_from(wall_clock_ms);
 }
 
@@ -270,13 +272,30 @@ ExitCode Member::end() {
     machine_.halt();
     node_.scheduler().shut_down();
     if (const auto taken = take_other_founders(); !taken) failure_ = taken.error();
-    // The damage is recorded in the directory here because the store does not see all damage: only
-    // the Replica notices that an entry is missing which the store reported as present.
-    if (outcome() == ExitCode::kDamaged) note_damage_in(directory_.path(), failure_->text);
-    if (failure_ && outcome() != ExitCode::kService) say_failure();
+    close_store();
+    if (failure_ && outcome() != ExitCode::kService && !needs_repair_) say_failure();
     flight_.end(static_cast<int>(outcome()));
   }
   return outcome();
+}
+
+void Member::close_store() {
+  const bool is_ours = outcome() != ExitCode::kService;
+  const bool is_damaged = log_store_of(*store_).close(is_ours ? failure_ : std::nullopt);
+  if (!failure_ || !is_ours) return;
+  if (!has_opened_) repair_log_->on_failed_opening();
+  if (!is_damaged) return;
+  needs_repair_ = config_.repairs_damage;
+  repair_log_->on_damage(failure_->text,
+                         needs_repair_
+                             ? "check the disk; the member starts again, and repairs its directory"
+                             : "the member stops");
+}
+
+Member::Damage Member::damage() const {
+  if (!has_opened_) return {};
+  const storage::RepairingStore& store = log_store_of(*store_);
+  return {store.findings().empty() ? 0 : store.findings().back().at_ms, store.is_repairing()};
 }
 
 ExitCode Member::outcome() const {
@@ -302,6 +321,8 @@ void Member::set_unfit(bool is_unfit) {
 }
 
 void Member::on_opened() {
+  has_opened_ = true;
+  repair_log_->on_opened();
   if (const auto marked = directory_.mark(); !marked) failure_ = marked.error();
   if (runs_service_) mark_as_service(directory_.path());
   for (std::string& why : dropped_writes(*store_)) {

@@ -63,6 +63,7 @@ struct MemberExtras {
 };
 
 class FoundersInquiry;
+class RepairLog;
 
 // A Member belongs to one thread, which runs its event loop.
 class Member {
@@ -126,6 +127,18 @@ class Member {
   // Idempotent.  Must not be called inside a step.
   ExitCode end();
 
+  // After end(): true if the member has stopped for damage, which a new Member with the same
+  // configuration repairs (store.on_damage).
+  bool needs_repair() const { return needs_repair_; }
+
+  struct Damage {
+    // The Unix time of the last finding in milliseconds, or 0.
+    std::uint64_t found_ms = 0;
+    bool is_repairing = false;
+  };
+
+  Damage damage() const;
+
   // Runs `body` as one step of the node; it may spawn fibers.  Must not be called inside a step.
   void act(const std::function<void()>& body);
 
@@ -164,6 +177,7 @@ class Member {
   std::shared_ptr<ReplicaStore> store();
   Node::Callbacks node_callbacks();
   void on_event(const TracedEvent& event);
+  void close_store();
   ExitCode outcome() const;
   void on_opened();
   void follow_members();
@@ -189,13 +203,16 @@ class Member {
   std::optional<Membership> other_founders_;
   // The version of the last member list that was logged and reported to Callbacks::members.
   std::uint64_t members_version_ = 0;
+  bool has_opened_ = false;
   bool ended_ = false;
+  bool needs_repair_ = false;
   EventLoop loop_;
   const std::unique_ptr<Recording> recording_;
   Machine machine_;
   const std::shared_ptr<ReplicaStore> store_;
   Node node_;
   std::unique_ptr<FoundersInquiry> inquiry_;
+  const std::unique_ptr<RepairLog> repair_log_;
 };
 
 }  // namespace holdfast::real

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "protocol/model/text.h"
@@ -18,7 +19,10 @@
 #include "real/backup/survivor_file.h"
 #include "real/config/exit_code.h"
 #include "real/disk/machine_files.h"
+#include "real/member/data_directory.h"
+#include "storage/database.h"
 #include "storage/files/file_env.h"
+#include "storage/repair/damaged_survivor.h"
 #include "storage/rescue.h"
 #include "storage/survivor.h"
 
@@ -40,8 +44,8 @@ using storage::RescueReport;
 
 constexpr const char* kRescueReadFooter =
     "Changes nothing in DIR.  FILE appears only when it is complete.\n"
-    "Exit codes: 0 done, 2 bad usage, or FILE cannot be written, 3 DIR is damaged, 4 not the\n"
-    "directory of a member, 5 in use.";
+    "Exit codes: 0 done, 2 bad usage, or FILE cannot be written, 3 DIR is damaged (see\n"
+    "--damaged), 4 not the directory of a member, 5 in use.";
 
 constexpr const char* kMergeFooter =
     "Prints up to which position everything is certain, what is not, and whether acknowledged\n"
@@ -53,6 +57,7 @@ constexpr const char* kMergeFooter =
 struct RescueReadArguments {
   std::string directory;
   std::string output;
+  bool is_damaged = false;
 };
 
 struct MergeArguments {
@@ -63,6 +68,14 @@ struct MergeArguments {
 
 int complain_of_store(const StoreError& error) {
   return tools::complain(error.text, real::exit_code_of(error.kind));
+}
+
+int complain_of_directory(const storage::Survivor& survivor, StoreError error) {
+  const bool is_damage =
+      error.kind == StoreError::Kind::kCorrupt || storage::is_device_error(error);
+  if (is_damage && !survivor.is_damaged)
+    error.text += "; repeat this command with --damaged, which saves all that verifies";
+  return complain_of_store(error);
 }
 
 int complain_of_output(const std::string& text) {
@@ -76,10 +89,11 @@ std::string identity_beside(const std::string& log) {
   return (path.parent_path() / "identity").string();
 }
 
-std::string name_of(const Metadata& metadata) {
+std::string name_of(const storage::Survivor& survivor) {
+  const Metadata& metadata = survivor.metadata;
   if (metadata.member == NodeId{}) return "a listener";
   const std::string name = "member " + std::to_string(int{metadata.member.value});
-  if (metadata.status == Status::kVoting) return name;
+  if (metadata.status == Status::kVoting || survivor.is_damaged) return name;
   return name + fmt::format(" ({}, listener)", status_name(metadata.status));
 }
 
@@ -91,12 +105,14 @@ struct Known {
 };
 
 // Copies all records of the directory to `out`, and returns the exit code.
-int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& known) {
-  const storage::Survivor& survivor = directory.survivor();
+int copy(const storage::Survivor& survivor,
+         storage::SurvivorRecords& records,
+         SurvivorWriter& out,
+         Known& known) {
   ProgressLine line;
   while (true) {
-    const auto action = directory.next();
-    if (!action) return complain_of_store(action.error());
+    const auto action = records.next();
+    if (!action) return complain_of_directory(survivor, action.error());
     if (!*action) break;
     const auto added = out.add(**action);
     if (!added) return complain_of_output(added.error());
@@ -110,22 +126,19 @@ int copy(storage::SurvivorDirectory& directory, SurvivorWriter& out, Known& know
   return done ? 0 : complain_of_output(done.error());
 }
 
-int read_survivor(const RescueReadArguments& arguments) {
-  const std::string log = log_in(arguments.directory);
-  storage::FileEnv files(real::machine_files());
-  const auto directory = storage::SurvivorDirectory::open(files, log, storage::posix_lock_probe);
-  if (!directory) return complain_of_store(directory.error());
-  storage::Survivor survivor = (*directory)->survivor();
+int save(storage::Survivor survivor,
+         storage::SurvivorRecords& records,
+         const RescueReadArguments& arguments) {
   const Metadata& metadata = survivor.metadata;
-  survivor.founders = real::founders_in(identity_beside(log), metadata.config);
+  survivor.founders = real::founders_in(identity_beside(survivor.name), metadata.config);
   const auto out = SurvivorWriter::create(
       arguments.output, survivor, static_cast<std::uint64_t>(std::time(nullptr)));
   if (!out) return complain_of_output(out.error());
   Known known;
-  if (const int failed = copy(**directory, **out, known); failed != 0) return failed;
+  if (const int failed = copy(survivor, records, **out, known); failed != 0) return failed;
   std::puts(fmt::format("{} of cluster {}, log {}: {} positions learned and {} more voted for, "
                         "from {} on, in {}",
-                        name_of(metadata),
+                        name_of(survivor),
                         metadata.cluster,
                         metadata.log,
                         known.learned,
@@ -136,9 +149,67 @@ int read_survivor(const RescueReadArguments& arguments) {
   return 0;
 }
 
+int read_survivor(const RescueReadArguments& arguments) {
+  storage::FileEnv files(real::machine_files());
+  const auto directory = storage::SurvivorDirectory::open(
+      files, log_in(arguments.directory), storage::posix_lock_probe);
+  if (!directory) return complain_of_directory({}, directory.error());
+  return save((*directory)->survivor(), **directory, arguments);
+}
+
 std::string range_text(const Interval& positions) {
   if (positions.first == positions.last) return fmt::format("position {}", positions.first.value);
   return fmt::format("positions {} to {}", positions.first.value, positions.last.value);
+}
+
+void report_damage(const storage::Salvage& salvage, const IntervalSet& unknown) {
+  constexpr std::size_t kNamedMax = 20;
+  const auto some_of = [](std::vector<std::string> names) {
+    if (const std::size_t count = names.size(); count > kNamedMax) {
+      names.resize(kNamedMax);
+      names.push_back(fmt::format("and {} more", count - kNamedMax));
+    }
+    return names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", "));
+  };
+  std::vector<std::string> ranges;
+  for (const Interval& range : unknown.list())
+    ranges.push_back(range_text(range));
+  std::puts(fmt::format("damaged files: {}\nunknown: {}{}",
+                        some_of(salvage.damaged_files()),
+                        some_of(std::move(ranges)),
+                        salvage.state() != nullptr ? ""
+                                                   : "; and the end of the log may be missing, "
+                                                     "because the member did not save its state")
+                .c_str());
+}
+
+int read_damaged(const RescueReadArguments& arguments) {
+  const std::string log = log_in(arguments.directory);
+  storage::FileEnv files(real::machine_files());
+  const StoreError no_log{StoreError::Kind::kForeign, log + ": there is no log in this directory"};
+  if (!files.FileExists(log)) return complain_of_store(no_log);
+  if (const auto why = storage::posix_lock_probe(log))
+    return complain_of_store({StoreError::Kind::kLocked, log + ": " + *why});
+  const auto salvage = storage::Salvage::open(files, log);
+  auto found =
+      salvage.and_then([&](const auto& all) { return storage::survey_damaged(*all, log); });
+  if (!found) return complain_of_store(found.error());
+  Metadata& metadata = found->survivor.metadata;
+  if (metadata.cluster == 0) {
+    if (!found->survivor.end) return complain_of_store(no_log);
+    const auto owner = real::owner_in(identity_beside(log));
+    if (!owner) {
+      return tools::complain(log +
+                                 ": nothing says whose log this is; put it beside the file "
+                                 "`identity` of its data directory",
+                             ExitCode::kForeign);
+    }
+    metadata = *owner;
+    metadata.status = Status::kRecovering;
+  }
+  const int code = save(found->survivor, *(*salvage)->records(), arguments);
+  if (code == 0) report_damage(**salvage, found->unknown);
+  return code;
 }
 
 std::string why_uncertain(Certainty why, bool is_complete) {
@@ -272,8 +343,9 @@ void add_rescue_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->add_option("DIR", from->directory, "A member's data directory; no process may have it open")
       ->required();
   command->add_option("--output", from->output, "The file to create")->required();
+  command->add_flag("--damaged", from->is_damaged, "Save all that verifies in a damaged directory");
   command->footer(kRescueReadFooter);
-  command->callback([=] { done(read_survivor(*from)); });
+  command->callback([=] { done(from->is_damaged ? read_damaged(*from) : read_survivor(*from)); });
 
   const auto merged = std::make_shared<MergeArguments>();
   command =

@@ -248,6 +248,10 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   app.add_flag("--verify",
                verifies,
                "Check every stored entry before the member starts; slow for a long log");
+  bool repairs = false;
+  app.add_flag("--repair",
+               repairs,
+               "Repair a damaged directory at this start, whatever store.on_damage says");
   CLI::Option* const record = app.add_option(
       "--record",
       options.extras.recording_file,
@@ -282,6 +286,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   auto config = load_member(name, file);
   if (!config) return exit_with(ExitCode::kUsage);
   config->verifies_at_start = verifies;
+  config->repairs_at_start = repairs;
   if (service != nullptr) service->configure(*config, std::move(flags.skips));
   return only_check ? check(name, real::with_given_id(*config), options.extras)
                     : run(*config, std::move(options));

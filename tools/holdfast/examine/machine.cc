@@ -109,8 +109,16 @@ Finding examine_start(const real::Config& config) {
     return {kProblem,
             "start",
             *said,
-            "Run `holdfast check` on the directory. If it fails, keep a copy, and replace the "
-            "member's disk."};
+            config.repairs_damage ? "Start the member, and check its disk."
+                                  : "Start the member once with --repair, and check its disk."};
+  }
+  constexpr std::uint64_t kDayMs = 86'400'000;
+  if (const auto finding =
+          real::last_finding_in(config.self->data_directory, real::wall_clock_ms() - kDayMs)) {
+    return {kWarning,
+            "start",
+            *said + "; the member has had damage within the last day: " + *finding,
+            "Check the disk. `holdfast status` says whether the repair has ended."};
   }
   if (said->find("warning: ") == std::string::npos) return {kFine, "start", *said};
   return {kWarning, "start", *said, "Give the machine that address, or correct the file."};

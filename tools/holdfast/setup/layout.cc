@@ -242,6 +242,7 @@ class Layout {
            "format = 4  # in which `holdfast init` founds the log\n" + tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
            roles_text() +
+           "\n[store]\non_damage = \"repair\"  # fetch what the disk damages from the others\n"
            "\n[service]\ncompare = true  # suspend a service whose answers differ from the "
            "others'\n" +
            members_text();

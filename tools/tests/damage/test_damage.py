@@ -85,14 +85,11 @@ TABLE_END = bytes.fromhex("57fb808b247547db")
     ("identity", b"members 1", 8),
     ("log/CURRENT", b"MANIFEST", 0),
     ("log/MANIFEST-*", b"leveldb", 0),
-    # The page of the last write is written again with the next one.
-    ("log/*.log", b"filler", 0),
     ("log/*.ldb", b"entry 50", 0),
     ("log/*.ldb", TABLE_END, -50),
     ("log/*.ldb", TABLE_END, 0),
-], ids=["identity", "current", "manifest", "log", "table", "index", "footer"])
+], ids=["identity", "current", "manifest", "table", "index", "footer"])
 def test_a_scrub_finds_a_changed_byte_and_a_start_knows_it(member, pattern, text, offset):
-    member.append("filler" * 3, "x" * 10000)
     flip(member.newest(pattern), text, offset)
     wait_until(member.cluster.ended, "the member stops", member.cluster)
     assert member.cluster.stop(1) == DAMAGED
@@ -104,6 +101,17 @@ def test_a_scrub_finds_a_changed_byte_and_a_start_knows_it(member, pattern, text
     assert (member.data / "log/damage").read_text().strip() == finding
 
 
+def test_a_member_that_finds_its_log_damaged_saves_the_entries_from_memory(member):
+    # The page of the last write is written again with the next one.
+    member.append("filler" * 3, "x" * 10000)
+    flip(member.newest("log/*.log"), b"filler")
+    wait_until(member.cluster.ended, "the member stops", member.cluster)
+    assert member.cluster.stop(1) == DAMAGED
+    member.start()
+    assert "filler" * 3 in member.cluster.call("read").stdout
+    assert ".log at byte" in (member.data / "log/findings").read_text()
+
+
 def test_only_a_start_that_finds_the_files_intact_forgets_the_damage(member):
     table = member.newest("log/*.ldb")
     sound = table.read_bytes()
@@ -111,7 +119,7 @@ def test_only_a_start_that_finds_the_files_intact_forgets_the_damage(member):
     wait_until(member.cluster.ended, "the member stops", member.cluster)
     assert member.cluster.stop(1) == DAMAGED
     examined = member.run("holdfast", "doctor", "--config", member.cluster.config(1)).stdout
-    assert re.search(r"problem +start .*-> Run `holdfast check`", examined, re.S), examined
+    assert re.search(r"problem +start .*-> Start the member once with --repair", examined, re.S), examined
     table.write_bytes(sound)
     member.start()
     assert not (member.data / "log/damage").exists()

@@ -197,6 +197,13 @@ def troubles_of_disks(alerts):
         story.change(series, grows(10 if float(labels["le"]) >= takes else 0))
     story = alerts.story("lost", [("DiskLost", TWO)], MINUTE)
     story.change('holdfast_incarnation{member="2"}', lambda _, value: value + 1)
+    found = 'holdfast_damage_found_seconds{member="2"}'
+    alerts.story("damage", [("DamageFound", TWO)], 23 * HOUR).change(found, 1)
+    alerts.story("damage of yesterday", [], 25 * HOUR).change(found, 1)
+    story = alerts.story("no copy", [("PositionsLost", TWO)], 11 * MINUTE, quiet=9 * MINUTE)
+    story.change('holdfast_lost_positions{member="2"}', 12)
+    story = alerts.story("old scrub", [("ScrubOld", TWO)], 2 * HOUR, quiet=50 * MINUTE)
+    story.change('holdfast_scrub_age_seconds{member="2"}', lambda time, _: 7 * DAY - HOUR + time)
 
 
 def troubles_of_clients(alerts):

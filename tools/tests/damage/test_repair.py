@@ -1,0 +1,304 @@
+"""Real members repair damaged disks, and a rescue merges damaged copies.
+
+With `-s`, the tests of large logs print their figures.
+"""
+
+import hashlib
+import json
+import re
+import resource
+import shutil
+import subprocess
+import threading
+import time
+
+import pytest
+
+from cluster_testing import DAMAGED, DONE, PATIENCE
+from warden_testing import MEMBERS, Wardens
+
+pytestmark = pytest.mark.real
+
+ENTRY_BYTES = 1000
+MB = 1_000_000
+
+
+class Members(Wardens):
+    """Three plain members, with the files of `holdfast new-cluster` and a quick scrub."""
+
+    def __init__(self, programs, folder):
+        super().__init__(programs, folder)
+        self.program = programs / "holdfastd"
+        self.edit("[store]", '[tunables]\nscrub_interval = "1s"\nscrub_bytes = "256MiB"\n[store]')
+
+    def edit(self, old, new, members=MEMBERS):
+        for member in members:
+            text = self.config(member).read_text()
+            assert old in text
+            self.config(member).write_text(text.replace(old, new))
+
+    def client(self, *arguments, **options):
+        line = self.line(*arguments, "--config", "w/client", "--deadline", f"{PATIENCE}s")
+        return subprocess.Popen(line, cwd=self.folder, stdout=subprocess.PIPE, **options)
+
+    def fill(self, count):
+        """Appends numbered entries, and restarts the members, which moves them into tables."""
+        writer = self.client("append", "--in-flight", 1000, stdin=subprocess.PIPE)
+        threading.Thread(target=writer.stdout.read, daemon=True).start()
+        for number in range(count):
+            writer.stdin.write(entry(number))
+        writer.stdin.close()
+        assert writer.wait() == DONE
+        self.roll()
+
+    def stop(self, *members):
+        for member in members:
+            self.processes[member].terminate()
+            assert self.exit_code(member) == DONE
+
+    def flip(self, member, number):
+        """Flips a bit in the entry with this number."""
+        for table in sorted((self.data(member) / "log").glob("*.ldb")):
+            at = table.read_bytes().find(entry(number)[:20])
+            if at >= 0:
+                with table.open("r+b") as file:
+                    file.seek(at)
+                    file.write(b"F")
+                return
+        raise AssertionError(f"member {member} has entry {number} in no table")
+
+    def metric(self, member, name):
+        return float(re.search(rf"^holdfast_{name}{{\S* (\S+)", self.page(member, "/metrics"),
+                               re.M)[1])
+
+    def read(self, member):
+        """Returns a digest of the numbered entries, and the other entries."""
+        reader = self.client("read", *self.at(member))
+        digest, others = hashlib.sha256(), []
+        for line in reader.stdout:
+            text = line.split(b"\t", 1)[1]
+            digest.update(text) if text.startswith(b"entry") else others.append(text.strip())
+        assert reader.wait() == DONE
+        return digest.digest(), others
+
+
+def entry(number):
+    return b"entry %d ".ljust(ENTRY_BYTES, b".") % number + b"\n"
+
+
+def digest_of(count):
+    digest = hashlib.sha256()
+    for number in range(count):
+        digest.update(entry(number))
+    return digest.digest()
+
+
+@pytest.fixture
+def members(programs, tmp_path):
+    cluster = Members(programs, tmp_path)
+    yield cluster
+    cluster.kill(*cluster.processes)
+    for log in sorted(tmp_path.glob("*.log")):
+        print(f"--- {log.name}", *log.read_text().splitlines()[-25:], sep="\n")
+    for member in MEMBERS:
+        shutil.rmtree(cluster.data(member), ignore_errors=True)
+
+
+class Load(threading.Thread):
+    """Appends one entry after the other, and notes how long each has waited."""
+
+    def __init__(self, members):
+        super().__init__(daemon=True)
+        self.writer = members.client("append", stdin=subprocess.PIPE)
+        self.acknowledged, self.waits, self.is_over = [], [], False
+        self.start()
+
+    def run(self):
+        while not self.is_over:
+            text, began = b"load %d" % len(self.waits), time.monotonic()
+            self.writer.stdin.write(text + b"\n")
+            self.writer.stdin.flush()
+            if not self.writer.stdout.readline():
+                return
+            self.acknowledged.append(text)
+            self.waits.append(time.monotonic() - began)
+            time.sleep(0.002)
+
+    def end(self):
+        self.is_over = True
+        self.join()
+        self.writer.stdin.close()
+        assert self.writer.wait() == DONE
+
+
+@pytest.mark.parametrize("megabytes", [6, pytest.param(500, marks=pytest.mark.long)])
+def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
+    count = megabytes * MB // ENTRY_BYTES
+    members.found().fill(count)
+    load = Load(members)
+    for member in MEMBERS:
+        members.flip(member, count * member // 4)
+    for member in MEMBERS:
+        members.event(member, "repaired")
+    members.await_ready(*MEMBERS)
+    load.end()
+
+    for member in MEMBERS:
+        assert members.read(member) == (digest_of(count), load.acknowledged)
+        assert "checksum mismatch" in members.event(member, "damage_found")
+        assert members.status(member)["incarnation"] == 0
+        assert time.time() - members.metric(member, "damage_found_seconds") < 10 * PATIENCE
+        assert not (members.data(member) / "log.damaged").exists()
+        assert f"Member {member} found damage on its disk" in " ".join(members.run("status").split())
+    examined = members.offline("doctor", "--config", members.config(1), code=None)
+    assert "has had damage within the last day" in " ".join(examined.split())
+    lost = [int(re.search(r"lost=(\d+)", members.event(m, "rebuilt"))[1]) for m in MEMBERS]
+    fetched = [int(members.metric(member, "fetched_bytes_total")) for member in MEMBERS]
+    assert all(0 < each < count / 10 for each in lost)
+    print(f"\n{megabytes} MB: {len(load.waits)} appends, the longest waited {max(load.waits):.2f} s;"
+          f" lost positions {lost}; fetched bytes {fetched}")
+
+
+def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
+    members.found().fill(1000)
+    members.stop(3)
+    for member in (1, 2):
+        members.flip(member, 500)
+    for member in (1, 2):
+        members.event(member, "rebuilt")
+    members.wait(lambda: "has yet to fetch" in " ".join(members.run("status", code=None).split()),
+                 "the status tells of lost positions")
+    assert members.status(1)["lost"] > 0
+    assert members.metric(1, "lost_positions") > 0 and not members.page(1, "/readyz")
+    members.kill(1)
+    members.launch(1)
+    members.launch(3)
+    members.await_ready(*MEMBERS)
+    assert members.read(1)[0] == members.read(2)[0] == digest_of(1000)
+
+
+def test_the_setting_stop_keeps_exit_code_3_until_a_start_with_repair(members):
+    members.edit('on_damage = "repair"', "")
+    members.found().fill(1000)
+    members.flip(2, 500)
+    assert members.exit_code(2) == DAMAGED
+    assert "--repair" in members.event(2, "storage_failed")
+    members.launch(2)
+    assert members.exit_code(2) == DAMAGED
+    members.launch(2, "--repair")
+    members.event(2, "repaired")
+    assert members.status(2)["incarnation"] == 0 and members.read(2)[0] == digest_of(1000)
+
+
+def test_a_member_that_finds_damage_after_a_crash_recovers(members):
+    members.found().fill(1000)
+    members.kill(2)
+    members.flip(2, 500)
+    (members.data(2) / "log/state").mkdir()
+    (members.data(2) / "log/state/own").write_text("saved")
+    members.launch(2)
+    assert "recovers as after a lost disk" in members.event(2, "rebuilt")
+    members.event(2, "repaired")
+    members.await_ready(2)
+    assert members.status(2)["incarnation"] == 1 and members.read(2)[0] == digest_of(1000)
+    assert members.metric(2, "fetched_bytes_total") < 500 * ENTRY_BYTES
+    assert (members.data(2) / "log/state/own").read_text() == "saved"
+
+
+def test_the_third_finding_of_a_day_stops_the_member(members):
+    members.found().fill(1000)
+    for findings, (file, text) in enumerate((("identity", "member 9"), ("log/CURRENT", "?")), 1):
+        sound = (members.data(2) / file).read_text()
+        (members.data(2) / file).write_text(text)
+        members.wait(lambda: members.log(2).count("event=repaired") == findings, f"{file} heals")
+        members.await_ready(2)
+        assert file != "identity" or (members.data(2) / file).read_text() == sound
+    members.roll()
+    members.flip(2, 500)
+    assert members.exit_code(2) == DAMAGED
+    assert "finding 3 within a day" in members.event(2, "storage_failed")
+    members.launch(2, "--repair")
+    members.event(2, "repaired")
+
+
+def rescue(members, member, directory=None):
+    return members.offline("rescue", "read", directory or members.data(member), "--damaged",
+                           "--output", f"{member}.rescued")
+
+
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_three_damaged_copies_merge_into_the_whole_log(members, end):
+    members.found().fill(3000)
+    getattr(members, end)(*MEMBERS)
+    for member in MEMBERS:
+        members.flip(member, 750 * member)
+        refused = members.offline("rescue", "read", members.data(member), "--output", "refused",
+                                  code=DAMAGED)
+        assert "--damaged" in refused and not (members.folder / "refused").exists()
+        said = rescue(members, member)
+        first, last = map(int, re.search(r"unknown: positions (\d+) to (\d+)", said).groups())
+        assert first <= 750 * member + 1 <= last < first + 700, said
+
+    def merge(*files):
+        (members.folder / "merged").unlink(missing_ok=True)
+        return json.loads(members.offline("rescue", "merge", *files, "--output", "merged", "--json"))
+
+    alone = merge("1.rescued")
+    assert alone["may_miss"] and alone["certain_upto"] < 751 and alone["entries"] > 2300
+    merged = merge("1.rescued", "2.rescued", "3.rescued")
+    assert merged["entries"] == 3000 and merged["certain_upto"] >= 3000
+    assert merged["may_miss"] == (end == "kill")
+
+
+def test_a_rescue_says_that_an_entry_without_any_copy_is_missing(members):
+    members.found().fill(1000)
+    members.stop(*MEMBERS)
+    for member in MEMBERS:
+        members.flip(member, 500)
+        members.launch(member)
+        members.event(member, "rebuilt")
+    members.stop(*MEMBERS)
+    for member in (1, 2):
+        members.offline("rescue", "read", members.data(member), "--output", f"{member}.rescued")
+    rescue(members, 3, members.data(3) / "log.damaged")
+    said = members.offline("rescue", "merge", *(f"{m}.rescued" for m in MEMBERS), "--output", "all")
+    assert "nothing is left" in said and "damage has destroyed the chosen entry" in said, said
+
+
+@pytest.mark.long
+def test_the_salvage_reader_needs_little_memory_for_10_gigabytes(members):
+    limit = 200 * MB
+    shutil.rmtree(members.folder / "w")
+    members.offline("new-cluster", "--name", "w", "--port", members.port, "--data",
+                    members.folder / "single", "127.0.0.1")
+    (members.folder / "single").mkdir()
+    data = members.folder / "single/w"
+    members.offline("init", "--config", members.config(1))
+    members.launch(1)
+    members.await_ready(1)
+    writer = members.client("append", "--in-flight", 100, stdin=subprocess.PIPE)
+    threading.Thread(target=writer.stdout.read, daemon=True).start()
+    for _ in range(100_000):
+        writer.stdin.write(b"x" * 100_000 + b"\n")
+    writer.stdin.close()
+    assert writer.wait() == DONE
+    members.stop(1)
+    tables = sorted((data / "log").glob("*.ldb"))
+    for table in tables[::100]:
+        with table.open("r+b") as file:
+            file.seek(table.stat().st_size // 2)
+            file.write(b"damage")
+    began = time.monotonic()
+    done = subprocess.run(
+        ["/usr/bin/env", "python3", "-c",
+         "import resource as r, subprocess, sys; code = subprocess.call(sys.argv[1:]);"
+         "print(r.getrusage(r.RUSAGE_CHILDREN).ru_maxrss); sys.exit(code)",
+         *members.line("rescue", "read", data, "--damaged", "--output", members.folder / "saved")],
+        capture_output=True, text=True, check=False,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (limit, limit)))
+    seconds = time.monotonic() - began
+    shutil.rmtree(data)
+    (members.folder / "saved").unlink(missing_ok=True)
+    assert done.returncode == DONE, done
+    assert 99_000 < int(re.search(r"(\d+) positions learned", done.stdout)[1]) < 100_000
+    print(f"\n{len(tables)} tables: {seconds:.0f} s, {done.stdout.split()[-1]} KiB of memory")
