@@ -25,7 +25,9 @@ install(DIRECTORY ${documents}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfas
 install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
-install(DIRECTORY ${from}/chart DESTINATION ${share} COMPONENT holdfast)
+# The chart's alerts.yml is a link, which would dangle in the package.
+install(DIRECTORY ${from}/chart DESTINATION ${share} COMPONENT holdfast PATTERN alerts.yml EXCLUDE)
+install(FILES ${documents}/monitoring/alerts.yml DESTINATION ${share}/chart COMPONENT holdfast)
 
 install(FILES ${from}/holdfastd@.service ${from}/holdfast-backup@.service ${from}/holdfast-backup@.timer
         DESTINATION /usr/lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)
