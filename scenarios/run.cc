@@ -12,6 +12,7 @@
 
 #include "properties/facts/progress_report.h"
 #include "properties/liveness/first_attempt.h"
+#include "properties/safety/repaired.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/disk_room.h"
 #include "scenarios/cluster/first_attempts.h"
@@ -75,8 +76,10 @@ class Run {
     world_.schedule(plan_.faults);
     cluster_.schedule(plan_.operations);
     if (plan_.cluster.steady_load != Duration()) keep_appending(plan_.cluster.steady_load);
-    if (run_with_faults() && plan_.world.profile == sim::Profile::kDefault && recover()) {
+    if (run_with_faults() && plan_.world.profile == sim::Profile::kDefault && find_damage() &&
+        recover()) {
       state_machines_ ? make_last_calls() : settle();
+      end_repairs();
     }
     if (undecided_ && cluster_.judge_set().progress()) cluster_.judge_set().progress()->withdraw();
     // The judges' demands on the end of a run do not apply to a run that was stopped early.
@@ -106,6 +109,30 @@ class Run {
     check_listeners_disks();
     check_room();
     run_last_commands();
+  }
+
+  // The later phases expect that no member stops, so all damage must be found before them.
+  bool find_damage() {
+    const auto is_found = [&] { return !cluster_.with_unfound_damage(); };
+    if (is_found()) return true;
+    heal(all_members());
+    if (run_until(is_found, plan_.liveness_events_max)) return true;
+    if (!is_cut_short()) {
+      cluster_.judge_set().object(properties::kRepaired,
+                                  *cluster_.with_unfound_damage(),
+                                  "this machine neither rebuilds its store nor ends a scrub");
+    }
+    return false;
+  }
+
+  void end_repairs() {
+    if (!cluster_.in_repair() || is_cut_short()) return;
+    heal(core_ | all_members());
+    if (run_until([&] { return !cluster_.in_repair(); }, plan_.liveness_events_max)) return;
+    excuse_if_disks_were_lost();
+    if (!is_cut_short())
+      cluster_.judge_set().object(
+          properties::kRepaired, *cluster_.in_repair(), "its repair does not end");
   }
 
   void check_first_attempts() {
@@ -301,9 +328,11 @@ class Run {
   // Marks the run as undecided, instead of failed, if too many disks were lost for a quorum.  Call
   // this only after the run has missed a goal.
   void excuse_if_disks_were_lost() {
-    if (cluster_.has_quorums(all_members()) || is_cut_short()) return;
+    const bool has_quorums = cluster_.has_quorums(all_members());
+    if ((has_quorums && !cluster_.has_lost_for_good()) || is_cut_short()) return;
     cluster_.demand_complete_rescue();
-    undecided("more disks were lost than a quorum can tolerate");
+    undecided(has_quorums ? "damage has destroyed every copy of an entry"
+                          : "more disks were lost than a quorum can tolerate");
   }
 
   bool has_chosen() const {
@@ -383,7 +412,9 @@ class Run {
     // It needs the help of the others, so all members are healed.
     const ClusterClients* const clients = cluster_.clients();
     const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
-    const NodeSet core = was_renumbered ? all_members() : draw_core();
+    // So are they after damage, because any of them may have the last copy of an entry.
+    const bool needs_all = was_renumbered || !core_.empty() || !cluster_.damaged().empty();
+    const NodeSet core = needs_all ? all_members() : draw_core();
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {
       const NodeId id = sim::node_at(static_cast<unsigned>(i));

@@ -29,10 +29,11 @@ bool FaultBudget::allows(FaultKind kind, NodeId node) const {
     case FaultKind::kDirectoryError:
     case FaultKind::kDiskFull:
       return (broken_disks_ | self).size() <= broken_disks_max_;
+    // The NodeFactory decides about damage, and about an older copy when that is to be put back.
     case FaultKind::kBitFlip:
-      return false;
-    // Replacing a disk by an older copy is always allowed here.  NodeFactory::may_put_back()
-    // decides about it later, when the copy is to be put back.
+    case FaultKind::kOverwrite:
+    case FaultKind::kCutFile:
+    case FaultKind::kBadSector:
     case FaultKind::kStaleCopy:
     case FaultKind::kCut:
     case FaultKind::kIsolate:

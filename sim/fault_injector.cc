@@ -182,7 +182,7 @@ bool FaultInjector::applies_to(const Fault& fault, NodeId node) {
   WorldMachine& machine = machine_of(node);
   if (is_crash(fault.kind)) return machine.up() && active_on(node).armed == nullptr;
   if (fault.kind == FaultKind::kPause || fault.kind == FaultKind::kJump) return machine.up();
-  return fault.kind != FaultKind::kBitFlip || machine.node().disk().used_bytes() > 0;
+  return !is_damage(fault.kind) || machine.node().disk().used_bytes() > 0;
 }
 
 bool FaultInjector::affordable(const Fault& fault, NodeId node) {
@@ -193,6 +193,8 @@ bool FaultInjector::affordable(const Fault& fault, NodeId node) {
 // again when it happens, because other disks may have been lost in the meantime.
 bool FaultInjector::dispensable(const Fault& fault, NodeId node) {
   const bool promised = options_.profile == Profile::kDefault;
+  if (is_damage(fault.kind) && (promised || fault.kind != FaultKind::kBitFlip))
+    return node_factory_.may_damage(node, fault);
   return fault.kind != FaultKind::kWipe || !promised || node_factory_.may_wipe(node);
 }
 
@@ -354,8 +356,10 @@ void FaultInjector::begin_on_node(ScheduledFault& scheduled) {
   } else if (fault.kind == K::kJump) {
     machine.node().clock().jump(now(), Duration::nanoseconds(fault.arg));
     machine.change_drift(0);
-  } else if (fault.kind == K::kBitFlip) {
+  } else if (fault.kind == K::kBitFlip && options_.profile != Profile::kDefault) {
     machine.node().disk().flip_bit("", fault.group.key);
+  } else if (is_damage(fault.kind)) {
+    damage(scheduled);
   } else if (fault.kind == K::kStaleCopy) {
     scheduled.image = std::make_unique<FileSystemImage>(machine.node().disk().snapshot());
     node_factory_.copied(scheduled.node, identity(fault));
@@ -370,6 +374,7 @@ void FaultInjector::end_on_node(ScheduledFault& scheduled) {
   using K = FaultKind;
   if (fault.kind == K::kDrift) return machine.change_drift(-fault.arg);
   if (fault.kind == K::kStaleCopy) return restore_stale_copy(scheduled);
+  if (fault.kind == K::kBadSector) return machine.node().disk().file_system().mend_sectors();
   if (fault.kind == K::kSlow) {
     host_.set_lag(scheduled.node, machine.lag() - Duration::nanoseconds(fault.arg));
   } else if (fault.kind == K::kPause) {
@@ -380,6 +385,18 @@ void FaultInjector::end_on_node(ScheduledFault& scheduled) {
   } else {
     end_on_disk(scheduled);
   }
+}
+
+void FaultInjector::damage(const ScheduledFault& scheduled) {
+  const Fault& fault = scheduled.fault;
+  const auto site = node_factory_.site_of_damage(scheduled.node, fault.group.key);
+  if (!site) return;
+  using enum FileSystem::Damage;
+  const FileSystem::Damage how = fault.kind == FaultKind::kBitFlip     ? kBit
+                                 : fault.kind == FaultKind::kOverwrite ? kBlock
+                                 : fault.kind == FaultKind::kCutFile   ? kEnd
+                                                                       : kSector;
+  machine_of(scheduled.node).node().disk().file_system().damage(*site, how, fault.group.key);
 }
 
 void FaultInjector::begin_on_disk(const ScheduledFault& scheduled) {

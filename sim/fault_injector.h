@@ -148,6 +148,7 @@ class FaultInjector {
   void end_on_links(const ScheduledFault& scheduled);
   void begin_on_node(ScheduledFault& scheduled);
   void end_on_node(ScheduledFault& scheduled);
+  void damage(const ScheduledFault& scheduled);
   void begin_on_disk(const ScheduledFault& scheduled);
   void end_on_disk(const ScheduledFault& scheduled);
   bool may_put_back(const ScheduledFault& scheduled);

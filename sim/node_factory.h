@@ -7,12 +7,15 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "protocol/env/files.h"
 #include "protocol/env/node_id.h"
 #include "protocol/env/process.h"
 
+#include "sim/disk/disk_options.h"
+#include "sim/plan/faults.h"
 #include "sim/plan/role.h"
 
 namespace holdfast::sim {
@@ -38,6 +41,15 @@ class NodeFactory {
 
   // Returns true if the cluster can currently survive the loss of the node's disk.
   virtual bool may_wipe(NodeId node) = 0;
+
+  // Returns true if the cluster promises to repair the damage that `fault` does to the node's
+  // files.
+  virtual bool may_damage(NodeId, const Fault& /*fault*/) { return false; }
+
+  // Chooses where such damage strikes.  It follows at once, unless the result is nullopt.
+  virtual std::optional<DamageSite> site_of_damage(NodeId, std::uint64_t /*key*/) {
+    return std::nullopt;
+  }
 
   // Reports that the simulator is copying the node's files.  `copy` identifies the copy.
   virtual void copied(NodeId, std::uint64_t /*copy*/) {}

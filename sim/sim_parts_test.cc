@@ -187,7 +187,6 @@ TEST(FaultBudget, LimitsWhatIsWrongAtOnce) {
   EXPECT_TRUE(budget.allows(FaultKind::kDiskFull, NodeId{4})) << "that disk is broken anyway";
   budget.disk_mended(NodeId{4});
   EXPECT_TRUE(budget.allows(FaultKind::kSyncError, NodeId{5}));
-  EXPECT_FALSE(budget.allows(FaultKind::kBitFlip, NodeId{5}));
   EXPECT_TRUE(budget.allows(FaultKind::kStaleCopy, NodeId{5})) << "taking a copy harms nothing";
 }
 

@@ -522,6 +522,7 @@ void World::heal_node(NodeId node) {
   disk.clear_full();
   disk.clear_stalled();
   disk.set_slow(1);
+  disk.file_system().mend_sectors();
   while (paused(node))
     end_pause(node);
   if (!up(node)) boot(node);

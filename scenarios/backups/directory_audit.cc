@@ -29,7 +29,10 @@ class AuditedCopy {
  public:
   AuditedCopy(const sim::FileSystemImage& image, std::string directory)
       : directory_(std::move(directory)) {
-    files_.restore(image);
+    sim::FileSystemImage own = image;
+    std::erase_if(own.files,
+                  [this](const auto& file) { return !file.first.starts_with(directory_ + "/"); });
+    files_.restore(own);
   }
 
   ~AuditedCopy() { port_.drain(); }

@@ -6,6 +6,7 @@
 #include "sim/disk/sim_files.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
+#include "storage/repair/damaged_survivor.h"
 #include "storage/restorer.h"
 #include "storage/survivor.h"
 
@@ -20,20 +21,6 @@ using storage::Rescue;
 // The search for lost values looks this far beyond the last position known to be in use, because a
 // coordinator never has more positions in flight than this.
 constexpr std::uint64_t kPositionsAhead = 2000;
-
-class RecordsInMemory final : public storage::SurvivorRecords {
- public:
-  explicit RecordsInMemory(const std::vector<Action>& records) : records_(records) {}
-
-  StoreResult<std::optional<Action>> next() override {
-    if (next_ == records_.size()) return std::nullopt;
-    return records_[next_++];
-  }
-
- private:
-  const std::vector<Action>& records_;
-  std::size_t next_ = 0;
-};
 
 std::string position_text(Position position) {
   return "position " + std::to_string(position.value);
@@ -92,6 +79,34 @@ void Rescuer::add(NodeId machine, const storage::MemoryImage& image) {
   add(machine, std::move(disk));
 }
 
+void Rescuer::add_damaged(NodeId machine,
+                          const sim::FileSystemImage& files,
+                          const std::string& directory) {
+  sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
+  copy.restore(files);
+  if (!copy.exists(directory)) return;
+  sim::DiskFaultCounts no_faults;
+  sim::SimFiles port(copy, 0, no_faults);
+  storage::FileEnv env(port);
+  const auto salvage = storage::Salvage::open(env, directory).value();
+  Disk disk{.survivor = storage::survey_damaged(*salvage, "").value().survivor, .records = {}};
+  // In production the file `identity` then says whose log this is.
+  if (Metadata& metadata = disk.survivor.metadata; metadata.cluster == 0)
+    metadata = {.status = Status::kRecovering,
+                .promised = {},
+                .cluster = founder_.cluster,
+                .log = founder_.log,
+                .member = machine,
+                .incarnation = {},
+                .known = {},
+                .settled = {},
+                .directory = {}};
+  const auto records = salvage->records();
+  while (auto record = records->next().value())
+    disk.records.push_back(std::move(*record));
+  add(machine, std::move(disk));
+}
+
 void Rescuer::add(NodeId machine, const sim::FileSystemImage& files, const std::string& directory) {
   sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
   copy.restore(files);
@@ -131,7 +146,7 @@ void Rescuer::add(NodeId machine, Disk disk) {
 RescueCheck Rescuer::merge() const {
   if (!unreadable_.empty() || disks_.empty()) return {.wrong = unreadable_};
   std::vector<storage::Survivor> survivors;
-  std::deque<RecordsInMemory> records;
+  std::deque<storage::ListedRecords> records;
   std::vector<Rescue::Source> sources;
   for (const Disk& disk : disks_) {
     survivors.push_back(disk.survivor);

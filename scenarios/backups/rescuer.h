@@ -46,6 +46,9 @@ class Rescuer {
   void add(NodeId machine, const storage::MemoryImage& image);
   void add(NodeId machine, const sim::FileSystemImage& files, const std::string& directory);
 
+  // Adds what the salvage reader finds in `directory`.
+  void add_damaged(NodeId machine, const sim::FileSystemImage& files, const std::string& directory);
+
   RescueCheck merge() const;
 
  private:

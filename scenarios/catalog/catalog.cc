@@ -17,6 +17,7 @@
 #include "scenarios/catalog/mesos_scenarios.h"
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/catalog/recovery_scenarios.h"
+#include "scenarios/catalog/swarm.h"
 #include "scenarios/catalog/wipes.h"
 
 namespace holdfast::scenarios {
@@ -355,10 +356,11 @@ constexpr std::array kOfChanges{Point::kListLearned,
                                 Point::kRetired,
                                 Point::kSummaryIncomplete,
                                 Point::kChangeGivenUp};
+constexpr std::array kOfDamage{Point::kLostFetched};
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 57> kScenarios{{
+constexpr std::array<Scenario, 58> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -376,6 +378,11 @@ constexpr std::array<Scenario, 57> kScenarios{{
     {"listeners",
      "sixty listeners learn the log from five members and from each other, under bursts of faults",
      draw_listeners},
+    {"damaged_disks",
+     "the swarm's runs, each with flipped bits, overwritten blocks, cut files or bad sectors",
+     draw_damaged_disks,
+     false,
+     kOfDamage},
     {"broken_disks",
      "disks fail, fill up and stall while LevelDB compacts constantly",
      draw_broken_disks},

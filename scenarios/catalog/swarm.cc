@@ -11,6 +11,7 @@
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/catalog/client_scenarios.h"
 #include "scenarios/catalog/close_calls.h"
+#include "scenarios/catalog/damage.h"
 #include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/link_scenarios.h"
 #include "scenarios/catalog/member_scenarios.h"
@@ -169,6 +170,31 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   return overridden == loaded ? loaded : plan;
 }
 
+RunPlan draw_with_sound_files(std::uint64_t seed,
+                              sim::Profile profile,
+                              const Overrides& overrides) {
+  if (profile == sim::Profile::kDefault &&
+      sim::chance(swarm_key(seed, "links").draw(), kLinksPpm)) {
+    // The bounds of such a run hold only for its own settings.
+    RunPlan links = draw_slow_links(seed, profile);
+    links.scenario = "swarm";
+    RunPlan overridden = links;
+    overrides.apply(overridden);
+    if (overridden == links && overrides.suit(links)) return links;
+  }
+  const std::optional<RunPlan> special = draw_with_clients_or_scripted(seed, profile);
+  RunPlan plan = special && overrides.suit(*special)
+                     ? *special
+                     : draw_swarm_without_clients(seed, profile, overrides);
+  draw_long_log_options(seed, plan.cluster);
+  // A steady load relies on the limits of catch-up that add_steady_load() has set.
+  if (plan.cluster.steady_load == Duration() &&
+      sim::chance(swarm_key(seed, "vary").draw(), 300'000))
+    plan.cluster.settings_vary = 1;
+  plan.scenario = "swarm";
+  return plan;
+}
+
 }  // namespace
 
 bool swarm_has_service(std::uint64_t seed, sim::Profile profile) {
@@ -195,25 +221,16 @@ bool suits_every_run(std::string_view name, std::string_view value) {
 }
 
 RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
-  if (profile == sim::Profile::kDefault &&
-      sim::chance(swarm_key(seed, "links").draw(), kLinksPpm)) {
-    // The bounds of such a run hold only for its own settings.
-    RunPlan links = draw_slow_links(seed, profile);
-    links.scenario = "swarm";
-    RunPlan overridden = links;
-    overrides.apply(overridden);
-    if (overridden == links && overrides.suit(links)) return links;
-  }
-  const std::optional<RunPlan> special = draw_with_clients_or_scripted(seed, profile);
-  RunPlan plan = special && overrides.suit(*special)
-                     ? *special
-                     : draw_swarm_without_clients(seed, profile, overrides);
-  draw_long_log_options(seed, plan.cluster);
-  // A steady load relies on the limits of catch-up that add_steady_load() has set.
-  if (plan.cluster.steady_load == Duration() &&
-      sim::chance(swarm_key(seed, "vary").draw(), 300'000))
-    plan.cluster.settings_vary = 1;
-  plan.scenario = "swarm";
+  RunPlan plan = draw_with_sound_files(seed, profile, overrides);
+  if (swarm_has_damage(seed, profile)) add_damage(plan);
+  return plan;
+}
+
+RunPlan draw_damaged_disks(std::uint64_t seed, sim::Profile profile) {
+  RunPlan plan = draw_with_sound_files(seed, profile, {});
+  plan.cluster.store = StoreKind::kLevelDb;
+  add_damage(plan);
+  plan.scenario = "damaged_disks";
   return plan;
 }
 

@@ -14,4 +14,7 @@ namespace holdfast::scenarios {
 // that draw_swarm() returns.
 bool swarm_has_service(std::uint64_t seed, sim::Profile profile);
 
+// The runs of the swarm, each with damaged files.
+RunPlan draw_damaged_disks(std::uint64_t seed, sim::Profile profile);
+
 }  // namespace holdfast::scenarios

@@ -7,7 +7,7 @@ holdfast_layer(cluster
     wanted_members.h
   SOURCES
     # Members.
-    application.cc cluster.cc cluster_copies.cc cluster_disks.cc fault_history.cc foreign_frames.cc membership_tracker.cc
+    application.cc cluster.cc cluster_copies.cc cluster_damage.cc cluster_disks.cc fault_history.cc foreign_frames.cc membership_tracker.cc
     rollout.cc copies/heard_votes.cc copies/older_copies.cc
     # Their servers.
     NEXT_UNIT addresses.cc cluster_clients.cc conditions.cc link_watch.cc member_dial.cc rpc_port.cc sim_server.cc

@@ -6,7 +6,7 @@
 #include "protocol/model/events.h"
 
 #include "sim/network/sim_non_voter_network.h"
-#include "storage/durable_store.h"
+#include "storage/repair/repairing_store.h"
 
 #include "properties/safety/voting.h"
 #include "scenarios/cluster/addresses.h"
@@ -78,6 +78,7 @@ class Cluster::Member final : public Process {
         server_ports_(cluster.options_.clients.on != 0 ? std::make_unique<SimServerPorts>(ports)
                                                        : nullptr),
         ports_(server_ports_ ? server_ports_->for_node() : ports),
+        disk_(ports.disk),
         eager_disk_(ports_.disk),
         non_voter_network_(ports.network, id, cluster.machine(id).life),
         node_(cluster.options_of(id),
@@ -90,7 +91,7 @@ class Cluster::Member final : public Process {
               server_ports_ ? store_with_ballast(files, std::bind_front(&Member::make_store, this))
                             : make_store(files),
               {.ready = [this] { on_ready(); },
-               .stopped = [this](const StoreError&) { cluster_.world_->end_process(id_); },
+               .stopped = [this](const StoreError& error) { on_stopped(error); },
                .elected = [this](std::uint64_t) { on_term(true); },
                .lost = [this](std::uint64_t, Failure) { on_term(false); },
                .members = [this] { follow_members(); },
@@ -121,6 +122,7 @@ class Cluster::Member final : public Process {
   }
 
   void on_frame(const Frame& frame) override {
+    if (is_closing_) return;
     if (stand_in_) return stand_in_->hear(frame);
     if (sim::SimNonVoterNetwork::carries(frame)) {
       if (const auto heard = non_voter_network_.hear(frame))
@@ -132,11 +134,13 @@ class Cluster::Member final : public Process {
   }
 
   void on_alarm() override {
+    if (is_closing_) return;
     server_ ? server_->on_alarm() : node_.on_alarm();
     end_step();
   }
 
   void on_disconnect(NodeId member) override {
+    if (is_closing_) return;
     if (!server_) node_.on_disconnect(member);
     for (const ConnectionId line : non_voter_network_.cut(member))
       node_.on_line_end(line, "the connection ended");
@@ -171,8 +175,10 @@ class Cluster::Member final : public Process {
   // Returns the store's notes on the data that it left out when it was opened.
   std::string store_notes() const {
     std::string text;
-    if (cluster_.options_.store != StoreKind::kLevelDb) return text;
-    for (const std::string& note : static_cast<const storage::LevelDbStore*>(store_)->notes())
+    if (store_ == nullptr) return text;
+    std::vector<std::string> notes = store_->notes();
+    if (store_->opening().rebuilt) notes.push_back("rebuilt after " + store_->opening().finding);
+    for (const std::string& note : notes)
       text += (text.empty() ? "" : "; ") + note;
     return text;
   }
@@ -180,10 +186,34 @@ class Cluster::Member final : public Process {
  private:
   std::shared_ptr<ReplicaStore> make_store(Files& files) {
     auto store = cluster_.make_store(id_, files);
-    store_ = store.get();
+    store_ = dynamic_cast<storage::RepairingStore*>(store.get());
     // Without syncs of directories, a power loss may take what the store has called durable.
     if (cluster_.options_.directory_sync == 0) return store;
-    return cluster_.machine(id_).durable.watch(store, cluster_.options_of(id_).key_positions);
+    return cluster_.machine(id_).durable.watch(
+        store, cluster_.options_of(id_).key_positions, [this] {
+          return store_ != nullptr &&
+                 cluster_.on_store_opened(id_, store_->opening().rebuilt.has_value());
+        });
+  }
+
+  // As in production, the store is closed when the jobs of all lanes have ended.
+  void on_stopped(const StoreError& error) {
+    if (cluster_.options_.repairs == 0 || store_ == nullptr)
+      return cluster_.world_->end_process(id_);
+    is_closing_ = true;
+    const auto close = [this, error] {
+      disk_.submit(
+          Lane::kCommit,
+          [this, error] { store_->close(error); },
+          [this] { cluster_.world_->end_process(id_); });
+    };
+    disk_.submit(
+        Lane::kBulk,
+        [] {},
+        [this, close] {
+          disk_.submit(
+              Lane::kFree, [] {}, close);
+        });
   }
 
   void follow_members() {
@@ -256,10 +286,11 @@ class Cluster::Member final : public Process {
   NodeId id_;
   const std::unique_ptr<SimServerPorts> server_ports_;
   Ports ports_;
+  Disk& disk_;
   EagerDisk eager_disk_;
   sim::SimNonVoterNetwork non_voter_network_;
-  // `node_` owns the store.
-  const ReplicaStore* store_ = nullptr;
+  // `node_` owns the store.  Null if the store is in memory.
+  storage::RepairingStore* store_ = nullptr;
   Node node_;
   Application application_;
   const std::unique_ptr<SimServer> server_;
@@ -269,6 +300,7 @@ class Cluster::Member final : public Process {
   bool coordinated_ = false;
   // True once the member has exceeded a limit on its resources.  That is reported once per boot.
   bool too_much_ = false;
+  bool is_closing_ = false;
 };
 
 Cluster::Cluster(const sim::WorldOptions& world_options,
@@ -313,6 +345,10 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
   sim::NodeFactory& node_factory = *this;
   sim::Observer& observer = *this;
   world_ = std::make_unique<sim::World>(world_options, node_factory, observer);
+  if (options_.repairs != 0 && options_.store == StoreKind::kLevelDb) {
+    for (const NodeId id : ids_of(sim::NodeSet::first(nodes_)))
+      machine(id).damage.emplace(world_->disk(id).file_system(), kDirectory, mix(seed_, id.value));
+  }
   if (state_machines_ != nullptr && state_machines_->restored_from() != nullptr) {
     restored_ = *state_machines_->restored_from();
   } else if (options_.clients.on != 0 && options_.clients.restored_entries != 0) {
@@ -367,21 +403,28 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
   const std::size_t key_positions = options_of(id).key_positions;
   if (options_.store == StoreKind::kMemory)
     return std::make_shared<storage::MemoryStore>(machine(id).image, key_positions);
-  if (options_.clients.is_production != 0) return storage::make_durable_store(files, kDirectory);
-  return storage::make_durable_store(
-      files,
-      kDirectory,
-      {.database = {.write_buffer_bytes = static_cast<std::size_t>(options_.write_buffer_bytes)},
-       .compact_after_erased = static_cast<std::uint64_t>(options_.compact_after_erased),
-       .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
-       .run_bytes = static_cast<std::size_t>(settings_of(id).run_bytes),
-       .summary_bytes = static_cast<std::uint64_t>(settings_of(id).summary_bytes),
-       // Only the default fault profile verifies all records at a start.  Runs that flip bits on
-       // the disk skip that, so that a member can start with undetected damage.
-       .verifies_at_start = world_->options().profile == sim::Profile::kDefault,
-       .key_positions = key_positions},
-      {.log_zeros = world_->disk(id).log_padding(),
-       .syncs_directories = options_.directory_sync != 0});
+  storage::LevelDbOptions options;
+  storage::DurableOptions durable;
+  if (options_.clients.is_production == 0) {
+    options = {
+        .database = {.write_buffer_bytes = static_cast<std::size_t>(options_.write_buffer_bytes)},
+        .compact_after_erased = static_cast<std::uint64_t>(options_.compact_after_erased),
+        .compact_after_bytes = static_cast<std::uint64_t>(options_.compact_after_bytes),
+        .run_bytes = static_cast<std::size_t>(settings_of(id).run_bytes),
+        .summary_bytes = static_cast<std::uint64_t>(settings_of(id).summary_bytes),
+        // Runs that damage files verify no records at a start, so that a member can start with
+        // undetected damage.
+        .verifies_at_start = world_->options().profile == sim::Profile::kDefault && !is_damaged(id),
+        .key_positions = key_positions};
+    durable = {.log_zeros = world_->disk(id).log_padding(),
+               .syncs_directories = options_.directory_sync != 0};
+  }
+  // `holdfast init` also leaves the file STATE, which matters only where files are damaged.
+  if (life(id) == 0 && options_.repairs == 0)
+    return storage::make_durable_store(files, kDirectory, options, durable);
+  // A run has more findings than a device may have in a day.
+  const storage::RepairOptions repair{.rebuilds = rebuilds(id), .findings_max = SIZE_MAX};
+  return std::make_shared<storage::RepairingStore>(files, kDirectory, options, durable, repair);
 }
 
 // Creates the member's log on its disk, as an operator does once before the first start.
@@ -416,6 +459,7 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
   machine(id).booted_at = world_->now();
   machine(id).frames_harmed_at_boot = frames_harmed();
   machine(id).disk_errors_at_boot = disk_errors(id);
+  if (machine(id).damage) machine(id).damage->on_boot(mix(seed_, life(id)) % 2 == 0);
   if (clients_ && id == clients_->machine()) return clients_->boot(ports, life(id));
   if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
   return std::make_unique<Member>(*this, id, ports, files);
@@ -444,6 +488,7 @@ void Cluster::power_failed(NodeId id) {
 
 void Cluster::wiped(NodeId id) {
   machine(id).image.wipe();
+  if (machine(id).damage) machine(id).damage->on_wiped();
   machine(id).durable.forget();
   copies_.clear(id);
   lose_disk(id);
@@ -487,7 +532,7 @@ bool Cluster::may_wipe(NodeId id) {
   const auto never_up = [&](NodeId each) { return judge_set_.facts().replica(each).restores == 0; };
   const bool from_nothing = options_.auto_initialise == AutoInitialise::kOn;
   if (from_nothing && std::ranges::any_of(ids_of(membership_.founders()), never_up)) return true;
-  return membership_.survives_disk_loss(id);
+  return membership_.survives_loss_of(damaged() | sim::NodeSet::of(id));
 }
 
 void Cluster::copied(NodeId id, std::uint64_t copy) {
@@ -599,6 +644,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kCatchingUp) machine(event.node).catching_up = true;
   if (event.kind == EventKind::kCaughtUp) machine(event.node).catching_up = false;
   if (event.kind == EventKind::kStopped) note_disk_faults(event.node);
+  if (event.kind == EventKind::kRestored) check_rebuild(event.node);
   if (event.kind == EventKind::kStatus) check_loss_of_vote(event);
   if (event.kind == EventKind::kStatus || event.kind == EventKind::kRestored) {
     note_status(event.node, *event.words.begin());
@@ -639,6 +685,7 @@ void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (LinkWatch* const watch = link_watch()) watch->on_point(id, point);
   if (point == Point::kWitnessMissing) on_witness_missing(id);
+  if (point == Point::kScrubbed && machine(id).damage) machine(id).damage->on_scrubbed();
   // The member is about to delete its truncated records, so its stored log is checked now.
   if (point == Point::kTombstoneStored) audit(id);
   if (watcher_ != nullptr) watcher_->on_point(id, point);

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/fiber/stack_pool.h"
@@ -29,6 +30,7 @@
 
 #include "properties/judge_set.h"
 #include "scenarios/backups/backup.h"
+#include "scenarios/backups/damaged_disk.h"
 #include "scenarios/backups/rescuer.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/cluster_clients.h"
@@ -118,12 +120,28 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   const std::string& beyond_promise() const { return beyond_promise_; }
 
   // Merges copies of the disks of `machines`, as if all other disks were lost (rescuer.h).  Leaves
-  // out disks that a fault may have damaged or replaced.  Must not be called inside a step.
+  // out disks that a fault beyond the promises may have damaged or replaced.  Must not be called
+  // inside a step.
   RescueCheck rescue(sim::NodeSet machines);
 
   // Call when lost disks have left a list without a quorum.  That can follow from a change of the
   // members, and the remaining disks must then have every chosen entry.
   void demand_complete_rescue();
+
+  // Damages a chosen place.  Requires: ClusterOptions::repairs is set.
+  void flip_bit(NodeId id, const sim::DamageSite& site);
+
+  // Returns the machines that may find damage, or are repairing it.
+  sim::NodeSet damaged();
+
+  // Returns a machine whose scrub has yet to find its damage, and one that has yet to fetch or to
+  // recover after a rebuild.
+  std::optional<NodeId> with_unfound_damage();
+  std::optional<NodeId> in_repair();
+
+  // Returns true if damage has destroyed a position that no member has learned, and that no quorum
+  // can decide again.
+  bool has_lost_for_good();
 
   const DurableState& durable(NodeId id) { return machine(id).durable; }
 
@@ -142,6 +160,11 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     SimServer* server = nullptr;
     storage::MemoryImage image;
     DurableState durable;
+    // Present in runs whose members repair damage.
+    std::optional<DamagedDisk> damage;
+    // What the last openings of the store have shown, until the judges are told.
+    bool is_rebuilt = false;
+    std::string wrong_repair;
     bool catching_up = false;
     std::uint64_t life = 0;
     std::uint16_t disks_lost = 0;
@@ -159,6 +182,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   void wiped(NodeId id) override;
   std::vector<NodeId> with_role(sim::Role role) override;
   bool may_wipe(NodeId id) override;
+  bool may_damage(NodeId id, const sim::Fault& fault) override;
+  std::optional<sim::DamageSite> site_of_damage(NodeId id, std::uint64_t key) override;
   void copied(NodeId id, std::uint64_t copy) override;
   bool may_put_back(NodeId id, std::uint64_t copy) override;
   void put_back(NodeId id, std::uint64_t copy) override;
@@ -179,6 +204,15 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   void install(const Operation& operation);
   void judge_rescue(const Operation& operation);
   void lose_disk(NodeId id);
+  void after_damage(NodeId id, std::uint64_t key);
+  void judge_salvage(NodeId id);
+  bool rebuilds(NodeId id);
+  bool on_store_opened(NodeId id, bool has_rebuilt);
+  void check_rebuild(NodeId id);
+  void note_refused_repair(std::string_view reason);
+
+  bool is_damaged(NodeId id) { return machine(id).damage && machine(id).damage->is_damaged(); }
+
   // Returns the members that are up and have opened their directories.  With `linked_to`, returns
   // only the other members that this node can reach now.
   std::vector<OlderCopies::Other> open_members(std::optional<NodeId> linked_to = std::nullopt);

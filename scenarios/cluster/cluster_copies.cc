@@ -28,6 +28,7 @@ bool Cluster::may_put_back(NodeId id, std::uint64_t copy) {
 void Cluster::put_back(NodeId id, std::uint64_t copy) {
   copies_.put_back(id, copy, open_members(id), machine(id).image);
   machine(id).had_copy = true;
+  if (machine(id).damage) machine(id).damage->on_put_back();
   machine(id).durable.forget();
   judge_set_.on_wipe(id);
   if (world_->options().profile != sim::Profile::kDefault) return copies_.clear(id);

@@ -28,7 +28,8 @@ void Cluster::audit(NodeId id) {
   const sim::SimDisk& disk = world_->disk(id);
   if (options_.store != StoreKind::kLevelDb || options_.directory_sync == 0 ||
       node(id) == nullptr || !node(id)->is_ready() || node(id)->members().format() < kFormat3 ||
-      !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault) {
+      !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault ||
+      is_damaged(id)) {
     return;
   }
   const sim::FileSystemImage files = disk.snapshot();
@@ -73,7 +74,7 @@ std::uint64_t Cluster::disk_errors(NodeId id) {
 // later stop.
 void Cluster::note_disk_faults(NodeId id) {
   if (disk_errors(id) != machine(id).disk_errors_at_boot ||
-      may_be_damaged(world_->disk(id).faults()))
+      may_be_damaged(world_->disk(id).faults()) || is_damaged(id))
     judge_set_.on_storage_fault(id);
 }
 
@@ -81,13 +82,14 @@ void Cluster::note_disk_faults(NodeId id) {
 void Cluster::check_stop(const sim::TraceEvent& stop) {
   if (world_->options().profile != sim::Profile::kDefault) return;
   const std::string reason(stop.bytes);
+  note_refused_repair(reason);
   if (reason.find(storage::kWrongSummary) != std::string::npos)
     judge_set_.object(properties::kStored, stop.node, reason);
   const bool is_corrupt =
       static_cast<StoreError::Kind>(*stop.words.begin()) == StoreError::Kind::kCorrupt;
   // A run that tests a user's state machines checks the stops of members separately.
   if (is_corrupt && state_machines_ == nullptr && judge_set_.verdict().clean() &&
-      !may_be_damaged(world_->disk(stop.node).faults())) {
+      !may_be_damaged(world_->disk(stop.node).faults()) && !is_damaged(stop.node)) {
     judge_set_.on_abort(stop.node,
                         "its files are corrupt, but no fault has damaged them: " + reason);
   }
@@ -98,9 +100,13 @@ RescueCheck Cluster::rescue(sim::NodeSet machines) {
       judge_set_.facts().chosen(), options_of(NodeId{1}), Position{options_.first_position});
   for (const NodeId id : ids_of(machines)) {
     if (!is_sound(id)) continue;
-    options_.store == StoreKind::kMemory
-        ? rescuer.add(id, machine(id).image)
-        : rescuer.add(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
+    if (options_.store == StoreKind::kMemory) {
+      rescuer.add(id, machine(id).image);
+    } else if (is_damaged(id)) {
+      rescuer.add_damaged(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
+    } else {
+      rescuer.add(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
+    }
   }
   return rescuer.merge();
 }
@@ -127,7 +133,9 @@ void Cluster::demand_complete_rescue() {
   const sim::NodeSet all = sim::NodeSet::first(nodes_);
   const RescueCheck check = rescue(all);
   std::string wrong = check.wrong;
-  const bool are_sound = std::ranges::all_of(ids_of(all), [&](NodeId id) { return is_sound(id); });
+  const bool are_sound = std::ranges::all_of(ids_of(all), [&](NodeId id) {
+    return is_sound(id) && !(machine(id).damage && machine(id).damage->was_ever_damaged());
+  });
   if (wrong.empty() && are_sound && check.has_lost) wrong = "it lacks an entry that was chosen";
   if (wrong.empty()) return;
   judge_set_.object(properties::kBackups,

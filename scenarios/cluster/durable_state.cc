@@ -34,6 +34,7 @@ std::string_view differing_field(const Metadata& a, const Metadata& b) {
       {"boots", a.boots == b.boots},
       {"marks", a.marks == b.marks},
       {"founding", a.founding == b.founding},
+      {"lost", a.lost == b.lost},
       {"without a name in this check", a == b}};
   for (const auto& [name, is_equal] : fields)
     if (!is_equal) return name;
@@ -72,21 +73,28 @@ std::optional<Position> first_only_in(const IntervalSet& set, const IntervalSet&
 
 class DurableState::Store final : public ReplicaStore {
  public:
-  Store(DurableState& state, std::shared_ptr<ReplicaStore> store, std::size_t key_positions)
+  Store(DurableState& state,
+        std::shared_ptr<ReplicaStore> store,
+        std::size_t key_positions,
+        std::function<bool()> is_rebuilt)
       : state_(state),
         store_(std::move(store)),
-        key_positions_(key_positions) {}
+        key_positions_(key_positions),
+        is_rebuilt_(std::move(is_rebuilt)) {}
 
   StoreResult<Restored> open() override {
     auto restored = store_->open();
+    if (restored && is_rebuilt_()) state_.on_rebuilt(*restored);
     if (restored) state_.on_opened(*restored, key_positions_);
     return restored;
   }
 
   StoreResult<void> write(const WriteBatch& batch) override {
     if (batch.metadata) state_.check_marks(*batch.metadata);
+    const IntervalSet lost = state_.contents_->metadata.lost;
     auto written = store_->write(batch);
     written ? state_.contents_->apply(batch) : state_.unsure_.push_back(batch);
+    if (written) state_.check_found(lost);
     return written;
   }
 
@@ -117,11 +125,13 @@ class DurableState::Store final : public ReplicaStore {
   DurableState& state_;
   const std::shared_ptr<ReplicaStore> store_;
   const std::size_t key_positions_;
+  const std::function<bool()> is_rebuilt_;
 };
 
 std::shared_ptr<ReplicaStore> DurableState::watch(std::shared_ptr<ReplicaStore> store,
-                                                  std::size_t key_positions) {
-  return std::make_shared<Store>(*this, std::move(store), key_positions);
+                                                  std::size_t key_positions,
+                                                  std::function<bool()> is_rebuilt) {
+  return std::make_shared<Store>(*this, std::move(store), key_positions, std::move(is_rebuilt));
 }
 
 void DurableState::forget() {
@@ -134,6 +144,15 @@ std::string DurableState::take_difference() {
   return std::exchange(difference_, {});
 }
 
+void DurableState::check_found(const IntervalSet& lost_before) {
+  if (!contents_->metadata.lost.empty()) return;
+  for (const Interval& lost : lost_before.list()) {
+    const Position p = contents_->learned.first_absent(std::max(lost.first, contents_->begin));
+    if (p <= lost.last)
+      difference_ = fmt::format("position {} is neither learned nor lost on its disk", p.value);
+  }
+}
+
 // A member that has not taken over the marks from its disk overwrites them with fewer.
 void DurableState::check_marks(const Metadata& next) {
   const Metadata& now = contents_->metadata;
@@ -144,6 +163,30 @@ void DurableState::check_marks(const Metadata& next) {
     if (now.list->find(member) != nullptr && !next.marks.contains(member))
       difference_ = "it has dropped its mark of member " + std::to_string(int{member.value});
   }
+}
+
+// A member that goes on voting may only have moved positions from `learned` to `lost`.  Any other
+// member may have lost anything.
+void DurableState::on_rebuilt(const Restored& restored) {
+  const Metadata& found = restored.metadata;
+  if (found.status != Status::kVoting) {
+    has_lost_state_ = true;
+    return forget();
+  }
+  if (!contents_) return;
+  // The judge then reports a position that was lost before, and is neither lost nor learned now.
+  for (const Interval& before : contents_->metadata.lost.list()) {
+    if (before.last >= contents_->begin)
+      contents_->learned.add(std::max(before.first, contents_->begin), before.last);
+  }
+  for (const Interval& lost : found.lost.list()) {
+    contents_->learned.remove(lost.first, lost.last);
+    contents_->keys.erase(contents_->keys.lower_bound(lost.first),
+                          contents_->keys.upper_bound(lost.last));
+  }
+  contents_->metadata.lost = found.lost;
+  if (!restored.learned.contains(contents_->last_stamp.position))
+    contents_->last_stamp = restored.last_stamp;
 }
 
 void DurableState::on_opened(const Restored& restored, std::size_t key_positions) {

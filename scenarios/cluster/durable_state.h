@@ -4,10 +4,12 @@
 // shares no code with the stores, so that it does not share their errors.
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/model/replica_store.h"
@@ -19,8 +21,13 @@ class DurableState {
  public:
   // Returns a store that passes each call on to `store`, and shows it to this object.  A start must
   // find the keys of the last `key_positions` positions.  This object must outlive the result.
+  // `is_rebuilt` is called after the opening, and says if the store was rebuilt since the last one.
   std::shared_ptr<ReplicaStore> watch(std::shared_ptr<ReplicaStore> store,
-                                      std::size_t key_positions);
+                                      std::size_t key_positions,
+                                      std::function<bool()> is_rebuilt);
+
+  // Returns true, once, if a rebuild has left a member that must not vote with what it has.
+  bool take_loss_of_state() { return std::exchange(has_lost_state_, false); }
 
   // Call this when the disk is replaced, or is used by a store that is not watched.  What the next
   // start finds is then taken as given.
@@ -64,6 +71,8 @@ class DurableState {
   };
 
   void check_marks(const Metadata& next);
+  void check_found(const IntervalSet& lost_before);
+  void on_rebuilt(const Restored& restored);
   void on_opened(const Restored& restored, std::size_t key_positions);
 
   std::optional<Contents> contents_;
@@ -72,6 +81,7 @@ class DurableState {
   std::vector<WriteBatch> unsure_;
   std::string difference_;
   Deletions deletions_;
+  bool has_lost_state_ = false;
 };
 
 }  // namespace holdfast::scenarios

@@ -28,10 +28,17 @@ sim::NodeSet MembershipTracker::ever_listed() const {
   return all;
 }
 
-bool MembershipTracker::survives_disk_loss(NodeId id) const {
-  const sim::NodeSet others = voting_ - sim::NodeSet::of(id);
+int MembershipTracker::fewest() const {
+  int fewest = founders().size();
+  for (const auto& [version, list] : lists_)
+    fewest = std::min(fewest, list.members.size());
+  return fewest;
+}
+
+bool MembershipTracker::survives_loss_of(sim::NodeSet disks) const {
+  const sim::NodeSet others = voting_ - disks;
   return std::ranges::all_of(lists_in_use(), [&](const List& list) {
-    return !list.members.contains(id) || (others & list.members).size() >= list.quorum;
+    return (list.members & disks).empty() || (others & list.members).size() >= list.quorum;
   });
 }
 

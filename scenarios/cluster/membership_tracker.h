@@ -36,10 +36,13 @@ class MembershipTracker {
   // the newest list that a quorum of that list's voting members has stored.
   std::vector<List> lists_in_use() const;
 
-  // True if the other members can recover `id` after it loses its disk.  That needs a quorum of
-  // other voting members in every list in use that contains `id`.  A change that is under way may
-  // still lead to a list without a quorum.
-  bool survives_disk_loss(NodeId id) const;
+  // Returns the size of the shortest list so far.
+  int fewest() const;
+
+  // True if the other members can recover the members `disks` after these lose their disks.  That
+  // needs a quorum of other voting members in every list in use that contains one of `disks`.  A
+  // change that is under way may still lead to a list without a quorum.
+  bool survives_loss_of(sim::NodeSet disks) const;
 
   // True if the machines in `healed` contain a quorum of every list in use, not counting those that
   // lost a disk and have not voted since.  A member that does not vote for any other reason counts,

@@ -3,6 +3,7 @@ holdfast_test(leveldb_test PROGRAM world_tests SOURCES leveldb_fixture.h leveldb
 holdfast_test(crash_matrix_test PROGRAM world_tests
   SOURCES crash_matrix_test.cc leveldb_fixture.h DEPS sim_disk storage)
 holdfast_test(damage_test PROGRAM world_tests SOURCES damage_test.cc DEPS sim_disk storage)
+holdfast_test(repair_test PROGRAM world_tests SOURCES repair_test.cc DEPS sim_disk storage)
 holdfast_test(store_batch_test PROGRAM world_tests SOURCES store_batch_test.cc store_machine.h DEPS sim_disk storage)
 holdfast_test(older_release_test PROGRAM world_tests
   SOURCES older_release_test.cc store_machine.h DEPS sim_disk storage)

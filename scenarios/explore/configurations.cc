@@ -358,6 +358,18 @@ void add_electors(std::vector<Configuration>& all) {
                  .goal = goal_of_the_elector(5)});
 }
 
+void add_damage(std::vector<Configuration>& all) {
+  Bounds damaged = bounds(1, 1);
+  damaged.links = explore::Links::kConnections;
+  damaged.budget.operations[static_cast<std::size_t>(LogOperation::kDamage)] = 2;
+  all.push_back({.name = "damaged",
+                 .text = "as 'elected'; damage may destroy the entries that a member "
+                         "has learned, and it rebuilds its store",
+                 .node_factory = {.damages = true},
+                 .script = running_script(3, 0),
+                 .bounds = damaged});
+}
+
 std::vector<Configuration> all_configurations() {
   std::vector<Configuration> all;
   all.push_back({.name = "boot",
@@ -399,6 +411,7 @@ std::vector<Configuration> all_configurations() {
   add_changes(all);
   add_split_runs(all);
   add_electors(all);
+  add_damage(all);
   std::sort(all.begin(), all.end(), [](const Configuration& a, const Configuration& b) {
     return a.name < b.name;
   });

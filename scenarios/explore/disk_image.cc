@@ -1,11 +1,13 @@
 #include "scenarios/explore/disk_image.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/env/check.h"
 
 #include "protocol/codec/codec.h"
 
+#include "storage/repair/rebuild.h"
 #include "storage/restorer.h"
 
 namespace holdfast::scenarios {
@@ -72,6 +74,22 @@ void DiskImage::apply(const WriteBatch& batch) {
   if (metadata && batch.count != 0) metadata->count = batch.count;
   for (const Action& action : batch.actions)
     records.insert_or_assign(action.position, action);
+}
+
+explore::Image rebuilt_image(const explore::Image& image, const std::vector<Interval>& learned) {
+  CheckedStore damaged(image);
+  auto state = storage::KnownState::of(damaged.open().value());
+  std::vector<Action> left;
+  if (state.learned.contains(Position{0})) left.push_back(damaged.disk().records.at(Position{0}));
+  for (const Interval& run : learned)
+    if (run.last > Position{0}) state.learned.add(std::max(run.first, Position{1}), run.last);
+  std::erase_if(state.unlearned,
+                [&](const Action& vote) { return state.learned.contains(vote.position); });
+  left.insert(left.end(), state.unlearned.begin(), state.unlearned.end());
+  storage::ListedRecords records(left);
+  CheckedStore target({});
+  HOLDFAST_CHECK(storage::rebuild({.state = &state, .records = records}, target).has_value());
+  return target.disk().bytes();
 }
 
 const std::vector<explore::Image>& CheckedStore::images() const {

@@ -36,6 +36,11 @@ struct DiskImage {
   void apply(const WriteBatch& batch);
 };
 
+// Returns what the member's rebuild makes of `image` if damage destroys the records of all
+// `learned` positions but 0.  Those that are learned only in memory count as written, as they may
+// be at any time.
+explore::Image rebuilt_image(const explore::Image& image, const std::vector<Interval>& learned);
+
 class CheckedStore final : public ExploredStore {
  public:
   // Creates a store with the contents `image`.  If `trace` is not null, every change that the store

@@ -5,6 +5,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/codec/codec.h"
 #include "protocol/fiber/stack_note.h"
 #include "protocol/node.h"
 
@@ -31,6 +32,11 @@ constexpr explore::Kinds kinds_of(LogOperation operation) {
   return explore::kinds_of(static_cast<std::uint8_t>(operation));
 }
 
+bool tells_entry(const Frame& frame) {
+  const auto envelope = Codec().decode(*frame);
+  return envelope && std::holds_alternative<Learned>(envelope->body);
+}
+
 // Describes one boot of a node.
 struct Life {
   std::uint32_t number;
@@ -48,6 +54,7 @@ class LogActor final : public explore::Actor {
       : ports_(ports),
         careless_(node_factory.careless),
         has_elector_(node_factory.election_timeout != 0),
+        damages_(node_factory.damages),
         wanted_(node_factory.wanted),
         run_(options.self == NodeId{1} ? node_factory.run : 1),
         lines_(ports.network, options.self, life.number),
@@ -89,9 +96,11 @@ class LogActor final : public explore::Actor {
 
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
     if (sim::SimNonVoterNetwork::carries(frame)) return lines_.is_over(frame);
+    // After damage the member restarts, and may need an entry that it has now.
+    if (damages_ && tells_entry(frame)) return false;
     switch (losses) {
       case explore::Losses::kNone:
-        return node_.deaf_to(frame, Losses::kNone);
+        return node_.deaf_to(frame, damages_ ? Losses::kMemories : Losses::kNone);
       case explore::Losses::kMemories:
         return node_.deaf_to(frame, Losses::kMemories);
       case explore::Losses::kDisks:
@@ -101,6 +110,7 @@ class LogActor final : public explore::Actor {
   }
 
   void perform(Operation operation) override {
+    if (damages_ && LogOperation{operation.kind} == LogOperation::kDamage) return damage();
     if (LogOperation{operation.kind} == LogOperation::kDisconnect)
       return node_.on_disconnect(NodeId{1});
     // This operation id is unique within the run.
@@ -126,16 +136,29 @@ class LogActor final : public explore::Actor {
         bit(LogOperation::kRetry, has_writer_) | bit(LogOperation::kOverreach, has_writer_) |
         bit(LogOperation::kTrim, has_writer_ && last_ > node_.image().begin().position) |
         bit(LogOperation::kChange, has_writer_ && wanted_ != 0) |
-        bit(LogOperation::kDisconnect, has_elector_ && node_.coordinator() == NodeId{1}));
+        bit(LogOperation::kDisconnect, has_elector_ && node_.coordinator() == NodeId{1}) |
+        bit(LogOperation::kDamage, damages_ && has_chosen_entry()));
   }
 
   void break_disk(bool done) override { store_->refuse_next(done); }
 
   bool ended() const override { return ended_; }
 
-  std::vector<explore::Image> survivors() const override { return store_->survivors(); }
+  std::vector<explore::Image> survivors() const override {
+    return rebuilt_ ? std::vector{*rebuilt_} : store_->survivors();
+  }
 
  private:
+  bool has_chosen_entry() const {
+    const LogImage& image = node_.image();
+    return !image.lost().empty() || !image.learned_within(Position{1}, Position::max()).empty();
+  }
+
+  void damage() {
+    rebuilt_ = rebuilt_image(store_->survivors().front(), node_.image().learned_intervals());
+    node_.act([this] { node_.fail({StoreError::Kind::kCorrupt, "the disk is damaged"}); });
+  }
+
   void act(LogOperation kind, std::uint64_t op) {
     const StackNote note(node_.scheduler(), "client", [&](StateHash& hash) {
       hash.add(kind);
@@ -280,6 +303,8 @@ class LogActor final : public explore::Actor {
   Ports ports_;
   bool careless_;
   bool has_elector_;
+  bool damages_;
+  std::optional<explore::Image> rebuilt_;
   std::uint32_t wanted_;
   std::uint64_t run_;
   bool ended_ = false;
@@ -365,6 +390,7 @@ explore::Image LogNodeFactory::first_image(explore::Node node) const {
   DiskImage disk;
   disk.apply(initial_batch(options_of(node, 1), Position{}));
   if (options_.run > 1) disk.metadata->confirmed_format = kFormat3;
+  if (options_.damages) disk.metadata->confirmed_format = kFormat4;
   return disk.bytes();
 }
 
@@ -401,7 +427,7 @@ std::string LogNodeFactory::name_of(std::uint8_t kind) const {
     case LogOperation::kChange:
       return "change";
     case LogOperation::kDisconnect:
-      return "disconnect";
+      return options_.damages ? "damage" : "disconnect";
   }
   HOLDFAST_UNREACHABLE("operation kind");
 }

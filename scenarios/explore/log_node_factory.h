@@ -33,6 +33,9 @@ enum class LogOperation : std::uint8_t {
   kChange,     // Changes the member list to LogNodeFactoryOptions::wanted.
   // The member sees its connection to member 1 end.  Needs LogNodeFactoryOptions::election_timeout.
   kDisconnect,
+  // With LogNodeFactoryOptions::damages, instead of kDisconnect: damage destroys every learned
+  // record above position 0.  The member stops, and boots again with the store that it has rebuilt.
+  kDamage = kDisconnect,
 };
 
 constexpr std::uint8_t kLogOperations = 10;
@@ -75,6 +78,9 @@ struct LogNodeFactoryOptions {
   // the files while a member is down.  Must outlive the node factory.  If null, members use the
   // in-memory disk model (CheckedStore).
   KeptFiles* files = nullptr;
+  // See LogOperation::kDamage.  The stores then keep lost positions in any format of the log,
+  // because the marks of format 3 multiply the states with every restart.
+  bool damages = false;
 };
 
 // Returns the goal of the liveness check: all members are able to vote, then an election is won,

@@ -187,6 +187,8 @@ void visit_options(Options& o, Visit&& visit) {
         o.first_format);
   visit(count("copies.run", 0, 1, "1: a copy of a disk also runs beside its original"),
         o.copies_run);
+  visit(count("damage.repairs", 0, 1, "1: faults may damage files, and members repair them"),
+        o.repairs);
   visit(time("copies.stand_in_at", 0, "when an empty machine stands in for member 1; 0: never"),
         o.stand_in_at);
   visit_members(o, visit);
@@ -360,7 +362,7 @@ ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key)
     *bytes = shift() == 0 ? 0 : *bytes;
   for (Duration* const time : {&o.resend_min, &o.backoff, &o.fetch_delay, &o.close_deadline})
     *time = shift() == 0 ? std::max(*time / 2, Duration::nanoseconds(1)) : *time;
-  if (shift() == 0) o.scrub_interval = Duration();
+  if (shift() == 0 && o.repairs == 0) o.scrub_interval = Duration();
   // Real connections refuse frames by this limit, and an entry above it then stops all appends.
   if (o.clients.on == 0 && o.entry_bytes_max >= 128) o.entry_bytes_max >>= shift();
   return o;

@@ -158,6 +158,9 @@ struct ClusterOptions : NodeOptions {
 
   LimitValues limits{};
 
+  // If 1, faults may damage the members' files, and the members repair them.
+  std::int64_t repairs = 0;
+
   // Returns the size up to which ordinary appends are drawn.
   std::size_t drawn_bytes_max() const {
     return usual_entry_bytes == 0 ? entry_bytes_max : static_cast<std::size_t>(usual_entry_bytes);

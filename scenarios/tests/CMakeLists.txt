@@ -42,3 +42,6 @@ holdfast_test(recovery_scenarios_test PROGRAM scenario_tests SOURCES recovery_sc
 holdfast_long_test(recovery_scenarios_test recovery_triples)
 holdfast_test(catchup_cost_test PROGRAM scenario_tests SOURCES catchup_cost_test.cc DEPS scenarios)
 holdfast_test(recovery_cost_test PROGRAM scenario_tests SOURCES recovery_cost_test.cc DEPS scenarios)
+
+holdfast_test(damage_patterns_test PROGRAM scenario_tests SOURCES damage_patterns_test.cc DEPS scenarios)
+holdfast_long_test(damage_patterns_test all_damage_patterns)

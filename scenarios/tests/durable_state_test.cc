@@ -56,7 +56,7 @@ class DurableStateTest : public testing::Test {
     auto inner = std::make_shared<FalsifiedStore>(image_);
     inner->falsify = std::move(falsify);
     inner_ = inner.get();
-    store_ = state_.watch(std::move(inner), 2);
+    store_ = state_.watch(std::move(inner), 2, [] { return false; });
     EXPECT_TRUE(store_->open());
     return state_.take_difference();
   }

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "protocol/env/disk.h"
@@ -164,6 +165,12 @@ struct DiskOptions {
   // The share of file operations, in parts per million, at which the disk may switch to another job
   // in progress (disk_threads.h).  With 0, each job runs without interruption.
   std::uint32_t turns_per_million = 0;
+};
+
+// One byte of a file.
+struct DamageSite {
+  std::string path;
+  std::uint64_t at = 0;
 };
 
 }  // namespace holdfast::sim

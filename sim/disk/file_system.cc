@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/env/check.h"
+#include "protocol/env/hash.h"
 
 #include "sim/disk/change_order.h"
 
@@ -266,6 +267,7 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
   if (bytes.empty()) return;
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t end = at + bytes.size();
+  if (file.has_bad_sector(at, end)) file.bad_sector.reset();
   // An overlapping write whose sync has failed gets another chance to become durable: the kernel
   // still has the page in its cache, and writes it again together with the new bytes.
   for (File::Change& change : file.unsynced) {
@@ -400,6 +402,36 @@ void FileSystem::restore(const FileSystemImage& image) {
     sync(*file);
   }
   commit_all();
+}
+
+bool File::has_bad_sector(std::uint64_t from, std::uint64_t to) const {
+  return bad_sector && *bad_sector < to && from < *bad_sector + kSectorBytes;
+}
+
+void FileSystem::damage(const DamageSite& site, Damage how, std::uint64_t key) {
+  File& file = *find(site.path);
+  sync(file);
+  const std::uint64_t block = key % 2 == 0 ? kSectorBytes : 8 * kSectorBytes;
+  const std::uint64_t first = site.at / block * block;
+  switch (how) {
+    case Damage::kBit:
+      file.bytes.at(site.at) = static_cast<char>(file.bytes.at(site.at) ^ 1 << key % 8);
+      return;
+    case Damage::kBlock:
+      for (std::uint64_t at = first; at < std::min(first + block, file.bytes.size()); ++at)
+        file.bytes[at] = static_cast<char>(key % 3 == 0 ? 0 : mix(key, at));
+      return;
+    case Damage::kSector:
+      file.bad_sector = site.at / kSectorBytes * kSectorBytes;
+      return;
+    case Damage::kEnd:
+      truncate(file, key % 3 == 0 ? first : site.at);
+      return sync(file);
+  }
+}
+
+void FileSystem::mend_sectors() {
+  for_each_file(*root_, "", [](const std::string&, File& file) { file.bad_sector.reset(); });
 }
 
 std::optional<std::string> FileSystem::flip_bit(std::string_view pattern, std::uint64_t choice) {

@@ -63,6 +63,10 @@ struct File {
   std::uint32_t links = 1;
   // The user of the file system may keep modes and times here.  They are durable at once.
   std::string attributes;
+  // The offset of a sector that cannot be read until it is written.
+  std::optional<std::uint64_t> bad_sector;
+
+  bool has_bad_sector(std::uint64_t from, std::uint64_t to) const;
 };
 
 struct Directory;
@@ -165,6 +169,12 @@ class FileSystem {
   // Flips one bit, selected by `choice`, in one of the files whose path contains `pattern`.
   // Returns that file's path, or nullopt if those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
+
+  // Damages a bit, the block of 512 or 4096 bytes, the sector, or all bytes from `site` on.  `key`
+  // seeds the random choices.  Requires: the file has that byte.
+  enum class Damage : std::uint8_t { kBit, kBlock, kSector, kEnd };
+  void damage(const DamageSite& site, Damage how, std::uint64_t key);
+  void mend_sectors();
 
  private:
   // One atomic change of directory entries.  A creation has no `from`, and a removal has no `to`.

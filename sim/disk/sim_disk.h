@@ -113,6 +113,9 @@ class SimDisk final : public Disk {
   // those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
+  // Changes through the result bypass the faults of the disk, and its digest.
+  FileSystem& file_system() { return files_; }
+
   FileSystemImage snapshot() const { return files_.snapshot(); }
 
   // Like boot(), with the same requirement, but also replaces all files with the older copy

@@ -44,6 +44,7 @@ class SimFiles::Handle final : public OpenFile {
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const override {
     *got = 0;
     if (files_.begin(DiskOperation::kRead, Effect::kReads, life_) != Verdict::kGo) return EIO;
+    if (file_->has_bad_sector(at, at + bytes)) return EIO;
     const std::uint64_t size = file_->size();
     *got = std::min<std::uint64_t>(bytes, size - std::min(at, size));
     const std::size_t stored = at < file_->bytes.size() ? file_->bytes.copy(to, *got, at) : 0;

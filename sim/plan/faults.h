@@ -57,7 +57,10 @@ namespace holdfast::sim {
   X(kCrashSectors, 60)     \
   X(kCrashStretched, 61)   \
   X(kBitFlip, 62)          \
-  X(kStaleCopy, 63)
+  X(kStaleCopy, 63)        \
+  X(kOverwrite, 64)        \
+  X(kCutFile, 65)          \
+  X(kBadSector, 66)
 
 enum class FaultKind : std::uint8_t {
 #define HOLDFAST_FAULT_ENUMERATOR(name, number) name = number,
@@ -105,8 +108,14 @@ struct FaultInfo {
   std::string_view description;
 };
 
-inline constexpr std::size_t kFaultKindCount = 34;
+inline constexpr std::size_t kFaultKindCount = 37;
 extern const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue;
+
+// The default profile has these faults only where NodeFactory::may_damage() allows them.
+constexpr bool is_damage(FaultKind kind) {
+  return kind == FaultKind::kBitFlip || kind == FaultKind::kOverwrite ||
+         kind == FaultKind::kCutFile || kind == FaultKind::kBadSector;
+}
 
 const FaultInfo& info(FaultKind kind);
 std::optional<FaultKind> fault_kind_named(std::string_view name);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/catalog/damage.h"
 #include "scenarios/catalog/shares.h"
 #include "scenarios/catalog/swarm.h"
 #include "scenarios/log_subject.h"
@@ -128,6 +129,7 @@ class LogWithService final : public scenarios::LogSubject {
     scenarios::draw_long_log_options(seed, plan.cluster);
     add_shares(plan.operations, kOwnOperations, plan, sim::KeyedRandom(seed).at("own operations"));
     std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
+    if (scenarios::swarm_has_damage(seed, profile)) scenarios::add_damage(plan);
     return plan;
   }
 

@@ -73,7 +73,8 @@ std::string FaultCoverage::missed(const scenarios::Scenario& scenario, sim::Prof
   FaultCoverage expected;
   for (const sim::FaultInfo& kind : sim::kFaultCatalogue) {
     if (scenario.draw != scenarios::draw_swarm) break;
-    if (kind.kind == sim::FaultKind::kBitFlip && profile == sim::Profile::kDefault) continue;
+    const bool is_repaired = sim::is_damage(kind.kind) && kind.kind != sim::FaultKind::kBitFlip;
+    if (is_repaired && profile != sim::Profile::kDefault) continue;
     for (const Role role :
          {Role::kCoordinator, Role::kCatchingUp, Role::kVoting, Role::kRecovering}) {
       const sim::Target target = kind.targeted ? sim::Target(role) : sim::Target();

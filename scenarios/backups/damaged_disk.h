@@ -1,0 +1,67 @@
+#pragma once
+
+// Follows the damage on one machine's disk, in a run whose members repair damage.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "sim/disk/file_system.h"
+
+namespace holdfast::scenarios {
+
+class DamagedDisk {
+ public:
+  // `files` must outlive this object.  `key` decides whether the logs or the file SYNCED may be
+  // damaged.  Damage to both can look like an unfinished write, which is a documented limit.
+  DamagedDisk(sim::FileSystem& files, std::string directory, std::uint64_t key);
+
+  // Chooses a kind of file, a file, and a byte of it that is in use.  Returns nullopt if the store
+  // has no files, and otherwise calls before_damage().
+  std::optional<sim::DamageSite> choose_site(std::uint64_t key);
+  void before_damage();
+
+  // Call when the files have been replaced by an empty disk, or by an older copy.
+  void on_wiped();
+  void on_put_back();
+
+  // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if a
+  // release that does not know that file had opened the store.
+  void on_boot(bool keeps_state_file);
+
+  // Call when the store has been opened.  Returns true if it has been rebuilt since the last call.
+  bool on_opened();
+
+  void on_scrubbed();
+
+  // True if the files may be damaged.
+  bool is_damaged() const { return is_damaged_; }
+
+  // True until a rebuild, or until two rounds of the scrub have passed since the last damage.
+  bool may_find_damage() const { return scrubs_left_ > 0; }
+
+  bool was_ever_damaged() const { return was_ever_damaged_; }
+
+  bool has_damaged_copy() const;
+
+  // False if the file of a user's state machine, which before_damage() has created, is gone.
+  bool has_users_file() const;
+
+ private:
+  void write(const std::string& path, const std::string& bytes);
+  std::uint64_t used_bytes(const std::string& path);
+
+  sim::FileSystem& files_;
+  const std::string directory_;
+  const std::string spared_;
+  // The directory that the store had when it was last opened.
+  std::shared_ptr<sim::Directory> opened_;
+  std::optional<std::string> state_file_;
+  int scrubs_left_ = 0;
+  bool is_damaged_ = false;
+  bool was_ever_damaged_ = false;
+  bool made_users_file_ = false;
+};
+
+}  // namespace holdfast::scenarios

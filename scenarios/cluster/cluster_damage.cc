@@ -1,0 +1,126 @@
+// The part of Cluster that lets disks be damaged, and checks how members repair them.
+
+#include <algorithm>
+
+#include "properties/safety/repaired.h"
+#include "scenarios/cluster/cluster.h"
+
+namespace holdfast::scenarios {
+
+// A damaged member may lose its state, so it counts as a lost disk.  A fault with the argument 1
+// strikes all the same.
+bool Cluster::may_damage(NodeId id, const sim::Fault& fault) {
+  if (!machine(id).damage || rollout_ != nullptr) return false;
+  return fault.arg != 0 || machine(id).damage->may_find_damage() || may_wipe(id);
+}
+
+std::optional<sim::DamageSite> Cluster::site_of_damage(NodeId id, std::uint64_t key) {
+  auto site = machine(id).damage->choose_site(key);
+  if (site) world_->at(world_->now(), [this, id, key] { after_damage(id, key); });
+  return site;
+}
+
+void Cluster::flip_bit(NodeId id, const sim::DamageSite& site) {
+  machine(id).damage->before_damage();
+  world_->disk(id).file_system().damage(site, sim::FileSystem::Damage::kBit, 0);
+}
+
+void Cluster::note_refused_repair(std::string_view reason) {
+  if (reason.find("needs a cluster of") != std::string_view::npos && membership_.fewest() < 3)
+    beyond_promise_ = "a disk was damaged in a cluster that is too small to repair it";
+}
+
+void Cluster::after_damage(NodeId id, std::uint64_t key) {
+  judge_salvage(id);
+  // Some members are stopped before they notice, so that a start finds the damage.
+  if (mix(key, 4) % 4 != 0 || node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] {
+    node(id)->act([&] { node(id)->fail({StoreError::Kind::kIo, "its operator stops it"}); });
+  });
+}
+
+void Cluster::judge_salvage(NodeId id) {
+  if (!beyond_promise_.empty()) return;
+  if (const std::string wrong = rescue(sim::NodeSet::of(id)).wrong; !wrong.empty())
+    judge_set_.object(properties::kBackups, id, "holdfast rescue of its disk: " + wrong);
+}
+
+// With the setting "stop", a damaged member ends again and again, until it is told to repair.
+bool Cluster::rebuilds(NodeId id) {
+  return options_.repairs != 0 && mix(mix(seed_, id.value), life(id)) % 4 != 0;
+}
+
+sim::NodeSet Cluster::damaged() {
+  sim::NodeSet found;
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
+    const std::optional<DamagedDisk>& damage = machine(id).damage;
+    if (damage && (damage->may_find_damage() || damage->has_damaged_copy()))
+      found = found | sim::NodeSet::of(id);
+  }
+  return found;
+}
+
+std::optional<NodeId> Cluster::with_unfound_damage() {
+  for (const NodeId id : ids_of(damaged()))
+    if (machine(id).damage->may_find_damage()) return id;
+  return std::nullopt;
+}
+
+std::optional<NodeId> Cluster::in_repair() {
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
+    if (!machine(id).damage || node(id) == nullptr || !node(id)->is_ready()) continue;
+    // Before a log has a list, nothing in a newcomer's directory says that it is no member.
+    const bool knows_role = node(id)->members().list() || !node(id)->options().newcomer;
+    if (!node(id)->image().lost().empty() || (knows_role && machine(id).damage->has_damaged_copy()))
+      return id;
+  }
+  return std::nullopt;
+}
+
+bool Cluster::has_lost_for_good() {
+  const auto is_gone = [this](Position p, const List& list) {
+    int answering = 0;
+    for (const NodeId id : ids_of(list.members)) {
+      if (node(id) == nullptr || !node(id)->is_open()) continue;
+      if (!node(id)->image().missing(p)) return false;
+      if (voting().contains(id) && !node(id)->image().lost().contains(p)) ++answering;
+    }
+    return answering < list.quorum;
+  };
+  for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
+    if (node(id) == nullptr || !node(id)->is_open()) continue;
+    for (const Interval& lost : node(id)->image().lost().list()) {
+      for (Position p = lost.first; p <= lost.last; p = p.next())
+        if (std::ranges::any_of(lists_in_use(), std::bind_front(is_gone, p))) return true;
+    }
+  }
+  return false;
+}
+
+// Runs inside the disk job that has opened the store.
+bool Cluster::on_store_opened(NodeId id, bool has_rebuilt) {
+  if (!machine(id).damage) return false;
+  if (has_rebuilt && !rebuilds(id))
+    machine(id).wrong_repair = "this member rebuilds its store, although it is set to stop";
+  const bool is_rebuilt = machine(id).damage->on_opened();
+  machine(id).is_rebuilt |= is_rebuilt;
+  return is_rebuilt;
+}
+
+// Call before the judges see the first event of a start.
+void Cluster::check_rebuild(NodeId id) {
+  Machine& own = machine(id);
+  if (!own.damage) return;
+  if (!own.damage->has_users_file())
+    own.wrong_repair = "a rebuild has lost the files of the user's state machine";
+  if (!own.wrong_repair.empty() && beyond_promise_.empty())
+    judge_set_.object(properties::kRepaired, id, std::exchange(own.wrong_repair, {}));
+  if (!std::exchange(own.is_rebuilt, false)) return;
+  world_->at(world_->now(), [this, id] { judge_salvage(id); });
+  if (!own.durable.take_loss_of_state()) return;
+  judge_set_.on_wipe(id);
+  judge_set_.on_boot(id);
+  lose_disk(id);
+}
+
+}  // namespace holdfast::scenarios
