@@ -1,7 +1,7 @@
 # One run from its plan to its verdict, and the log as a subject.
 holdfast_layer(scenarios
-  HEADERS log_subject.h run.h
-  SOURCES log_subject.cc run.cc
+  HEADERS healed_core.h log_subject.h run.h
+  SOURCES healed_core.cc log_subject.cc run.cc
   DEPS cluster)
 
 holdfast_rest_is_for_developers()

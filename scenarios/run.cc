@@ -19,6 +19,7 @@
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/state_machines.h"
+#include "scenarios/healed_core.h"
 #include "scenarios/log_subject.h"
 
 namespace holdfast::scenarios {
@@ -288,9 +289,19 @@ class Run {
       events -= std::min(events, world_.events() - before);
       time_watch_.look(world_);
       if (end == sim::RunEnd::kQuiet && !violated() && !reached()) return false;
+      if (!violated() && !reached() && is_hopeless()) return false;
       if (hooks_.interrupted && hooks_.interrupted()) return undecided("interrupted");
     }
     return !violated();
+  }
+
+  // The frequent scrubs of a run with damage make a wait costly.  So a wait ends early if the
+  // damage has left the cluster beyond repair, and that has lasted.
+  bool is_hopeless() {
+    constexpr Duration kLasted = Duration::seconds(20);
+    return plan_.cluster.repairs != 0 && world_.now() > Instant() + plan_.world.length + kLasted &&
+           !cluster_.with_unfound_damage() &&
+           (!cluster_.has_quorums(all_members()) || cluster_.has_lost_for_good());
   }
 
   // Returns true if a judge has reported a violation.  Calls RunHooks::at_violation the first time.
@@ -357,55 +368,6 @@ class Run {
     return end_at_limit("in its first phase");
   }
 
-  // Draws the members whose faults are ended first, to test that a quorum can make progress.  They
-  // include a quorum of voters; if too few members vote, all members are drawn.
-  NodeSet draw_core() const {
-    const KeyedRandom key = KeyedRandom(plan_.world.seed).at("core");
-    if (plan_.cluster.newcomers != 0 || plan_.cluster.clients.on != 0)
-      return draw_core_of_lists(key);
-    std::vector<NodeId> candidates;
-    NodeSet core;
-    for (int i = 0; i < plan_.world.nodes; ++i) {
-      const NodeId id = sim::node_at(static_cast<unsigned>(i));
-      if (cluster_.voting().contains(id)) {
-        candidates.push_back(id);
-      } else if (sim::chance(key.at("joins").at(id.value).draw(), 500'000)) {
-        core = core | NodeSet::of(id);
-      }
-    }
-    const auto by_draw = [&](NodeId id) { return key.at(id.value).draw(); };
-    std::sort(candidates.begin(), candidates.end(), [&](NodeId a, NodeId b) {
-      return std::pair(by_draw(a), a) < std::pair(by_draw(b), b);
-    });
-    const auto quorum = static_cast<std::size_t>(plan_.world.quorum);
-    if (candidates.size() < quorum) return all_members();
-    const std::size_t size =
-        quorum + sim::below(key.at("size").draw(), candidates.size() - quorum + 1);
-    for (std::size_t i = 0; i < size; ++i)
-      core = core | NodeSet::of(candidates[i]);
-    return core;
-  }
-
-  // Draws the healed members for a run in which the members change.  They include a quorum of every
-  // member list that is still in use.
-  NodeSet draw_core_of_lists(const KeyedRandom& key) const {
-    const auto lists = cluster_.lists_in_use();
-    const auto decides = [&](NodeSet core) {
-      return std::ranges::all_of(lists, [&](const Cluster::List& list) {
-        return (core & list.members & cluster_.voting()).size() >= list.quorum;
-      });
-    };
-    std::vector<NodeId> all = member_ids();
-    std::ranges::sort(all, {}, [&](NodeId id) { return key.at(id.value).draw(); });
-    NodeSet core;
-    for (const NodeId id : all) {
-      const bool joins =
-          !decides(core) || sim::chance(key.at("joins").at(id.value).draw(), 500'000);
-      if (joins) core = core | NodeSet::of(id);
-    }
-    return core;
-  }
-
   // Phase 2: a quorum of members is healed, and must get an append acknowledged.
   bool recover() {
     // A member that has missed another member's change of address cannot connect to that member.
@@ -414,7 +376,7 @@ class Run {
     const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
     // So are they after damage, because any of them may have the last copy of an entry.
     const bool needs_all = was_renumbered || !core_.empty() || !cluster_.damaged().empty();
-    const NodeSet core = needs_all ? all_members() : draw_core();
+    const NodeSet core = needs_all ? all_members() : draw_core(plan_, cluster_);
     std::vector<NodeId> ids;
     for (int i = 0; i < plan_.world.nodes; ++i) {
       const NodeId id = sim::node_at(static_cast<unsigned>(i));

@@ -34,7 +34,7 @@ leveldb::Status find_newest_log(leveldb::Env& env,
   return listed;
 }
 
-std::string encode(const StateFile& file, std::uint64_t newest_log) {
+std::string encode_file(const StateFile& file, std::uint64_t newest_log) {
   std::string out(kStateMagic);
   put_varint(newest_log, out);
   put_string(file.files.as_edit(), out);
@@ -75,7 +75,7 @@ std::optional<KnownState> decode_state(std::string_view bytes) {
   return state;
 }
 
-std::optional<StateFile> decode(std::string_view bytes, std::uint64_t newest_log) {
+std::optional<StateFile> decode_file(std::string_view bytes, std::uint64_t newest_log) {
   if (bytes.size() < kStateMagic.size() + kStateChecksumBytes) return std::nullopt;
   const std::uint64_t checksum = little_endian(bytes.substr(bytes.size() - kStateChecksumBytes));
   bytes.remove_suffix(kStateChecksumBytes);
@@ -146,7 +146,7 @@ leveldb::Status write_state(leveldb::Env& env,
   std::uint64_t newest_log = 0;
   const leveldb::Status listed = find_newest_log(env, directory, newest_log);
   if (!listed.ok()) return listed;
-  return write_whole(env, directory + "/" + kStateName, encode(file, newest_log));
+  return write_whole(env, directory + "/" + kStateName, encode_file(file, newest_log));
 }
 
 StoreResult<std::optional<StateFile>> read_state(leveldb::Env& env, const std::string& directory) {
@@ -161,7 +161,7 @@ StoreResult<std::optional<StateFile>> read_state(leveldb::Env& env, const std::s
     return status.ok() ? read_start(env, name, size > kStateBytesMax ? 0 : size, bytes) : status;
   });
   if (!read.ok()) return tl::unexpected(store_error(read, directory, "reading " + name));
-  return decode(bytes, newest_log);
+  return decode_file(bytes, newest_log);
 }
 
 StoreResult<void> check_logs(leveldb::Env& env,

@@ -1,6 +1,7 @@
 #include "properties/facts/facts.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "protocol/model/action.h"
@@ -68,13 +69,11 @@ void Facts::on_wipe(NodeId node) {
 }
 
 std::optional<Decision> Facts::apply(const Event& e) {
-  seq_ = e.seq;
-  time_ns_ = e.time_ns;
+  std::tie(seq_, time_ns_) = std::pair(e.seq, e.time_ns);
   ReplicaView& view = note_last(e, views_[e.node.value]);
   switch (e.kind) {
     case EventKind::kBooted:
     case EventKind::kStopped:
-    case EventKind::kRestoredLost:
     case EventKind::kRefused:
     case EventKind::kCanvassing:
     case EventKind::kCanvassed:
@@ -102,6 +101,7 @@ std::optional<Decision> Facts::apply(const Event& e) {
       return std::nullopt;
     case EventKind::kRestored:
     case EventKind::kRestoredLearned:
+    case EventKind::kRestoredLost:
     case EventKind::kRestoredAction:
     case EventKind::kPromised:
     case EventKind::kAccepted:
@@ -244,7 +244,7 @@ void Facts::apply_restored(const Event& e, ReplicaView& view) {
     if (!inherits(view)) return;
     for (Position p = interval.first; p <= interval.last; p = p.next())
       chosen_.inherit(p);
-  } else {
+  } else if (e.kind == EventKind::kRestoredAction) {
     apply_restored_action(e, view);
   }
 }

@@ -213,7 +213,7 @@ INSTANTIATE_TEST_SUITE_P(
                 "[tunables]\nelection_timeout = \"200ms\"\n[cluster]",
                 "m.toml:2: tunables.election_timeout: must be at least 3 heartbeat_interval"},
         Mistake{"[cluster]", "[store]\nwrite_buffer = \"1B\"\n[cluster]", "store.write_buffer"},
-        Mistake{"[cluster]", "[store]\non_damage = \"mend\"\n[cluster]", "store.on_damage"},
+        Mistake{"[cluster]", "[store]\non_damage = \"fix\"\n[cluster]", "store.on_damage"},
         Mistake{"[cluster]", "[store]\nreserve = 5\n[cluster]", "store.reserve"},
         Mistake{"[cluster]", "[tunables]\nwindow = 4097\n[cluster]", "m.toml:2: tunables.window"},
         Mistake{"[cluster]", "[tunables]\nwindw = 1\n[cluster]", "tunables.windw: unknown key"},

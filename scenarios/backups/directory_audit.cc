@@ -11,6 +11,7 @@
 #include "storage/durable_store.h"
 #include "storage/files/file_checks.h"
 #include "storage/inspect.h"
+#include "storage/repair/salvage.h"
 
 #include "properties/clients/reported.h"
 #include "properties/safety/durability.h"
@@ -41,7 +42,7 @@ class AuditedCopy {
   AuditedCopy& operator=(const AuditedCopy&) = delete;
 
   StoreResult<Restored> open(const storage::LevelDbOptions& options = {}) {
-    store_ = storage::make_durable_store(port_, directory_, options, {.log_zeros = 0});
+    store_ = storage::make_leveldb_store(port_, directory_, options, {.log_zeros = 0});
     return store_->open();
   }
 
@@ -50,6 +51,15 @@ class AuditedCopy {
     const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
     return storage::inspect(env, directory_, unlocked, storage::Detail::kSummary).worst() ==
            storage::Severity::kNote;
+  }
+
+  // Returns the value that the salvage reader calls learned at `position`.
+  std::optional<Value> salvaged_at(Position position) {
+    storage::FileEnv env(port_);
+    const auto salvage = storage::Salvage::open(env, directory_).value();
+    for (const auto records = salvage->records(); const auto action = records->next().value();)
+      if (action->position == position && action->learned) return action->value;
+    return std::nullopt;
   }
 
   // Returns the path of the highest-numbered file whose name contains `part`.
@@ -74,7 +84,7 @@ class AuditedCopy {
 
   sim::FileSystem& files() { return files_; }
 
-  ReplicaStore& store() { return *store_; }
+  storage::LevelDbStore& store() { return *store_; }
 
   const std::string& directory() const { return directory_; }
 
@@ -84,7 +94,7 @@ class AuditedCopy {
   sim::DiskFaultCounts no_faults_;
   sim::SimFiles port_{files_, 0, no_faults_};
   const sim::RunningFiles running_{port_};
-  std::shared_ptr<ReplicaStore> store_;
+  std::shared_ptr<storage::LevelDbStore> store_;
 };
 
 AuditFinding against_stored(std::string text) {
@@ -134,6 +144,47 @@ std::optional<AuditFinding> audit_scrub(AuditedCopy& copy,
                       "a scrub has found a flipped bit in " + *path + ", but the next start works"};
 }
 
+// Random damage hardly ever strikes the very block that replaces a vote.  So the copy gets two
+// votes for different values at one position, and then the mark, each in a table of its own.
+std::optional<AuditFinding> audit_replaced_vote(AuditedCopy& copy,
+                                                const Restored& restored,
+                                                std::uint64_t key) {
+  const Position position = std::max(restored.end->next(), restored.begin.position);
+  const auto vote = [](Position at, std::uint64_t ballot, const char* text) {
+    return Action{at,
+                  {ballot},
+                  {ballot},
+                  false,
+                  Value::append(std::make_shared<const std::string>(text), {})};
+  };
+  std::vector<Action> chosen;
+  for (const Action& open : restored.unlearned)
+    chosen.push_back(vote(open.position, 2, "earlier"));
+  chosen.push_back(vote(position, 2, "the chosen vote"));
+  const std::vector<Action> votes[] = {{vote(position, 1, "the replaced vote")}, {chosen.back()}};
+  for (Action& action : chosen)
+    action.learned = true;
+  for (const std::vector<Action>& actions : {votes[0], votes[1], chosen}) {
+    const auto written =
+        copy.store()
+            .write({.metadata = {}, .actions = actions, .count = restored.metadata.count})
+            .and_then([&] { return copy.store().flush(); });
+    if (!written) return against_stored(written.error().text);
+  }
+  copy.finish_compactions();
+  if (key % 2 == 0) copy.store().close();
+  for (const auto& [path, bytes] : copy.files().snapshot().files) {
+    const std::size_t at = bytes.find(*chosen.back().value->bytes);
+    if (path.ends_with(".ldb") && at != std::string::npos)
+      copy.files().damage({path, at}, sim::FileSystem::Damage::kBit, key);
+  }
+  if (copy.salvaged_at(position).value_or(*chosen.back().value) == chosen.back().value)
+    return std::nullopt;
+  return AuditFinding{
+      &properties::kBackups,
+      "damage hides a vote, and the salvage reader calls the one before it learned"};
+}
+
 }  // namespace
 
 std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
@@ -158,6 +209,7 @@ std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
   }
   if (learned != restored->learned)
     return against_stored("a start and a read disagree on the learned positions");
+  if (mix(key, 3) % 8 == 0) return audit_replaced_vote(copy, *restored, key);
   if (mix(key, 1) % 2 == 0) return audit_scrub(copy, *restored, key);
   copy.finish_compactions();
   if (!copy.files().flip_bit(".ldb", key)) return std::nullopt;

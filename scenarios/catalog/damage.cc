@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "sim/plan/keyed_random.h"
 
@@ -36,24 +35,37 @@ sim::Target draw_damaged(int members, const sim::KeyedRandom& key) {
 }
 
 // Damages several members at once.  If they also crashed, they would lose their states, and mostly
-// the quorum with them, so the crashes of that time are left out.
+// the quorum with them, so the crashes of that time are left out.  The members restart before,
+// which moves their entries into tables.  If the one that is spared is cut off, lost positions
+// last, and meet elections, rescues and further damage.
 void add_damage_at_several(RunPlan& plan, const sim::KeyedRandom& key) {
-  const Duration at = sim::uniform(key.draw(5), plan.world.length / 4, plan.world.length);
+  using enum sim::FaultKind;
+  const Duration length = plan.world.length;
+  const Duration at = sim::uniform(key.draw(5), length / 4, length / 2);
   std::erase_if(plan.faults, [&](const sim::Fault& fault) {
     using enum sim::FaultClass;
     const sim::FaultClass group = info(fault.kind).fault_class;
     const bool stops = group == kCrashes || group == kWipes || group == kDisks;
-    return stops && fault.at + fault.duration >= at && fault.at <= at + kTimeToFind;
+    return stops && fault.at + fault.duration >= at && fault.at <= at + kTimeToFind * 2;
   });
-  const int members = std::min(members_in(plan.world, plan.cluster), 5);
-  const auto spared = sim::below(key.draw(6), static_cast<std::uint64_t>(members) + 1);
-  for (unsigned i = 0; std::cmp_less(i, members); ++i) {
-    if (i == spared) continue;
-    const Duration later = sim::uniform(key.at(i).draw(7), Duration(), ms(200));
-    sim::Fault fault =
-        draw_damage_at(std::min(at + later, plan.world.length - ms(1)), sim::node_at(i), key.at(i));
-    fault.arg = 1;
-    plan.faults.push_back(fault);
+  const auto members = static_cast<unsigned>(std::min(members_in(plan.world, plan.cluster), 5));
+  const auto spared = sim::below(key.draw(6), members + 1);
+  for (unsigned i = 0; i < members; ++i) {
+    const NodeId id = sim::node_at(i);
+    const sim::KeyedRandom own = key.at(i);
+    if (i == spared) {
+      if (sim::chance(own.draw(7), 600'000))
+        plan.faults.push_back(
+            {.kind = kIsolate, .at = at, .duration = kTimeToFind * 2, .target = id});
+      continue;
+    }
+    plan.faults.push_back(
+        {.kind = kRestart, .at = at - at / 16 * (i + 1), .duration = ms(1), .target = id});
+    for (const Duration later : {sim::uniform(own.draw(7), Duration(), ms(200)), kTimeToFind}) {
+      if (at + later >= length) break;
+      plan.faults.push_back(draw_damage_at(at + later, id, own.at(plan.faults.size())));
+      plan.faults.back().arg = 1;
+    }
   }
 }
 

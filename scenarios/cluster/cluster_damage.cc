@@ -41,8 +41,13 @@ void Cluster::after_damage(NodeId id, std::uint64_t key) {
 
 void Cluster::judge_salvage(NodeId id) {
   if (!beyond_promise_.empty()) return;
-  if (const std::string wrong = rescue(sim::NodeSet::of(id)).wrong; !wrong.empty())
-    judge_set_.object(properties::kBackups, id, "holdfast rescue of its disk: " + wrong);
+  const sim::NodeSet disks = damaged() | sim::NodeSet::of(id);
+  if (const std::string wrong = rescue(disks).wrong; !wrong.empty()) {
+    judge_set_.object(
+        properties::kBackups,
+        id,
+        "holdfast rescue of the disks of the nodes " + sim::to_string(disks) + ": " + wrong);
+  }
 }
 
 // With the setting "stop", a damaged member ends again and again, until it is told to repair.

@@ -26,28 +26,29 @@ bool leaves_copies(unsigned pattern) {
 // The last append makes the members store that the four entries are chosen, and their restarts move
 // the entries into tables.
 RunPlan plan_of_pattern(unsigned pattern) {
-  const auto ms = Duration::milliseconds;
   RunPlan plan;
   plan.scenario = "damaged_disks";
   plan.world.seed = pattern;
   plan.world.nodes = kPatternMembers;
   plan.world.quorum = 2;
-  plan.world.length = ms(4000);
+  plan.world.length = Duration::milliseconds(4000);
   plan.liveness_events_max = 20'000;
   ClusterOptions& cluster = plan.cluster;
   cluster.first_format = kFormat4;
   cluster.elections = holdfast::Elections::kByElector;
   cluster.repairs = 1;
-  cluster.scrub_interval = ms(200);
+  cluster.scrub_interval = Duration::milliseconds(200);
   cluster.entry_bytes_max = 16 << 10;
   for (unsigned i = 0; i <= kPatternEntries; ++i) {
-    plan.operations.push_back(
-        {.at = ms(2500 + 50 * i), .node = {1}, .kind = OperationKind::kAppendLarge, .arg = 8});
+    plan.operations.push_back({.at = Duration::milliseconds(2500 + 50 * i),
+                               .node = {1},
+                               .kind = OperationKind::kAppendLarge,
+                               .arg = 8});
   }
   for (unsigned i = 0; i < kPatternMembers; ++i) {
     plan.faults.push_back({.kind = sim::FaultKind::kRestart,
-                           .at = ms(3000 + 100 * i),
-                           .duration = ms(10),
+                           .at = Duration::milliseconds(3000 + 100 * i),
+                           .duration = Duration::milliseconds(10),
                            .target = sim::node_at(i)});
   }
   return plan;

@@ -119,7 +119,7 @@ def test_only_a_start_that_finds_the_files_intact_forgets_the_damage(member):
     wait_until(member.cluster.ended, "the member stops", member.cluster)
     assert member.cluster.stop(1) == DAMAGED
     examined = member.run("holdfast", "doctor", "--config", member.cluster.config(1)).stdout
-    assert re.search(r"problem +start .*-> Start the member once with --repair", examined, re.S), examined
+    assert re.search(r"problem +start .*-> Start the member once", examined, re.S), examined
     table.write_bytes(sound)
     member.start()
     assert not (member.data / "log/damage").exists()

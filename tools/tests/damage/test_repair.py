@@ -5,6 +5,7 @@ With `-s`, the tests of large logs print their figures.
 
 import hashlib
 import json
+import pathlib
 import re
 import resource
 import shutil
@@ -21,6 +22,7 @@ pytestmark = pytest.mark.real
 
 ENTRY_BYTES = 1000
 MB = 1_000_000
+RULES = pathlib.Path(__file__).resolve().parents[3] / "docs/monitoring/alerts.yml"
 
 
 class Members(Wardens):
@@ -56,16 +58,19 @@ class Members(Wardens):
             self.processes[member].terminate()
             assert self.exit_code(member) == DONE
 
-    def flip(self, member, number):
-        """Flips a bit in the entry with this number."""
+    def flip(self, member, number=0, text=None):
+        """Flips a bit in the entry with this number, or with this text."""
         for table in sorted((self.data(member) / "log").glob("*.ldb")):
-            at = table.read_bytes().find(entry(number)[:20])
+            at = table.read_bytes().find(text or entry(number)[:20])
             if at >= 0:
                 with table.open("r+b") as file:
                     file.seek(at)
-                    file.write(b"F")
+                    file.write(b"d")
                 return
         raise AssertionError(f"member {member} has entry {number} in no table")
+
+    def told(self):
+        return " ".join(self.run("status", code=None).split())
 
     def metric(self, member, name):
         return float(re.search(rf"^holdfast_{name}{{\S* (\S+)", self.page(member, "/metrics"),
@@ -131,6 +136,21 @@ class Load(threading.Thread):
         assert self.writer.wait() == DONE
 
 
+def assert_alert(members, member):
+    """Evaluates the shipped rules on the member's metric, at the present time."""
+    now = f"{int(time.time()) + 1}s"
+    found = members.metric(member, "damage_found_seconds")
+    test = {"interval": now,
+            "input_series": [{"series": "holdfast_damage_found_seconds", "values": f"0 {found}"}],
+            "promql_expr_test": [{
+                "expr": 'count(ALERTS{alertname="HoldfastDamageFound",alertstate="firing"})',
+                "eval_time": now, "exp_samples": [{"labels": "{}", "value": 1}]}]}
+    file = members.folder / "alert.json"
+    file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": now,
+                                "tests": [test]}))
+    subprocess.run(["promtool", "test", "rules", file], check=True, stdout=subprocess.DEVNULL)
+
+
 @pytest.mark.parametrize("megabytes", [6, pytest.param(500, marks=pytest.mark.long)])
 def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
     count = megabytes * MB // ENTRY_BYTES
@@ -147,15 +167,15 @@ def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
         assert members.read(member) == (digest_of(count), load.acknowledged)
         assert "checksum mismatch" in members.event(member, "damage_found")
         assert members.status(member)["incarnation"] == 0
-        assert time.time() - members.metric(member, "damage_found_seconds") < 10 * PATIENCE
         assert not (members.data(member) / "log.damaged").exists()
-        assert f"Member {member} found damage on its disk" in " ".join(members.run("status").split())
+        assert f"Member {member} found damage on its disk" in members.told()
+        assert_alert(members, member)
     examined = members.offline("doctor", "--config", members.config(1), code=None)
     assert "has had damage within the last day" in " ".join(examined.split())
     lost = [int(re.search(r"lost=(\d+)", members.event(m, "rebuilt"))[1]) for m in MEMBERS]
     fetched = [int(members.metric(member, "fetched_bytes_total")) for member in MEMBERS]
     assert all(0 < each < count / 10 for each in lost)
-    print(f"\n{megabytes} MB: {len(load.waits)} appends, the longest waited {max(load.waits):.2f} s;"
+    print(f"\n{megabytes} MB: {len(load.waits)} appends, longest wait {max(load.waits):.2f} s;"
           f" lost positions {lost}; fetched bytes {fetched}")
 
 
@@ -166,8 +186,7 @@ def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
         members.flip(member, 500)
     for member in (1, 2):
         members.event(member, "rebuilt")
-    members.wait(lambda: "has yet to fetch" in " ".join(members.run("status", code=None).split()),
-                 "the status tells of lost positions")
+    members.wait(lambda: "has yet to fetch" in members.told(), "the status tells of lost positions")
     assert members.status(1)["lost"] > 0
     assert members.metric(1, "lost_positions") > 0 and not members.page(1, "/readyz")
     members.kill(1)
@@ -221,6 +240,17 @@ def test_the_third_finding_of_a_day_stops_the_member(members):
     members.event(2, "repaired")
 
 
+def test_a_service_goes_on_after_the_repair(members):
+    members.program = members.programs.parent / "test/test_warden"
+    members.found().run("submit", "put k " + entry(1).decode().replace(" ", "_").strip())
+    members.await_check()
+    members.roll()
+    members.flip(2, text=b"entry_1_")
+    members.event(2, "repaired")
+    members.await_ready(2)
+    assert members.run("query", "k", "--stale", *members.at(2)).startswith("entry_1_")
+
+
 def rescue(members, member, directory=None):
     return members.offline("rescue", "read", directory or members.data(member), "--damaged",
                            "--output", f"{member}.rescued")
@@ -241,7 +271,8 @@ def test_three_damaged_copies_merge_into_the_whole_log(members, end):
 
     def merge(*files):
         (members.folder / "merged").unlink(missing_ok=True)
-        return json.loads(members.offline("rescue", "merge", *files, "--output", "merged", "--json"))
+        said = members.offline("rescue", "merge", *files, "--output", "merged", "--json")
+        return json.loads(said)
 
     alone = merge("1.rescued")
     assert alone["may_miss"] and alone["certain_upto"] < 751 and alone["entries"] > 2300
