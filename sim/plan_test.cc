@@ -162,8 +162,11 @@ TEST(Schedule, DrawsEveryKindAndOnlyValidFaults) {
       }
     }
   }
-  for (const FaultInfo& kind : kFaultCatalogue)
-    EXPECT_GT(kinds[kind.kind], 5u) << kind.name;
+  for (const FaultInfo& kind : kFaultCatalogue) {
+    // Only scenarios draw the other kinds of damage, because they know who repairs it.
+    const bool is_drawn = !is_damage(kind.kind) || kind.kind == FaultKind::kBitFlip;
+    EXPECT_EQ(kinds[kind.kind] > 5u, is_drawn) << kind.name;
+  }
 }
 
 TEST(Schedule, AClassSwitchedOffLeavesTheOthersAsTheyWere) {

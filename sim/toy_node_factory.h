@@ -69,6 +69,7 @@ class ToyNodeFactory final : public NodeFactory {
   ToyScript script;
   std::map<Role, std::vector<NodeId>> roles;
   bool wipes_allowed = true;
+  bool is_damage_allowed = false;
 
   std::vector<NodeId> powered_off;
   std::vector<NodeId> wiped_nodes;
@@ -88,6 +89,8 @@ class ToyNodeFactory final : public NodeFactory {
   std::vector<NodeId> with_role(Role role) override { return roles[role]; }
 
   bool may_wipe(NodeId) override { return wipes_allowed; }
+
+  bool may_damage(NodeId, const Fault&) override { return is_damage_allowed; }
 
   // Sends `text` from `node`.  Call it from an action that the test runs on that node, for example
   // with World::step().

@@ -302,6 +302,7 @@ TEST_F(WorldFaultTest, TheCastIsAskedAgainWhenAWipeComesTrue) {
 
 // Each kind of fault in the catalogue must begin, be counted, be reported to the observer, and end.
 TEST_F(WorldFaultTest, EveryKindOfTheCatalogueIsInjectedAndCounted) {
+  node_factory_.is_damage_allowed = true;
   for (const FaultInfo& kind : kFaultCatalogue) {
     Fault fault{.kind = kind.kind, .at = ms(20), .duration = {}, .target = {}};
     if (kind.lasts) fault.duration = ms(30);

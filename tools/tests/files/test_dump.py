@@ -30,7 +30,7 @@ METADATA = {
     "upstreams": ["one:1", "two\x1b\n:2"], "confirmed_format": 3, "count": 60,
     "watermarks": [{"member": 2, "incarnation": 61, "promised": 62, "end": 63}],
     "boots": [{"nonce": 64, "opened_at": 5}], "founding": b"\x02\x01\xab\xcd\xef",
-    "marks": [{"member": 2, "life": 65, "boot": 66, "count": 67}]}
+    "marks": [{"member": 2, "life": 65, "boot": 66, "count": 67}], "lost": [68, 69]}
 VALUES = [
     {"type": "NOP", "nop": {"tombstone": True, "begin_at": 3}},
     {"type": "NOP", "nop": {"list": LIST}},
@@ -47,7 +47,8 @@ SHOWN_AS = {
     "access": {"roles": [{"role": "read", "names": ["shop"]}],
                "owners": [{"hold": "billing", "name": "bank"}],
                "authors": [{"setting": "roles", "name": "root", "time_ms": 47}]},
-    "founding": "0201abcdef", "name": "billing", "checksum": True}
+    "founding": "0201abcdef", "name": "billing", "checksum": True,
+    "lost": [{"first": 68, "last": 69}]}
 
 
 def shown(stored):

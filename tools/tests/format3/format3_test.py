@@ -155,6 +155,7 @@ def damage(site):
               f"holdfast append --lines - --in-flight 64 {WAIT} >out")
     site.must(f"holdfast read --at {site.address(103)} {WAIT} | grep -c 00000", "9000")
     site.down(3)
+    site.must(f"sed -i /on_damage/d {site.file(3)}")
     site.must("holdfast check t-3")
     tables = [each for each in site.folder.glob("t-3/log/*.ldb") if each.stat().st_size > 4 << 20]
     with sorted(tables)[len(tables) // 3].open("r+b") as table:

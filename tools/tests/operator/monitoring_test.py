@@ -198,8 +198,9 @@ def troubles_of_disks(alerts):
     story = alerts.story("lost", [("DiskLost", TWO)], MINUTE)
     story.change('holdfast_incarnation{member="2"}', lambda _, value: value + 1)
     found = 'holdfast_damage_found_seconds{member="2"}'
-    alerts.story("damage", [("DamageFound", TWO)], 23 * HOUR).change(found, 1)
-    alerts.story("damage of yesterday", [], 25 * HOUR).change(found, 1)
+    for name, fires, hours in (("damage", [("DamageFound", TWO)], 23), ("old damage", [], 25)):
+        story = alerts.story(name, fires, hours * HOUR)
+        story.change(found, story.begin)
     story = alerts.story("no copy", [("PositionsLost", TWO)], 11 * MINUTE, quiet=9 * MINUTE)
     story.change('holdfast_lost_positions{member="2"}', 12)
     story = alerts.story("old scrub", [("ScrubOld", TWO)], 2 * HOUR, quiet=50 * MINUTE)

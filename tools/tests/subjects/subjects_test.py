@@ -230,7 +230,7 @@ def subject_of(name, program, folder):
     if name == "log":
         # A short run shrinks within the default time also on a busy machine.
         return Subject(program, folder, "swarm", bounds=("boot-2",),
-                       bug=("--set", "canary=1", "--set", "length=1s"),
+                       bug=("--set", "canary=1", "--set", "length=1200ms"),
                        explored_bug=("mesos_g3",))
     if name == "release":
         version = Subject(program, folder, "").call("list", "--names").split()[-2]
