@@ -279,6 +279,7 @@ Rescue::Rescue(std::vector<Source> sources) {
     // position up to it was chosen, even if none of these directories has it.
     const ChosenUpto& settled = survivor.metadata.settled;
     if (settled.ballot != Ballot{}) end_ = std::max(end_, std::optional(settled.upto));
+    end_ = std::max(end_, survivor.metadata.lost.last());
     readers_.push_back({.survivor = std::move(source.survivor), .records = source.records});
   }
   next_ = begin_;

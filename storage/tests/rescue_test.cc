@@ -407,5 +407,14 @@ TEST(RescuedRetention, KeepsWhatALaterVoteKeeps) {
             (Retention{.age_ms = 2000, .holds = {{"a", {9}}, {"b", {7}}, {"c", {3}}}}));
 }
 
+TEST(Rescue, SaysThatALostEntryAfterTheLastRecordIsMissing) {
+  const Action a = learned({0}, text("a"));
+  std::vector<Directory> directories{directory_of(1, 3, {a}), directory_of(2, 3, {a})};
+  directories[0].survivor.metadata.lost.add(Position{1});
+  std::string may_miss;
+  EXPECT_EQ(merge(directories, &may_miss), "0 a; certain to 0; 1..1 unknown");
+  EXPECT_THAT(may_miss, HasSubstr("destroyed the chosen entry of position 1 in m1"));
+}
+
 }  // namespace
 }  // namespace holdfast::storage
