@@ -11,6 +11,8 @@ namespace holdfast::scenarios {
 // strikes all the same.
 bool Cluster::may_damage(NodeId id, const sim::Fault& fault) {
   if (!machine(id).damage || rollout_ != nullptr) return false;
+  // A stand-in costs member 1 its vote, so the cluster cannot spare another member's.
+  if (options_.stand_in_at != Duration() && id != NodeId{1}) return false;
   return fault.arg != 0 || machine(id).damage->may_find_damage() || may_wipe(id);
 }
 
