@@ -47,6 +47,7 @@ class Repair : public testing::Test {
         port_, "/log", options, storage::DurableOptions{.log_zeros = 4096}, repair);
     const auto opened = store_->open();
     if (opened) found_ = *opened;
+    if (!opened) failure_ = opened.error().kind;
     return opened ? "" : opened.error().text;
   }
 
@@ -129,6 +130,7 @@ class Repair : public testing::Test {
   const sim::RunningFiles running_{port_};
   std::unique_ptr<storage::RepairingStore> store_;
   Restored found_;
+  std::optional<StoreError::Kind> failure_;
   storage::Compression compression_ = storage::Compression::kNone;
   std::uint64_t now_ms_ = 1000 * kHourMs;
 };
@@ -254,6 +256,18 @@ TEST_F(Repair, AFullDiskRefusesTheRebuildAndLosesNothing) {
   port_.clear_free_space();
   restart();
   EXPECT_THAT(lost(), ElementsAre(2));
+}
+
+// The error may pass, so the exit code must not say that the files are damaged.
+TEST_F(Repair, AReadErrorOnAFullDiskStaysAReadError) {
+  fill();
+  stop();
+  sim::DamageSite site = site_of("<2>");
+  site.at += 2000;
+  files_.damage(site, sim::FileSystem::Damage::kSector, 0);
+  port_.set_free_space(20'000);
+  EXPECT_THAT(start(), HasSubstr("no room for a second copy"));
+  EXPECT_EQ(failure_, StoreError::Kind::kIo);
 }
 
 TEST_F(Repair, ADamagedBlockExposesNoOlderVote) {

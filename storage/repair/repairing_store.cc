@@ -111,7 +111,7 @@ StoreResult<void> RepairingStore::rebuild_store(const StoreError& damage) {
   if (rebuilt) return replacement_.commit().map([&] { opening_.rebuilt = std::move(*rebuilt); });
   maybe(replacement_.remove_new() == 0);
   if (rebuilt.error().kind != StoreError::Kind::kFull) return tl::unexpected(rebuilt.error());
-  return not_rebuilt(StoreError::Kind::kCorrupt,
+  return not_rebuilt(damage.kind,
                      opening_.finding,
                      "the disk has no room for a second copy of the log: free some space");
 }
@@ -159,7 +159,7 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
   const bool is_member = !left || left->status == Status::kVoting;
   const std::size_t needed = !rebuilt.keeps_state ? 3 : !rebuilt.lost.empty() ? 2 : 1;
   if (!is_member || members == 0 || members >= needed) return {};
-  return not_rebuilt(StoreError::Kind::kCorrupt,
+  return not_rebuilt(damage.kind,
                      opening_.finding,
                      "that needs a cluster of " + std::to_string(needed) +
                          " members: save the entries with `holdfast rescue read --damaged`");
