@@ -121,6 +121,9 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
   RunPlan noticed = find_scenario("restored_backup")->draw(1, sim::Profile::kDefault);
   noticed.cluster.witness_deadline = Duration::milliseconds(200);
   play(noticed);
+  // Not all damage destroys an entry.
+  for (std::uint64_t seed = 2; seed < 100 && !comparison.seen().contains("restored_lost"); ++seed)
+    play(find_scenario("damaged_disks")->draw(seed, sim::Profile::kDefault));
   for (const EventInfo& event : all_events()) {
     // The kinds from kAsked on are the events of users' state machines.  They are skipped here,
     // because the tests in tools/testing/machines cover them.
