@@ -96,6 +96,8 @@ bool Cluster::has_lost_for_good() {
   };
   for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
     if (node(id) == nullptr || !node(id)->is_open()) continue;
+    // A member's own word is no excuse, unless a fault has damaged its disk.
+    if (!machine(id).damage || !machine(id).damage->was_ever_damaged()) continue;
     for (const Interval& lost : node(id)->image().lost().list()) {
       for (Position p = lost.first; p <= lost.last; p = p.next())
         if (std::ranges::any_of(lists_in_use(), std::bind_front(is_gone, p))) return true;
