@@ -48,6 +48,9 @@ JOBS = (
         ("./dev test --night servers",),
         ("tools/testing/exec/*", "tools/testing/posix/*", "tools/tests/servers/*",
          "tools/examples/servers/*")),
+    Job("chart", "what Helm renders from the chart",
+        ("./dev test --night chart",),
+        ("tools/package/chart/*", "tools/tests/kubernetes/test_chart.py")),
     Job("site", "the manual builds as a site, and a broken link fails that build",
         ("./dev docs", "./dev test --night site"),
         # ./dev check tests the links of every change.

@@ -1,4 +1,4 @@
-"""What Helm renders from the chart, without a server.  These tests are skipped without Helm."""
+"""What Helm renders from the chart, without a server."""
 
 import json
 import os
@@ -13,7 +13,7 @@ import yaml
 from charts import CHART, released_chart
 from page_testing import ROOT, blocks_of
 
-pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="PATH lacks helm")
+pytestmark = pytest.mark.night("chart")
 
 REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
 ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
