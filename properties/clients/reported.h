@@ -12,8 +12,8 @@ namespace holdfast::properties {
 inline constexpr PropertyInfo kAccess{
     .name = "access",
     .statement =
-        "a request whose client lacks the role, or that is invalid, is refused with the error that "
-        "says so",
+        "a request whose client lacks the role or is revoked, or that is invalid, is refused with "
+        "the error that says so",
     .reference = "docs/operate/access.md, Roles; docs/program/grpc.md, Failures",
 };
 

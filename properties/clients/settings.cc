@@ -22,6 +22,8 @@ SettingValues settings_of(const std::vector<ListedMember>& members, const Member
     values.insert(SettingsJudge::member(member.id, member.address, member.client_address));
   for (const Retention::Hold& hold : retention.holds)
     values.insert(SettingsJudge::hold(hold.name, hold.from));
+  for (const auto& [key, name] : list.access.revoked)
+    values.insert(SettingsJudge::revocation(key, true));
   return values;
 }
 
@@ -55,6 +57,10 @@ SettingValues::value_type SettingsJudge::roles(const RoleTable& table) {
   return {"the table of roles", text};
 }
 
+SettingValues::value_type SettingsJudge::revocation(const std::string& key, bool is_revoked) {
+  return {"the key " + key.substr(0, 8), is_revoked ? "revoked" : ""};
+}
+
 SettingValues::value_type SettingsJudge::age_limit(std::uint64_t ms) {
   return {"the age limit", ms == 0 ? "" : fmt::format("{} ms", ms)};
 }
@@ -84,12 +90,12 @@ void SettingsJudge::ended(std::uint64_t op, Outcome outcome) {
   }
 }
 
-void SettingsJudge::read(std::uint64_t op, const Retention& retention, const RoleTable& table) {
+void SettingsJudge::read(std::uint64_t op, const Retention& retention, const Access& access) {
   // The retention settings are stored in the member list.  So until the log has such a list, empty
   // settings are the right answer and need no check.
   if (versions_.empty() && retention == Retention()) return;
   Values& wanted = commands_.at(op).wanted;
-  wanted = settings_of({}, {.retention = retention, .access = {.roles = table}});
+  wanted = settings_of({}, {.retention = retention, .access = access});
   for (const auto& [version, values] : versions_) {
     for (const auto& [name, value] : values)
       if (!name.starts_with(kMemberPrefix)) wanted.try_emplace(name);

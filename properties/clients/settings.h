@@ -44,6 +44,7 @@ class SettingsJudge : public Judge {
                                    const std::string& address = "",
                                    const std::string& client_address = "");
   static Values::value_type roles(const RoleTable& table);
+  static Values::value_type revocation(const std::string& key, bool is_revoked);
   static Values::value_type age_limit(std::uint64_t ms);
   static Values::value_type size_limit(std::uint64_t bytes);
   static Values::value_type hold(const std::string& name, std::optional<Position> from);
@@ -55,8 +56,8 @@ class SettingsJudge : public Judge {
   void began(std::uint64_t op, Values wanted);
   void ended(std::uint64_t op, Outcome outcome);
 
-  // Reports that the command `op` has read these limits and holds.  Call it just before ended().
-  void read(std::uint64_t op, const Retention& retention, const RoleTable& table = {});
+  // Reports that the command `op` has read these settings.  Call it just before ended().
+  void read(std::uint64_t op, const Retention& retention, const Access& access = {});
 
   // Reports that the log was restored from a backup, and must begin with the settings of `list`.
   void restored(const MemberList& list);

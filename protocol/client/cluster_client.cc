@@ -585,6 +585,12 @@ ClientResult<Branch> ClusterClient::listeners(const Address& at, Duration patien
   return answer_of<Branch>(ask(at, {.body = ListenersRequest{}}, patience));
 }
 
+ClientResult<Branch> ClusterClient::inspect(const Address& at,
+                                            ListenersRequest::Detail detail,
+                                            Duration patience) {
+  return answer_of<Branch>(ask(at, {.body = ListenersRequest{detail}}, patience));
+}
+
 ClientResult<Branch> ClusterClient::kick_listener(const Address& at,
                                                   std::string address,
                                                   Duration patience) {

@@ -175,6 +175,10 @@ class ClusterClient {
   // Asks the machine at `at` for its upstream (the machine from which it receives the log) and its
   // listeners (the non-voting machines that receive the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);
+  // Like listeners(), with the machine's readers or its files.
+  ClientResult<Branch> inspect(const Address& at,
+                               ListenersRequest::Detail detail,
+                               Duration patience);
   // Makes the machine at `at` disconnect its listener at `address` and refuse it for one minute.
   ClientResult<Branch> kick_listener(const Address& at, std::string address, Duration patience);
   // Restricts the listener at `at` to receiving the log from the machines in `upstreams`.  An empty

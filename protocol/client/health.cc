@@ -57,6 +57,9 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
   // A depth above 0 means a listener, which has no vote and copies the log from another machine.
   // It only serves readers, so it is ready unless it is stale.
   if (branch.depth > 0) return staleness;
+  // A listener has the status EMPTY whatever it has learned, so that word would mislead.
+  if (status.status == Status::kEmpty && status.waits_for.starts_with("this machine is a listener"))
+    return status.waits_for;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;
   }

@@ -5,6 +5,7 @@
 // A listener is a machine that learns the log but does not vote.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -198,7 +199,16 @@ struct ChangeMembersRequest {
 };
 
 // Asks a machine from which machine it learns the log, and which listeners learn the log from it.
-struct ListenersRequest {};
+struct ListenersRequest {
+  // What else the reply has.  From version 6 on.
+  enum class Detail : std::uint8_t {
+    kNone = 0,
+    kReaders = 1,  // Branch::readers
+    kFiles = 2,    // Branch::files
+  };
+
+  Detail detail = Detail::kNone;
+};
 
 // Asks a machine to disconnect its listener at `address` and to refuse it for one minute.
 struct KickListenerRequest {
@@ -231,6 +241,8 @@ struct RetentionRequest {
     kCarryOut = 4,  // apply the limits as of `now_ms`; the coordinator sends this to itself
     kPin = 5,       // like kHold, but for a while and in memory; Position::max() ends it
     kSetRoles = 6,  // replace the roles that `roles` names; if it names none, remove all roles
+    kRevoke = 7,    // revoke `keys`
+    kAdmit = 8,     // take the revocation of `keys` back
   };
 
   Purpose purpose = Purpose::kShow;
@@ -242,6 +254,7 @@ struct RetentionRequest {
   // The current Unix time.  0 means that it is unknown, and then no entry is deleted for its age.
   std::uint64_t now_ms = 0;
   RoleTable roles{};
+  KeyNames keys{};
 };
 
 // Has a command applied by the cluster's service (docs/program/services.md).  The reply is
@@ -327,6 +340,8 @@ struct Request {
   // True if `patience` starts again whenever the coordinator reports progress of a forwarded write.
   // It is not sent; the receiving member fills it in.
   bool waits_while_moving = false;
+  // For a forwarded request: Peer::key of the connection on which it reached the first machine.
+  std::string client_key{};
 };
 
 // Returns the number of entries that `request` appends.
@@ -555,6 +570,33 @@ struct ListOfMembers {
   bool operator==(const ListOfMembers&) const = default;
 };
 
+// A client that is connected to a machine, and has read entries there.
+struct ConnectedReader {
+  // Like the fields of Peer.
+  std::string name;
+  std::string address;
+  // The position at which its last read began, and how long ago that was.
+  Position from;
+  Duration idle;
+
+  bool operator==(const ConnectedReader&) const = default;
+};
+
+// The configuration and the certificates of a running machine.
+struct MachineFiles {
+  // A hash of each key's value in the configuration file, as that file is now.
+  std::map<std::string, std::uint64_t> values{};
+  // The keys in which that file differs from the configuration in force.
+  std::vector<std::string> pending{};
+  // What is in use: the machine's key as in Peer::key, a hash of its certificate, and a hash of the
+  // authorities that it trusts.  Empty and 0 without TLS.
+  std::string key{};
+  std::uint64_t certificate = 0;
+  std::uint64_t authorities = 0;
+
+  bool operator==(const MachineFiles&) const = default;
+};
+
 // Describes one machine's place in a tree of listeners.  A member is the root of each tree, and
 // every listener learns the log from its parent, which is called its upstream.
 struct Branch {
@@ -592,6 +634,21 @@ struct Branch {
   std::uint32_t format_max = kFormat2;
   // Has the same meaning as MemberStatus::roles_digest.
   std::optional<std::uint64_t> roles_digest{};
+
+  // A listener that has stopped learning from this machine.  It may learn from another one.
+  struct Gone {
+    std::string address;
+    Duration since;
+
+    bool operator==(const Gone&) const = default;
+  };
+
+  // Releases up to 0.3.0 report none of the following fields.
+  std::vector<Gone> gone{};
+  // The readers that are furthest behind, and the number of all readers.
+  std::vector<ConnectedReader> readers{};
+  std::uint64_t reader_count = 0;
+  std::optional<MachineFiles> files{};
 
   bool operator==(const Branch&) const = default;
 };

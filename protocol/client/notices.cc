@@ -148,6 +148,19 @@ void note_listeners(const Survey& found, Notices& notices) {
                      "Run `holdfast listeners`."});
 }
 
+void note_gone_listeners(const Survey& found, Notices& notices) {
+  if (found.gone.empty()) return;
+  const Branch::Gone& first = found.gone.front();
+  const std::string others =
+      found.gone.size() == 1 ? "" : " So have " + std::to_string(found.gone.size() - 1) + " more.";
+  notices.push_back({"listeners",
+                     "Listener " + terminal_text(first.address) +
+                         " has learned from no machine for " +
+                         seconds_text(first.since.ns() / 1'000'000'000) + "." + others,
+                     "Start it, or run `holdfast doctor` on its machine. If it has ended for good, "
+                     "`holdfast listeners kick` with its address removes this notice."});
+}
+
 void note_certificates(const Survey& found, Notices& notices) {
   for (const Survey::Row& row : found.rows) {
     const auto left = row.status ? certificate_seconds_left(*row.status) : std::nullopt;
@@ -294,6 +307,7 @@ Notices notices_of(const Survey& found) {
   note_certificates(found, notices);
   note_scrubs(found, notices);
   note_listeners(found, notices);
+  note_gone_listeners(found, notices);
   note_roles(found, notices);
   note_clocks(found, notices);
   note_versions(found, notices);

@@ -131,11 +131,14 @@ RequestTraits traits_of_kind(const ChangeMembersRequest& request) {
           .repeat = Repeat::kNever};
 }
 
-RequestTraits traits_of_kind(const ListenersRequest&) {
+RequestTraits traits_of_kind(const ListenersRequest& request) {
+  using Detail = ListenersRequest::Detail;
+  const Role role = request.detail == Detail::kReaders ? Role::kRead : Role::kAdminister;
+  const bool has_detail = request.detail != Detail::kNone;
   return {.name = "listeners",
-          .role = std::nullopt,
+          .role = has_detail ? std::optional(role) : std::nullopt,
           .role_check = RoleCheck::kOnArrival,
-          .since = kMembersVersion,
+          .since = has_detail ? kLinksVersion : kMembersVersion,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -191,7 +194,9 @@ RequestTraits traits_of_kind(const RetentionRequest& request) {
   return {.name = "retention",
           .role = is_for_readers ? Role::kRead : Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = purpose >= Purpose::kPin ? kAgesVersion : kMembersVersion,
+          .since = purpose >= Purpose::kRevoke ? kLinksVersion
+                   : purpose >= Purpose::kPin  ? kAgesVersion
+                                               : kMembersVersion,
           .effect = purpose == Purpose::kShow ? Effect::kNone : Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kToCoordinator,

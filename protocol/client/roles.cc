@@ -1,6 +1,9 @@
 #include "protocol/client/roles.h"
 
+#include <algorithm>
+
 #include "protocol/client/request_traits.h"
+#include "protocol/text/terminal_text.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -33,7 +36,33 @@ std::optional<Failed> refusal_by_table(const RoleTable& table,
                         wanted + "; use another certificate, or add the name " + advice(wanted)};
 }
 
+std::string advice_on_name(std::string_view name) {
+  if (name.empty() || name == Roles::kAnybody) return "";
+  if (name.find('=') != std::string_view::npos)
+    return "write the common name alone, without \"CN=\" and the rest of the subject";
+  if (name.find_first_of(",;") != std::string_view::npos)
+    return "give each name quotes of its own, as in [\"audit\", \"shop\"]";
+  if (name.find_first_of("*?") != std::string_view::npos)
+    return "there are no patterns: list each name, or \"*\" alone for all clients";
+  // These are spaces without a break or without a width, and the byte order mark.
+  constexpr std::array kUnseen{"\u00a0", "\u2007", "\u200b", "\u202f", "\ufeff"};
+  const auto has = [name](const char* unseen) {
+    return name.find(unseen) != std::string_view::npos;
+  };
+  if (name.front() == ' ' || name.back() == ' ' || terminal_text(name) != name ||
+      std::ranges::any_of(kUnseen, has))
+    return "remove the spaces around it, and control characters";
+  return "";
+}
+
 }  // namespace
+
+std::string warning_of_name(std::string_view name) {
+  const std::string advice = advice_on_name(name);
+  if (advice.empty()) return "";
+  return "\"" + terminal_text(name) +
+         "\" matches only a certificate whose common name is exactly that text; " + advice;
+}
 
 std::optional<Role> role_for(const Request& request) {
   return traits_of(request).role;
@@ -48,10 +77,21 @@ bool has_role(const RoleTable& table, Role role, const std::string& name) {
   return has(role) || has(Role::kAdminister);
 }
 
+std::optional<Failed> refusal_of_revoked(const MemberListPtr& list, const Request& request) {
+  if (!list || request.peer == nullptr) return std::nullopt;
+  const KeyNames& revoked = list->access.revoked;
+  if (!revoked.contains(request.peer->key) && !revoked.contains(request.client_key))
+    return std::nullopt;
+  return Failed{.kind = ErrorKind::kNotAllowed,
+                .text = "nothing was done: the client's certificate is revoked; use another one"};
+}
+
 std::optional<Failed> refusal_by_list(const MemberListPtr& list, const Request& request) {
+  if (auto refusal = refusal_of_revoked(list, request)) return refusal;
   if (!list || list->access.roles.empty()) return std::nullopt;
   return refusal_by_table(list->access.roles, request, [](const std::string&) {
-    return "to the roles of the log: see `holdfast roles show` and `holdfast roles set --help`";
+    return "to the roles of the log: see `holdfast roles show` and `holdfast roles set --help`; a "
+           "member's file has every role";
   });
 }
 

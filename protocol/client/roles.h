@@ -29,7 +29,13 @@ std::optional<Role> role_for(const Request& request);
 // Returns true if `table` gives the client `name` that role, by itself or as part of another.
 bool has_role(const RoleTable& table, Role role, const std::string& name);
 
-// Returns an error if the roles in `list`, which may be null, deny `request` to Request::client.
+// Returns a warning if `name` is probably a mistake for the name of a client, and otherwise "".
+std::string warning_of_name(std::string_view name);
+
+// Returns an error if `list`, which may be null, has revoked the certificate behind `request`.
+std::optional<Failed> refusal_of_revoked(const MemberListPtr& list, const Request& request);
+
+// The same, and also if the roles in `list` deny `request` to Request::client.
 std::optional<Failed> refusal_by_list(const MemberListPtr& list, const Request& request);
 
 // The roles in a machine's configuration file.

@@ -1,6 +1,7 @@
 #include "protocol/client/survey.h"
 
 #include <algorithm>
+#include <map>
 
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
@@ -291,6 +292,12 @@ class Descent {
       if (const auto branch = client_.listeners(row.member.address, kListenerTime))
         descend(*branch, "member " + std::to_string(int{row.member.id.value}), 1);
     }
+    // A listener that seems gone may learn from a machine that was not asked.
+    if (found_.has_more_listeners) return;
+    for (const auto& [address, since] : gone_) {
+      if (std::ranges::count(found_.listeners, address, &Survey::Listener::address) == 0)
+        found_.gone.push_back({address, since});
+    }
   }
 
  private:
@@ -302,6 +309,10 @@ class Descent {
   }
 
   void descend(const Branch& above, const std::string& name, std::uint32_t depth) {
+    for (const auto& [address, since] : above.gone) {
+      Duration& shortest = gone_.try_emplace(address, since).first->second;
+      shortest = std::min(shortest, since);
+    }
     for (const Branch::Fed& fed : above.listeners) {
       // A listener (a machine that copies the log without a vote) is skipped if it is already
       // recorded.  Two machines may report it if it switched from one to the other during the
@@ -324,6 +335,7 @@ class Descent {
   ClusterClient& client_;
   Survey& found_;
   const Instant deadline_;
+  std::map<std::string, Duration> gone_;
 };
 
 }  // namespace

@@ -69,6 +69,8 @@ struct Survey {
   HealthSummary health_summary;
   // Set by survey_with_holds(), if the coordinator shows the retention to this client.
   std::optional<RetentionReport> retention{};
+  // The listeners that have learned from a machine within the last day, and now learn from none.
+  std::vector<Branch::Gone> gone{};
 };
 
 // Surveys the cluster.  `patience` is the timeout for each member.  The search for listeners as a

@@ -1,7 +1,7 @@
 #pragma once
 
-// The settings of format 3 that say who may do what, and who has changed what
-// (docs/operate/access.md).  The protocol only stores and replicates them.
+// The settings that say who may do what, and who has changed what (docs/operate/access.md).  They
+// need format 3.  The protocol only stores and replicates them.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,10 +14,14 @@ namespace holdfast {
 // The names of the clients that have each role, by the name of the role.
 using RoleTable = std::map<std::string, std::set<std::string>, std::less<>>;
 
+// The common names of certificates, by the fingerprints of their public keys (Peer::key).
+using KeyNames = std::map<std::string, std::string>;
+
 struct Access {
   // The limits on one name, and on all names in `roles` together.
   static constexpr std::size_t kNameBytesMax = 256;
   static constexpr std::size_t kTableBytesMax = 16 << 10;
+  static constexpr std::size_t kRevokedMax = 256;
 
   struct Author {
     // Empty if the client had no certificate.
@@ -32,8 +36,10 @@ struct Access {
   RoleTable roles{};
   // The client that each hold belongs to, by the name of the hold.
   std::map<std::string, std::string> owners{};
-  // The client that last changed "roles", "limits", and each "hold NAME".
+  // The client that last changed "roles", "limits", "revocations", and each "hold NAME".
   std::map<std::string, Author> authors{};
+  // The certificates with these keys get nothing.  This needs format 4.
+  KeyNames revoked{};
 
   bool operator==(const Access&) const = default;
 };

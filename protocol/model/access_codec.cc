@@ -35,6 +35,8 @@ std::string encode_access(const Access& access) {
     put({"owner", hold, owner, ""});
   for (const auto& [setting, author] : access.authors)
     put({"author", setting, author.name, std::to_string(author.time_ms)});
+  for (const auto& [key, name] : access.revoked)
+    put({"revoked", key, name, ""});
   return out;
 }
 
@@ -51,6 +53,7 @@ std::optional<Access> decode_access(const std::string& bytes) {
     const auto& [kind, key, name, time] = record;
     if (kind == "nobody") access.roles.try_emplace(key);
     if (kind == "role") access.roles[key].insert(name);
+    if (kind == "revoked") access.revoked[key] = name;
     if (kind == "owner") access.owners[key] = name;
     if (std::string_view digits = time; kind == "author")
       access.authors[key] = {name, take_decimal(digits)};

@@ -19,7 +19,25 @@ bool Admission::log_has_roles() const {
   return members != nullptr && members->list() && !members->list()->access.roles.empty();
 }
 
+// A revocation must not cut off the machines and the client that could take it back.
+std::optional<Failed> Admission::refusal_to_revoke(const Request& request) const {
+  const auto* const body = std::get_if<RetentionRequest>(&request.body);
+  if (body == nullptr || body->purpose != RetentionRequest::Purpose::kRevoke) return std::nullopt;
+  const auto refuse = [](const std::string& why) {
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "nothing was revoked: " + why};
+  };
+  if (!machine_.has_tls) return refuse("this machine has no [tls], and asks for no certificate");
+  if (request.peer != nullptr && body->keys.contains(request.peer->key))
+    return refuse("this request came with that certificate; use another client's file");
+  if (machine_.own_key && body->keys.contains(machine_.own_key()))
+    return refuse("this machine uses that key; remove the machine, or give it a new key first");
+  return std::nullopt;
+}
+
 std::optional<Failed> Admission::refusal_of(const Request& request) const {
+  if (machine_.members != nullptr) {
+    if (auto refusal = refusal_of_revoked(machine_.members->list(), request)) return refusal;
+  }
   if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt) return refusal;
   if (machine_.members == nullptr || request.peer == nullptr || !role_for(request))
     return std::nullopt;
@@ -54,7 +72,7 @@ Admission::Reply Admission::with_digest(Reply reply) const {
 }
 
 // Checks the role again when the response is ready, because a read may wait for a long time, during
-// which its client may lose the role.
+// which its client may lose the role or be revoked.
 Admission::Reply Admission::checked_again(const Request& request, Reply reply) const {
   return [this, request, reply = std::move(reply)](Response response) {
     if (auto refusal = refusal_of(request)) response.body = std::move(*refusal);
@@ -66,7 +84,11 @@ std::optional<Failed> Admission::admit(Request& request, Reply& reply) {
   if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
   if (!role_for(request)) reply = with_digest(std::move(reply));
   auto refusal = refusal_of(request);
-  if (!refusal && traits_of(request).role_check == RequestTraits::RoleCheck::kAlsoOnResponse)
+  if (!refusal) refusal = refusal_to_revoke(request);
+  const bool may_be_revoked = request.peer != nullptr && !request.peer->key.empty();
+  const RequestTraits traits = traits_of(request);
+  if (!refusal && (traits.role_check == RequestTraits::RoleCheck::kAlsoOnResponse ||
+                   (may_be_revoked && traits.effect == RequestTraits::Effect::kNone)))
     reply = checked_again(request, std::move(reply));
   // A machine without TLS lets any client remove all of the log's access roles.  The client's
   // identity is dropped here, so that RequestHandler's own check of the roles allows that too.

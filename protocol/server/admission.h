@@ -1,8 +1,9 @@
 #pragma once
 
-// Refuses a request if the client lacks the role that the request needs (protocol/client/roles.h).
-// This is the first thing that a member does with a request.  The roles in the machine's file and
-// those in the log must both allow it.  A forwarded request is checked again by the coordinator.
+// Refuses a request if the client's certificate is revoked, or lacks the role that the request
+// needs (protocol/client/roles.h). This is the first thing that a member does with a request.  The
+// roles in the machine's file and those in the log must both allow it.  A forwarded request is
+// checked again by the coordinator.
 
 #include <functional>
 #include <optional>
@@ -27,6 +28,8 @@ class Admission {
     bool has_tls = false;
     // Returns true if the machine tells clients from members at all its ports from now on.
     std::function<bool()> identifies_clients;
+    // Returns the key of the machine's own certificate, as in Peer::key.
+    std::function<std::string()> own_key = {};
   };
 
   // `loop` and `journal` (the log of messages for operators) must outlive this object.
@@ -47,6 +50,7 @@ class Admission {
 
  private:
   std::optional<Failed> refusal_of(const Request& request) const;
+  std::optional<Failed> refusal_to_revoke(const Request& request) const;
   Reply with_digest(Reply reply) const;
   Reply checked_again(const Request& request, Reply reply) const;
 

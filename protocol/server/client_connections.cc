@@ -142,7 +142,9 @@ class ClientConnections::Caller {
     if (verdict == Verdict::kWelcome) {
       awaits_hello_ = false;
       version_ = welcome.version;
-      peer_ = std::make_shared<const Peer>(connection_->peer());
+      Peer peer = connection_->peer();
+      peer.address = connection_->remote();
+      peer_ = std::make_shared<const Peer>(std::move(peer));
       deadline_.cancel();
       connection_->set_limits(port_.options_.limits);
       return;

@@ -65,7 +65,10 @@ Server::Server(Node& node, Host host, Settings settings)
       admission_(host_.loop,
                  host_.journal,
                  std::move(settings.roles),
-                 {&node.members(), settings.has_tls, host_.identifies_clients}),
+                 {&node.members(),
+                  settings.has_tls,
+                  host_.identifies_clients,
+                  [this] { return host_.files().key; }}),
       shutdown_(host_.loop,
                 node,
                 dispatcher_,
@@ -98,7 +101,26 @@ Duration Server::commit_waits() const {
 void Server::on_disk_checked() {
   if (service_ != nullptr) service_->watch();
   update_fitness();
+  note_listeners();
   if (host_.disk_checked) host_.disk_checked();
+}
+
+void Server::note_listeners() {
+  if (node_.is_ready())
+    attendance_.note_listeners(dispatcher_.branch(), dispatcher_.members(), host_.loop.now());
+}
+
+Server::Reply Server::with_details(ListenersRequest::Detail detail, Reply reply) {
+  return [this, detail, reply = std::move(reply)](Response response) {
+    if (auto* const branch = std::get_if<Branch>(&response.body)) {
+      note_listeners();
+      attendance_.add_gone(*branch, host_.loop.now());
+      if (detail == ListenersRequest::Detail::kReaders)
+        attendance_.add_readers(*branch, host_.loop.now());
+      if (detail == ListenersRequest::Detail::kFiles) branch->files = host_.files();
+    }
+    reply(std::move(response));
+  };
 }
 
 void Server::serve(Replicator& service) {
@@ -120,6 +142,15 @@ void Server::handle(Request request, Reply reply) {
   reply = checked_reply(request.id, host_.observe(request, std::move(reply)));
   if (auto refusal = admission_.admit(request, reply))
     return reply({request.id, std::move(*refusal)});
+  if (const auto* const read = std::get_if<ReadRequest>(&request.body);
+      read != nullptr && request.peer != nullptr)
+    attendance_.note_read(request.peer, read->from.value_or(Position{}), host_.loop.now());
+  if (const auto* const asked = std::get_if<ListenersRequest>(&request.body))
+    reply = with_details(asked->detail, std::move(reply));
+  if (const auto* const kick = std::get_if<KickListenerRequest>(&request.body)) {
+    note_listeners();
+    if (attendance_.forget(kick->address)) return reply({request.id, dispatcher_.branch()});
+  }
   guard_.handle(std::move(request), std::move(reply));
 }
 

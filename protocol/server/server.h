@@ -24,6 +24,7 @@
 #include "protocol/node.h"
 #include "protocol/server/address_guard.h"
 #include "protocol/server/admission.h"
+#include "protocol/server/attendance.h"
 #include "protocol/server/ballast_keeper.h"
 #include "protocol/server/disk_gauge.h"
 #include "protocol/server/dispatcher.h"
@@ -66,6 +67,8 @@ class Server {
     std::function<void()> disk_checked = {};
     // See Admission::Machine.  It is called only if the log has roles, or is about to get them.
     std::function<bool()> identifies_clients = [] { return false; };
+    // Describes the machine's configuration and certificates.
+    std::function<MachineFiles()> files = [] { return MachineFiles(); };
   };
 
   struct Settings {
@@ -160,6 +163,8 @@ class Server {
   std::optional<std::uint64_t> free_bytes() const;
   Duration commit_waits() const;
   void on_disk_checked();
+  void note_listeners();
+  Reply with_details(ListenersRequest::Detail detail, Reply reply);
   Dispatcher::Limits completed(Dispatcher::Limits limits) const;
 
   Node& node_;
@@ -175,6 +180,7 @@ class Server {
   AddressGuard guard_;
   Admission admission_;
   Shutdown shutdown_;
+  Attendance attendance_;
 };
 
 }  // namespace holdfast::protocol_service

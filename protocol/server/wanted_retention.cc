@@ -68,6 +68,23 @@ std::string apply_roles(const RoleTable& wanted, MemberList& list) {
              : "";
 }
 
+std::string apply_revocations(const RetentionRequest& request, MemberList& list) {
+  if (list.format < kFormat4)
+    return "revocations need format 4: run `holdfast upgrade --finish` first";
+  KeyNames& revoked = list.access.revoked;
+  for (const auto& [key, name] : request.keys) {
+    if (!is_key_fingerprint(key)) return "the fingerprint of a key has 64 hexadecimal digits";
+    if (request.purpose == Purpose::kAdmit) {
+      revoked.erase(key);
+    } else {
+      revoked.try_emplace(key, name.substr(0, Retention::kNameBytesMax));
+    }
+  }
+  if (revoked.size() <= Access::kRevokedMax) return "";
+  return "the log keeps at most 256 revocations; take back those of expired certificates with "
+         "`holdfast revoke --undo`";
+}
+
 std::optional<Failed> refusal_by_owner(const Request& request, const Access& access) {
   const auto owner = access.owners.find(std::get<RetentionRequest>(request.body).hold.name);
   if (owner == access.owners.end() || !request.client || owner->second == request.client ||
@@ -85,6 +102,7 @@ void note_author(const Access::Author& author, const MemberList& before, MemberL
   Access& access = list.access;
   const Retention& now = list.retention;
   if (access.roles != before.access.roles) access.authors["roles"] = author;
+  if (access.revoked != before.access.revoked) access.authors["revocations"] = author;
   if (now.age_ms != before.retention.age_ms || now.bytes != before.retention.bytes)
     access.authors["limits"] = author;
   for (const Retention::Hold& hold : now.holds) {
@@ -136,9 +154,9 @@ std::optional<Failed> apply_settings(const Request& request,
   const MemberListPtr before(list);
   if (auto refusal = refusal_by_list(before, request)) return refusal;
   if (auto refusal = refusal_by_owner(request, list.access)) return refusal;
-  std::string why = body.purpose == RetentionRequest::Purpose::kSetRoles
-                        ? apply_roles(body.roles, list)
-                        : apply(body, list.retention);
+  std::string why = body.purpose == Purpose::kSetRoles ? apply_roles(body.roles, list)
+                    : body.purpose >= Purpose::kRevoke ? apply_revocations(body, list)
+                                                       : apply(body, list.retention);
   if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
   const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
   if (list.format >= kFormat3) note_author({name, now_ms}, *before, list);

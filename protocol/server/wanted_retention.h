@@ -16,8 +16,9 @@ Retention::Hold restored_hold();
 // refusing the request.
 std::string apply(const RetentionRequest& request, Retention& retention);
 
-// Like apply(), for all settings of `list`: also its roles, the owners of its holds, and the
-// authors. `now_ms` is the Unix time.  Requires: the body of `request` is a RetentionRequest.
+// Like apply(), for all settings of `list`: also its roles and revocations, the owners of its
+// holds, and the authors. `now_ms` is the Unix time.  Requires: the body of `request` is a
+// RetentionRequest.
 std::optional<Failed> apply_settings(const Request& request,
                                      std::uint64_t now_ms,
                                      MemberList& list);

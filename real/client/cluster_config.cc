@@ -84,7 +84,10 @@ std::vector<std::string> configurations_in(const std::string& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     const fs::path& path = at->path();
-    if (path.extension() == ".toml" && path.filename() != "example.toml") files.push_back(path);
+    // A copy from a Mac leaves a file ._NAME beside each file.
+    const bool is_hidden = path.filename().string().starts_with('.');
+    if (path.extension() == ".toml" && path.filename() != "example.toml" && !is_hidden)
+      files.push_back(path);
   }
   std::ranges::sort(files);
   return files;

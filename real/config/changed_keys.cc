@@ -1,6 +1,8 @@
 #include "real/config/changed_keys.h"
 
-#include <set>
+#include <sstream>
+
+#include "protocol/env/hash.h"
 
 #include "real/client/config_reader.h"
 #include "real/client/toml.h"
@@ -8,32 +10,39 @@
 namespace holdfast::real {
 namespace {
 
-// Adds the keys of `one` that `other` lacks, or has with another value.
-void add_differences(const toml::table& one,
-                     const toml::table& other,
-                     const std::string& prefix,
-                     std::set<std::string>& keys) {
-  const toml::table none;
-  for (const auto& [key, value] : one) {
+void add_values(const toml::table& table,
+                const std::string& prefix,
+                std::map<std::string, std::string>& values) {
+  for (const auto& [key, value] : table) {
     const std::string name = prefix + std::string(key.str());
-    if (const toml::table* const table = value.as_table()) {
-      const toml::table* const counterpart = other[key].as_table();
-      add_differences(*table, counterpart == nullptr ? none : *counterpart, name + ".", keys);
-    } else if (one[key] != other[key]) {
-      keys.insert(name);
+    if (const toml::table* const inner = value.as_table()) {
+      add_values(*inner, name + ".", values);
+      continue;
     }
+    // JSON has one spelling for each value, and TOML reads it for texts, numbers and their lists.
+    std::ostringstream text;
+    text << toml::json_formatter(value, toml::format_flags::allow_unicode_strings);
+    values[name] = text.str();
   }
 }
 
 }  // namespace
 
+std::map<std::string, std::string> values_by_key(std::string_view text) {
+  std::map<std::string, std::string> values;
+  add_values(parse_toml(text, "").value_or(toml::table()), "", values);
+  return values;
+}
+
 std::vector<std::string> changed_keys(std::string_view before, std::string_view after) {
-  const toml::table one = parse_toml(before, "").value_or(toml::table());
-  const toml::table other = parse_toml(after, "").value_or(toml::table());
-  std::set<std::string> keys;
-  add_differences(one, other, "", keys);
-  add_differences(other, one, "", keys);
-  return {keys.begin(), keys.end()};
+  return differing_keys(values_by_key(before), values_by_key(after));
+}
+
+std::map<std::string, std::uint64_t> hashes_by_key(std::string_view text) {
+  std::map<std::string, std::uint64_t> hashes;
+  for (const auto& [key, value] : values_by_key(text))
+    hashes[key] = hash_bytes(value);
+  return hashes;
 }
 
 }  // namespace holdfast::real

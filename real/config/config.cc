@@ -32,19 +32,6 @@ std::string text_of(const std::optional<Address>& address) {
 
 // Returns advice for a name in [roles] that probably matches no client, or an empty string if the
 // name looks right.
-std::string advice_on_name(std::string_view name) {
-  if (name.empty() || name == Roles::kAnybody) return "";
-  if (name.find('=') != std::string_view::npos)
-    return "write the common name alone, without \"CN=\" and the rest of the subject";
-  if (name.find_first_of(",;") != std::string_view::npos)
-    return "give each name quotes of its own, as in [\"audit\", \"shop\"]";
-  if (name.find_first_of("*?") != std::string_view::npos)
-    return "there are no patterns: list each name, or \"*\" alone for all clients";
-  if (name.front() == ' ' || name.back() == ' ' || terminal_text(name) != name)
-    return "remove the spaces around it, and control characters";
-  return "";
-}
-
 bool is_web_origin(std::string_view text) {
   const std::size_t scheme = text.find("://");
   if (scheme == 0 || scheme == std::string_view::npos) return false;
@@ -315,13 +302,8 @@ class Loader : public ConfigReader {
       for (const toml::node& entry : *names) {
         std::string name = entry.value_exact<std::string>().value_or("");
         if (name.empty()) fail(entry, full(key), "must be " + type);
-        if (const std::string advice = advice_on_name(name); !advice.empty()) {
-          warn(entry,
-               full(key),
-               "\"" + terminal_text(name) +
-                   "\" matches only a certificate whose common name is exactly that text; " +
-                   advice);
-        }
+        if (const std::string warning = warning_of_name(name); !warning.empty())
+          warn(entry, full(key), warning);
         config_.roles->grant(static_cast<Role>(role), std::move(name));
       }
     }

@@ -91,11 +91,15 @@ bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Jou
   return signals.pause(pause);
 }
 
+bool is_reloaded(const std::string& key) {
+  return key == "log.level" || key.starts_with("roles.");
+}
+
 // Returns the changed keys that SIGHUP does not apply, with commas between them.
 std::string keys_for_restart(const Config& running, const Config& changed) {
   std::string all;
   for (const std::string& key : changed_keys(running.text, changed.text))
-    if (key != "log.level" && !key.starts_with("roles.")) all += (all.empty() ? "" : ", ") + key;
+    if (!is_reloaded(key)) all += (all.empty() ? "" : ", ") + key;
   return all;
 }
 
@@ -242,7 +246,24 @@ class Daemon final : public MemberPorts {
             .requests_waiting = [this] { return requests_waiting(); },
             .certificates_are_ending = [this] { return certificates_.are_ending(); },
             .disk_checked = tell_readiness,
-            .identifies_clients = [this] { return identifies_clients(); }};
+            .identifies_clients = [this] { return identifies_clients(); },
+            .files = [this] { return files(); }};
+  }
+
+  MachineFiles files() const {
+    const auto now = load_config(config_.file);
+    const std::string& text = now ? now->text : reloaded_text_;
+    MachineFiles files{.values = hashes_by_key(text)};
+    for (const std::string& key : changed_keys(config_.text, text))
+      if (!is_reloaded(key)) files.pending.push_back(key);
+    for (const std::string& key : changed_keys(reloaded_text_, text))
+      if (is_reloaded(key)) files.pending.push_back(key);
+    if (member_.security().members == nullptr) return files;
+    const CertificatesPtr certificates = member_.security().members->certificates();
+    files.key = key_fingerprint_of(certificates->own().front().get());
+    files.certificate = certificates->hash_of_own();
+    files.authorities = certificates->hash_of_authorities();
+    return files;
   }
 
   Server::Settings server_settings() const {
@@ -356,7 +377,8 @@ class Daemon final : public MemberPorts {
             .watches = server_.dispatcher().watches(),
             .of_service =
                 server_.service() == nullptr ? ServiceMetrics() : server_.service()->metrics(),
-            .fetched_bytes = member_.node().fetched_bytes()};
+            .fetched_bytes = member_.node().fetched_bytes(),
+            .restarted_after_failure = member_.flight().restarted_after_failure()};
   }
 
   bool has_open_change() const {
@@ -418,6 +440,7 @@ class Daemon final : public MemberPorts {
           "configuration_refused",
           {{"why", "roles: the old ones stay, since the certificates were refused"}});
     }
+    reloaded_text_ = config->text;
     if (!is_about_roles) return;
     server_.set_roles(config->roles);
     journal_.say(Level::kInfo, "roles_read", {{"roles", config->roles ? "on" : "off"}});
@@ -447,6 +470,8 @@ class Daemon final : public MemberPorts {
   Journal& journal_;
   Member& member_;
   std::optional<int> signal_;
+  // The configuration file as of the start, or of the last SIGHUP that accepted it.
+  std::string reloaded_text_ = config_.text;
   Metrics metrics_;
   CertificateKeeper certificates_;
   Ballast ballast_;

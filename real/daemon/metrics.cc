@@ -149,6 +149,10 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_damage_found_seconds",
         "When this machine last dealt with damage of its disk, in Unix time; 0: never",
         static_cast<double>(status.damage_found_ms) / 1000);
+  gauge("holdfast_restart_after_failure_seconds",
+        "When this process started, in Unix time, if the one before it crashed, was killed or "
+        "failed; else 0",
+        static_cast<double>(now.restarted_after_failure));
   gauge("holdfast_lost_positions",
         "Positions that damage has destroyed here, and that are not fetched yet",
         static_cast<double>(status.lost));

@@ -70,6 +70,8 @@ struct MetricsSnapshot {
   std::size_t watches = 0;
   ServiceMetrics of_service{};
   std::uint64_t fetched_bytes = 0;
+  // See FlightRecord.
+  std::uint64_t restarted_after_failure = 0;
 };
 
 // Reads the counts of discarded frames from the member's tracer.

@@ -134,11 +134,14 @@ ordered_json survey_json(const Survey& found, const std::string& cluster) {
                       {"appends_refused", refused},
                       {"members", ordered_json::array()},
                       {"listeners", ordered_json::array()},
-                      {"has_more_listeners", found.has_more_listeners}};
+                      {"has_more_listeners", found.has_more_listeners},
+                      {"gone_listeners", ordered_json::array()}};
   for (const Survey::Row& row : found.rows)
     out["members"].push_back(row_json(found, row));
   for (const Survey::Listener& listener : found.listeners)
     out["listeners"].push_back(listener_json(found, listener));
+  for (const auto& [address, since] : found.gone)
+    out["gone_listeners"].push_back({{"address", address}, {"since_ms", since.ns() / 1'000'000}});
   return out;
 }
 

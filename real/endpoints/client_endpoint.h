@@ -33,7 +33,8 @@ class ClientEndpoint {
   virtual void close() = 0;
 
   // Sets the certificates for new connections; the member has already validated them.  It is called
-  // before the first connection, and after each renewal.
+  // before the first connection, and after each renewal.  The context of the first call knows the
+  // revoked keys.
   virtual void use_certificates(TlsPtr checked) = 0;
 
   // Gives the endpoint the budget that the pages of all ports share, before the first connection.

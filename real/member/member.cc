@@ -337,8 +337,15 @@ void Member::on_opened() {
 }
 
 void Member::follow_members() {
-  if (node_.members().list()) directory_.note_list();
+  const MemberListPtr& list = node_.members().list();
+  if (list) directory_.note_list();
   real::follow_members(node_, machine_.network());
+  if (!list || security_.members == nullptr) return;
+  std::set<std::string> revoked;
+  for (const auto& [key, name] : list->access.revoked)
+    revoked.insert(key);
+  security_.members->set_revoked(revoked);
+  security_.clients->set_revoked(std::move(revoked));
 }
 
 void Member::on_ready() {

@@ -185,11 +185,15 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   }
 
   // A peer is classified as a member or a client only once.  If new certificates change its class,
-  // this function closes the connection, so that it is made again, and returns true.
+  // or if its key is revoked, this function closes the connection, and returns true.
   bool ends_as_outdated() {
     if (!secured_ || !connected_) return false;
     const std::uint64_t changes = tls_->changes();
     if (std::exchange(tls_changes_, changes) == changes) return false;
+    if (tls_->is_revoked_key(secured_->peer().key)) {
+      fail("TLS: the certificate of the other side is revoked");
+      return true;
+    }
     if (!secured_->is_outdated_by(*tls_)) return false;
     fail("TLS: the new authorities change whether the other side is a member or a client");
     return true;

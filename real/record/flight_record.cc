@@ -159,6 +159,8 @@ FlightRecord::FlightRecord(const std::string& folder) : path_(folder + "/flight"
 
 void FlightRecord::begin(TraceHead head, Journal& journal) {
   if (former_ && former_->kind != ProcessEnd::Kind::kEnded) keep_previous_record(journal);
+  if (former_ && (former_->kind != ProcessEnd::Kind::kEnded || former_->number != 0))
+    restarted_after_failure_ = head.started;
   head.crashes = crashes_;
   auto file = TraceFile::create(path_, head, kSize);
   if (file) {

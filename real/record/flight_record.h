@@ -26,6 +26,10 @@ class FlightRecord {
   // minutes of starting.
   std::uint64_t crashes() const { return crashes_; }
 
+  // After begin(): the Unix time of this start, unless it is the first or the previous process
+  // ended with the exit code 0.  Otherwise 0.
+  std::uint64_t restarted_after_failure() const { return restarted_after_failure_; }
+
   // Starts to record events.  If the previous process was killed or crashed, its record is kept
   // under another name, and that name is logged to `journal`.  Of several crashes in a row, the
   // records of the first and the last crash are kept.  If the disk has no space for a record, this
@@ -53,6 +57,7 @@ class FlightRecord {
   // How the previous process ended; empty if there was none.
   std::optional<ProcessEnd> former_;
   std::uint64_t crashes_ = 0;
+  std::uint64_t restarted_after_failure_ = 0;
   std::unique_ptr<Saver> saver_;
 };
 

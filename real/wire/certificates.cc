@@ -1,6 +1,7 @@
 #include "real/wire/certificates.h"
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 #include <map>
 #include <optional>
@@ -9,11 +10,13 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/sha.h>
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
 #include "protocol/env/check.h"
+#include "protocol/env/hash.h"
 
 #include "real/wire/tls_care.h"
 #include "real/wire/whole_file.h"
@@ -145,6 +148,57 @@ std::string common_name_of(const X509* certificate) {
   std::string name(bytes, bytes + size);
   OPENSSL_free(bytes);
   return name;
+}
+
+std::string key_fingerprint_of(const X509* certificate) {
+  unsigned char* encoded = nullptr;
+  const int size = ::i2d_X509_PUBKEY(::X509_get_X509_PUBKEY(certificate), &encoded);
+  HOLDFAST_CHECK(size > 0);
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  ::SHA256(encoded, static_cast<std::size_t>(size), digest.data());
+  OPENSSL_free(encoded);
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  for (const unsigned char byte : digest)
+    text.append({kDigits[byte >> 4], kDigits[byte & 15]});
+  return text;
+}
+
+std::optional<Peer> peer_in(std::string_view pem) {
+  const std::unique_ptr<BIO, int (*)(BIO*)> in(
+      ::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), ::BIO_free);
+  const std::unique_ptr<X509, void (*)(X509*)> certificate(
+      in ? ::PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr) : nullptr, ::X509_free);
+  ::ERR_clear_error();
+  if (!certificate) return std::nullopt;
+  return Peer{.name = common_name_of(certificate.get()),
+              .key = key_fingerprint_of(certificate.get())};
+}
+
+namespace {
+
+// The result does not depend on the order of the certificates, or on repetitions.
+std::uint64_t hash_of_certificates(const Certificates::List& certificates) {
+  std::set<std::string> digests;
+  for (const auto& certificate : certificates) {
+    std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+    HOLDFAST_CHECK(::X509_digest(certificate.get(), ::EVP_sha256(), digest.data(), nullptr) == 1);
+    digests.emplace(digest.begin(), digest.end());
+  }
+  std::uint64_t hash = 0;
+  for (const std::string& digest : digests)
+    hash = mix(hash, hash_bytes(digest));
+  return hash;
+}
+
+}  // namespace
+
+std::uint64_t Certificates::hash_of_own() const {
+  return hash_of_certificates({own_.front()});
+}
+
+std::uint64_t Certificates::hash_of_authorities() const {
+  return mix(hash_of_certificates(members_.all), hash_of_certificates(clients_.all));
 }
 
 std::string Certificates::Expiry::text(std::int64_t now) const {

@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <tl/expected.hpp>
@@ -23,6 +25,12 @@ namespace holdfast::real {
 
 // Returns the first common name of the certificate's subject, or an empty string if it has none.
 std::string common_name_of(const x509_st* certificate);
+
+// Returns the fingerprint of the certificate's public key, as in Peer::key.  A renewal keeps it.
+std::string key_fingerprint_of(const x509_st* certificate);
+
+// Returns the name and the key of the first certificate in the PEM text, or nullopt if it has none.
+std::optional<Peer> peer_in(std::string_view pem);
 
 // Immutable, so it may be used on any thread.
 class Certificates {
@@ -105,6 +113,11 @@ class Certificates {
   // Returns a warning for each certificate that has expired or expires within 30 days, with its
   // file and what to do.
   std::vector<std::string> warnings(std::int64_t now) const;
+
+  // Return hashes by which two sets of files can be compared: of our certificate, and of all
+  // authorities.
+  std::uint64_t hash_of_own() const;
+  std::uint64_t hash_of_authorities() const;
 
   const Source& source() const { return source_; }
 

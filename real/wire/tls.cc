@@ -25,7 +25,25 @@ using Bearer = Certificates::Bearer;
 // only says that it did.
 thread_local std::string rejection;
 
+// Returns the index of the ex_data slot in which an SSL points to the Tls that has created it.
+int creator_slot() {
+  static const int slot = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return slot;
+}
+
+bool has_revoked_key(X509_STORE_CTX* check) {
+  const auto* const session = static_cast<const SSL*>(
+      ::X509_STORE_CTX_get_ex_data(check, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
+  return static_cast<const Tls*>(::SSL_get_ex_data(session, creator_slot()))
+      ->is_revoked_key(key_fingerprint_of(::X509_STORE_CTX_get0_cert(check)));
+}
+
+// OpenSSL calls this for each certificate of a chain, last for the peer's own.
 int note_rejection(int accepted, X509_STORE_CTX* check) {
+  if (accepted != 0 && ::X509_STORE_CTX_get_error_depth(check) == 0 && has_revoked_key(check)) {
+    ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    accepted = 0;
+  }
   if (accepted == 0) rejection = why_rejected(check);
   return accepted;
 }
@@ -34,6 +52,7 @@ int note_rejection(int accepted, X509_STORE_CTX* check) {
 bool is_about_our_certificate(int reason) {
   return reason == SSL_R_TLSV1_ALERT_UNKNOWN_CA || reason == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE ||
          reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ||
+         reason == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED ||
          reason == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE ||
          reason == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN;
 }
@@ -194,7 +213,21 @@ Peer Tls::peer_of(ssl_st* session) {
   const X509* const certificate = ::SSL_get0_peer_certificate(session);
   if (certificate == nullptr) return {};
   const Bearer bearer = bearer_of(*certificates_of(::SSL_get_SSL_CTX(session)), session);
-  return {.name = common_name_of(certificate), .is_member = bearer == Bearer::kMember};
+  return {.name = common_name_of(certificate),
+          .is_member = bearer == Bearer::kMember,
+          .key = key_fingerprint_of(certificate)};
+}
+
+void Tls::set_revoked(std::set<std::string> keys) {
+  const std::lock_guard lock(mutex_);
+  if (keys == revoked_) return;
+  revoked_ = std::move(keys);
+  ++changes_;
+}
+
+bool Tls::is_revoked_key(const std::string& key) const {
+  const std::lock_guard lock(mutex_);
+  return revoked_.contains(key);
 }
 
 // Returns true if the current certificates turn the session's peer from a member into a client, or
@@ -216,6 +249,7 @@ ssl_st* Tls::new_session(Side side) const {
   const std::lock_guard lock(mutex_);
   SSL* const session = ::SSL_new(context_.get());
   HOLDFAST_CHECK(session != nullptr);
+  HOLDFAST_CHECK(::SSL_set_ex_data(session, creator_slot(), const_cast<Tls*>(this)) == 1);
   if (side == Side::kCaller) {
     ::SSL_set_connect_state(session);
   } else {

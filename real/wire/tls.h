@@ -2,15 +2,17 @@
 
 // Authenticates and encrypts connections with TLS 1.3, with certificates on both sides.
 //
-// Every certificate signed by a trusted certificate authority is accepted.  Members and clients are
-// distinguished by which authority signed their certificate.  The names in certificates matter only
-// for access control (the [roles] table of the configuration file).
+// Every certificate signed by a trusted certificate authority is accepted, unless its key is
+// revoked.  Members and clients are distinguished by which authority signed their certificate.  The
+// names in certificates matter only for access control (the [roles] table of the configuration
+// file).
 
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -92,7 +94,12 @@ class Tls {
 
   CertificatesPtr certificates() const;
 
-  // Returns how often the context's certificates have been replaced.
+  // Refuses the certificates with these keys (Peer::key) from now on, and no others.
+  void set_revoked(std::set<std::string> keys);
+
+  bool is_revoked_key(const std::string& key) const;
+
+  // Returns how often the context's certificates or revoked keys have been replaced.
   std::uint64_t changes() const { return changes_; }
 
   // Checks a session that began before the certificates were last replaced.  Returns true if
@@ -105,7 +112,8 @@ class Tls {
   // invalid.  Certificates::expiry() also considers the authorities.
   std::optional<std::int64_t> expires() const;
 
-  // Creates the OpenSSL session for one new connection.  The caller owns the session.
+  // Creates the OpenSSL session for one new connection.  The caller owns the session, and must end
+  // it before this object.
   ssl_st* new_session(Side side) const;
 
  private:
@@ -117,9 +125,10 @@ class Tls {
   const Others others_;
   const TlsMode mode_;
   std::atomic<std::uint64_t> changes_ = 0;
-  // Guards `context_`.
+  // Guards `context_` and `revoked_`.
   mutable std::mutex mutex_;
   std::shared_ptr<ssl_ctx_st> context_;
+  std::set<std::string> revoked_;
 };
 
 using TlsPtr = std::shared_ptr<Tls>;

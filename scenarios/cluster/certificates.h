@@ -12,19 +12,24 @@
 
 namespace holdfast::scenarios {
 
-// kContractor may append until the operator takes that role away.
+// kContractor may append until the operator takes that role away, or revokes its key.  kVisitor has
+// no role, and the operator revokes and admits its key at the end of a run.
 enum class Certificate : std::uint8_t {
   kOperator,
   kMember,
   kReader,
   kWriter,
   kCleaner,
-  kContractor
+  kContractor,
+  kVisitor
 };
 
 inline protocol_link::Peer peer_of(Certificate certificate) {
   return {.name = "client " + std::to_string(static_cast<int>(certificate)),
-          .is_member = certificate == Certificate::kMember};
+          .is_member = certificate == Certificate::kMember,
+          .key = certificate < Certificate::kContractor
+                     ? ""
+                     : std::string(64, static_cast<char>('0' + static_cast<int>(certificate)))};
 }
 
 inline protocol_client::Roles roles_of_certificates(bool is_contractor_revoked) {

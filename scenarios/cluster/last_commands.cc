@@ -79,6 +79,8 @@ LastFailure LastCommands::run(NodeId newcomer) {
                              {&LastCommands::compare_status, kRepeats},
                              {&LastCommands::compare_retention, kRepeats},
                              {&LastCommands::contest_hold, kRepeats},
+                             {&LastCommands::revoke_visitor, kRepeats},
+                             {&LastCommands::find_reader, kRepeats},
                              {&LastCommands::fill_holds},
                              {&LastCommands::release_holds},
                              {&LastCommands::limit_size, kRepeats},
@@ -357,6 +359,46 @@ LastFailure LastCommands::contest_hold() {
   if (operator_.hold_as(kReader, "audit", moved))
     calls_.object(properties::kAccess, "a reader changes the hold of another client");
   return {};
+}
+
+// A machine that has caught up since a revocation refuses even a request that needs no role, on a
+// connection that was open before.
+LastFailure LastCommands::revoke_visitor() {
+  if (choice_ != 6) return {};
+  const NodeId at = any_of(current_machines());
+  const auto address = calls_.machine().addresses.client_address(at);
+  SimClient visitor = calls_.connect(at, Certificate::kVisitor);
+  SimClient reader = calls_.connect(at, Certificate::kReader);
+  maybe(visitor.status(address, calls_.timeout()).has_value());
+  for (const bool is_revoked : {true, false}) {
+    if (!operator_.set_revoked(Certificate::kVisitor, is_revoked)) return failed_command();
+    if (!reader.catchup(address, calls_.timeout())) return {"a catch-up fails at " + node_text(at)};
+    const auto status = visitor.status(address, calls_.timeout());
+    if (is_revoked && status)
+      calls_.object(properties::kAccess, node_text(at) + " answers a revoked certificate");
+    if (!is_revoked && !status)
+      return {"a certificate that is admitted again gets " + error_text(status.error())};
+  }
+  return {};
+}
+
+LastFailure LastCommands::find_reader() {
+  const sim::NodeSet listeners = current_machines() - calls_.host().listed();
+  if (choice_ != 7 && (choice_ != 5 || listeners.empty())) return {};
+  const NodeId at = any_of(listeners.empty() ? current_machines() : listeners);
+  const auto address = calls_.machine().addresses.client_address(at);
+  const Position from = calls_.host().judges.facts().chosen().frontier();
+  SimClient reader = calls_.connect(at, Certificate::kReader);
+  SimClient other = calls_.connect(at, Certificate::kOperator);
+  if (!reader.catchup(address, calls_.timeout()) ||
+      !reader.read(address, {.from = from}, calls_.timeout()))
+    return {"a read fails at " + node_text(at)};
+  using Detail = protocol_client::ListenersRequest::Detail;
+  const auto branch = other.inspect(address, Detail::kReaders, calls_.timeout());
+  if (!branch) return {"`holdfast status --readers` fails with " + error_text(branch.error())};
+  if (std::ranges::count(branch->readers, from, &protocol_client::ConnectedReader::from) != 0)
+    return {};
+  return wrong_report("`holdfast status --readers` lacks a reader of " + node_text(at));
 }
 
 // The log refuses a hold only when it has as many as its limit allows, and then at once.

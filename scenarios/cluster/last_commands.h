@@ -53,6 +53,8 @@ class LastCommands {
   LastFailure write_by_seed();
   LastFailure repeat_old_append();
   LastFailure contest_hold();
+  LastFailure revoke_visitor();
+  LastFailure find_reader();
   LastFailure fill_holds();
   void let_retention_work(Duration time);
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);

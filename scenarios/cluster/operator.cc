@@ -152,10 +152,14 @@ bool Operator::finish_upgrade() {
   // clusters of release 0.2.0 do.
   if (format_ == kNewestFormat || (format_ && calls_.below(4) != 0)) return true;
   const std::uint32_t format = !format_ && calls_.below(3) == 0 ? kFormat2 : kNewestFormat;
+  return upgrade_to(format) || format_.has_value();
+}
+
+bool Operator::upgrade_to(std::uint32_t format) {
   const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = format};
-  if (change("upgrade --finish --format " + std::to_string(format), request, {}))
-    format_ = std::max(format_, std::optional(format));
-  return format_.has_value();
+  if (!change("upgrade --finish --format " + std::to_string(format), request, {})) return false;
+  format_ = std::max(format_, std::optional(format));
+  return true;
 }
 
 bool Operator::revoke_in_log() {
@@ -165,6 +169,21 @@ bool Operator::revoke_in_log() {
   };
   return finish_upgrade() &&
          command("roles import", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
+}
+
+bool Operator::set_revoked(Certificate who, bool is_revoked) {
+  using Purpose = protocol_client::RetentionRequest::Purpose;
+  const protocol_link::Peer peer = peer_of(who);
+  const auto call = [&](ClusterClient& client, std::uint64_t) {
+    return client.retention({.purpose = is_revoked ? Purpose::kRevoke : Purpose::kAdmit,
+                             .keys = {{peer.key, peer.name}}},
+                            calls_.timeout());
+  };
+  return (format_ >= kFormat4 || upgrade_to(kFormat4)) &&
+         command((is_revoked ? "revoke " : "revoke --undo ") + peer.name,
+                 calls_.any_machine(),
+                 {SettingsJudge::revocation(peer.key, is_revoked)},
+                 call);
 }
 
 bool Operator::hold(const std::string& name, Position from) {
@@ -222,7 +241,7 @@ std::optional<protocol_client::RetentionReport> Operator::show_retention(NodeId 
   command("retention show", first, {}, [&](ClusterClient& client, std::uint64_t op) {
     auto report = client.show_retention(calls_.timeout());
     if (report) shown = *report;
-    if (report && judge() != nullptr) judge()->read(op, report->retention, report->access.roles);
+    if (report && judge() != nullptr) judge()->read(op, report->retention, report->access);
     return report;
   });
   return shown;
@@ -273,7 +292,7 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
     if (*end != BackupEnd::kComplete)
       return tl::unexpected(protocol_client::Failed{ErrorKind::kTruncated, "nothing is left"});
     if (backup.range.retention && judge() != nullptr)
-      judge()->read(op, *backup.range.retention, backup.range.access.roles);
+      judge()->read(op, *backup.range.retention, backup.range.access);
     return {};
   };
   if (!command("backup", calls_.any_machine(), {}, take)) return std::nullopt;

@@ -47,6 +47,8 @@ class Operator {
 
   // Stores roles in the log that leave the contractor out.
   bool revoke_in_log();
+  // Revokes the key of `who`, or takes that back.
+  bool set_revoked(Certificate who, bool is_revoked);
 
   // Adds `count` machines, from `first` on.  `replaced` is 0 if no member leaves.
   bool add(NodeId first, std::uint32_t count, NodeId replaced);
@@ -80,6 +82,7 @@ class Operator {
   std::optional<Backup> back_up(const std::function<void()>& stall = {});
 
  private:
+  bool upgrade_to(std::uint32_t format);
   using Request = protocol_client::ChangeMembersRequest;
   using Values = properties::SettingsJudge::Values;
 

@@ -7,6 +7,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/encoding/branch_fields.h"
 #include "protocol/client/encoding/fields.h"
 #include "protocol/client/encoding/page_run.h"
 #include "protocol/client/encoding/service_fields.h"
@@ -78,8 +79,10 @@ void print(const ChangeMembersRequest& in, client::Request& out) {
   if (in.format != kFormat2) change.set_format(in.format);
 }
 
-void print(const ListenersRequest&, client::Request& out) {
-  out.mutable_listeners();
+void print(const ListenersRequest& in, client::Request& out) {
+  client::ListenersRequest& listeners = *out.mutable_listeners();
+  if (in.detail != ListenersRequest::Detail::kNone)
+    listeners.set_detail(static_cast<std::uint32_t>(in.detail));
 }
 
 void print(const KickListenerRequest& in, client::Request& out) {
@@ -113,7 +116,8 @@ void print(const RetentionRequest& in, client::Request& out) {
   if (in.bytes) retention.set_bytes(*in.bytes);
   if (in.hold != Retention::Hold{}) print_hold(in.hold, *retention.mutable_hold());
   if (in.now_ms != 0) retention.set_now_ms(in.now_ms);
-  if (!in.roles.empty()) retention.set_roles(encode_access({.roles = in.roles}));
+  if (!in.roles.empty() || !in.keys.empty())
+    retention.set_roles(encode_access({.roles = in.roles, .revoked = in.keys}));
 }
 
 bool parse(const client::FindRequest& in, Request& out) {
@@ -123,7 +127,7 @@ bool parse(const client::FindRequest& in, Request& out) {
 
 bool parse(const client::RetentionRequest& in, Request& out) {
   using Purpose = RetentionRequest::Purpose;
-  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kSetRoles)) return false;
+  if (!whole(in) || in.purpose() > static_cast<std::uint32_t>(Purpose::kAdmit)) return false;
   RetentionRequest request{.purpose = static_cast<Purpose>(in.purpose()), .now_ms = in.now_ms()};
   if (in.has_age_ms()) request.age_ms = in.age_ms();
   if (in.has_bytes()) request.bytes = in.bytes();
@@ -131,14 +135,9 @@ bool parse(const client::RetentionRequest& in, Request& out) {
   auto access = decode_access(in.roles());
   if (!access) return false;
   request.roles = std::move(access->roles);
+  request.keys = std::move(access->revoked);
   out.body = std::move(request);
   return true;
-}
-
-bool are_addresses(const google::protobuf::RepeatedPtrField<std::string>& in) {
-  return in.size() <= kMembersMax && std::ranges::all_of(in, [](const std::string& address) {
-           return address.size() <= kAddressMax;
-         });
 }
 
 bool parse(const client::KickListenerRequest& in, Request& out) {
@@ -223,7 +222,9 @@ bool parse(const client::MembersRequest& in, Request& out) {
 }
 
 bool parse(const client::ListenersRequest& in, Request& out) {
-  out.body = ListenersRequest{};
+  using Detail = ListenersRequest::Detail;
+  if (in.detail() > static_cast<std::uint32_t>(Detail::kFiles)) return false;
+  out.body = ListenersRequest{static_cast<Detail>(in.detail())};
   return whole(in);
 }
 
@@ -391,54 +392,6 @@ bool parse(const client::MemberList& in, Response& out) {
                      parse_members(in.goal(), list.goal);
   out.body = std::move(list);
   return known;
-}
-
-void print(const Branch& in, client::Response& out) {
-  client::Branch& branch = *out.mutable_branch();
-  branch.set_member(in.member.value);
-  branch.set_votes(in.votes);
-  if (in.roles_digest) branch.set_roles_digest(*in.roles_digest);
-  if (in.format_max != kFormat2) branch.set_format_max(in.format_max);
-  if (in.upstream) branch.set_upstream(*in.upstream);
-  if (in.depth != 0) branch.set_depth(in.depth);
-  if (in.age != Duration()) {
-    branch.set_age_ms(static_cast<std::uint64_t>(in.age.ns() / 1'000'000));
-  }
-  if (in.learned) branch.set_learned(in.learned->value);
-  if (!in.waits_for.empty()) branch.set_waits_for(in.waits_for.substr(0, kTextMax));
-  for (const std::string& upstream : in.upstreams)
-    branch.add_upstreams(upstream);
-  for (const Branch::Fed& listener : in.listeners) {
-    client::Fed& fed = *branch.add_listeners();
-    if (!listener.address.empty()) fed.set_address(listener.address);
-    if (!listener.client_address.empty()) fed.set_client_address(listener.client_address);
-    if (!listener.http_address.empty()) fed.set_http_address(listener.http_address);
-  }
-  branch.set_places(in.places);
-}
-
-bool parse(const client::Branch& in, Response& out) {
-  const bool known = whole(in) && in.member() <= 255 && is_position(in.learned()) &&
-                     in.age_ms() < kMillisecondsMax && in.waits_for().size() <= kTextMax &&
-                     are_addresses(in.upstreams()) && in.listeners_size() <= kListenersMax;
-  if (!known) return false;
-  Branch branch{.member = {static_cast<std::uint8_t>(in.member())},
-                .votes = in.votes(),
-                .depth = in.depth(),
-                .age = Duration::milliseconds(static_cast<std::int64_t>(in.age_ms())),
-                .waits_for = in.waits_for(),
-                .upstreams = {in.upstreams().begin(), in.upstreams().end()},
-                .places = in.places(),
-                .format_max = in.format_max()};
-  if (in.has_roles_digest()) branch.roles_digest = in.roles_digest();
-  if (in.has_upstream()) branch.upstream = in.upstream();
-  if (in.has_learned()) branch.learned = Position{in.learned()};
-  for (const client::Fed& fed : in.listeners()) {
-    if (!whole(fed)) return false;
-    branch.listeners.push_back({fed.address(), fed.client_address(), fed.http_address()});
-  }
-  out.body = std::move(branch);
-  return true;
 }
 
 void print(const Found& in, client::Response& out) {
@@ -653,6 +606,23 @@ bool parse_body(client::Response& in, Response& out) {
   return parse(in.caught_up(), out);
 }
 
+void leave_out_version_6(const Response& response, client::Response& message) {
+  if (message.has_status()) {
+    client::MemberStatus& status = *message.mutable_status();
+    status.clear_links();
+    status.clear_lost();
+    status.clear_damage_found_ms();
+    status.clear_is_repairing();
+    if (status.has_service()) status.mutable_service()->clear_program();
+  } else if (message.has_branch()) {
+    message.mutable_branch()->clear_gone();
+  } else if (message.has_retention() && message.retention().has_access()) {
+    Access access = std::get<RetentionReport>(response.body).access;
+    access.revoked.clear();
+    message.mutable_retention()->set_access(encode_access(access));
+  }
+}
+
 void leave_out_version_5(client::Response& message) {
   if (message.has_status()) {
     client::MemberStatus& status = *message.mutable_status();
@@ -715,6 +685,8 @@ std::string encode(const Request& request, std::uint16_t version) {
   message.set_patience_ms(static_cast<std::uint32_t>(ms));
   if (request.forward && version >= kMembersVersion) message.set_forward(true);
   if (request.client && version >= kAgesVersion) message.set_client(*request.client);
+  const std::string& key = request.peer != nullptr ? request.peer->key : request.client_key;
+  if (!key.empty() && version >= kLinksVersion) message.set_client_key(key);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
   if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
   if (version < kLinksVersion && message.has_status()) message.mutable_status()->Clear();
@@ -735,14 +707,7 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
-  if (version < kLinksVersion && message.has_status()) {
-    client::MemberStatus& status = *message.mutable_status();
-    status.clear_links();
-    status.clear_lost();
-    status.clear_damage_found_ms();
-    status.clear_is_repairing();
-    if (status.has_service()) status.mutable_service()->clear_program();
-  }
+  if (version < kLinksVersion) leave_out_version_6(response, message);
   if (version < kAgesVersion) leave_out_version_5(message);
   if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);
@@ -762,6 +727,7 @@ tl::expected<Request, std::string> decode_request(std::string_view frame) {
   out.patience = Duration::milliseconds(message.patience_ms());
   out.forward = message.forward();
   if (message.has_client()) out.client = message.client();
+  out.client_key = message.client_key();
   if (!parse_body(message, out)) return refuse("request", "must have exactly one valid body");
   return out;
 }

@@ -19,6 +19,7 @@ constexpr std::size_t kRestoredBatchRecords = 4096;
 // names an older one, because the upgrade may have been finished while the backup read the
 // settings.
 std::uint32_t format_of(const BackupRange& backup) {
+  if (!backup.access.revoked.empty()) return std::max(backup.format, kFormat4);
   return backup.access == Access() ? backup.format : std::max(backup.format, kFormat3);
 }
 

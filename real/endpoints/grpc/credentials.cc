@@ -1,6 +1,7 @@
 #include "real/endpoints/grpc/credentials.h"
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <grpc/grpc.h>
@@ -74,12 +75,66 @@ grpc_ssl_server_certificate_config* config_of(const Certificates& certificates) 
   return ::grpc_ssl_server_certificate_config_create(authorities.c_str(), &own, 1);
 }
 
+// Turns a name such as ipv6:%5B::1%5D:4000 into an address.
+std::string address_in(std::string name) {
+  name.erase(0, name.find(':') + 1);
+  if (name.starts_with("%5B")) name.replace(0, 3, "[");
+  if (const std::size_t at = name.find("%5D"); at != std::string::npos) name.replace(at, 3, "]");
+  return name;
+}
+
+class HealthGuard final : public grpc::experimental::Interceptor {
+ public:
+  HealthGuard(const Credentials& credentials, grpc::ServerContextBase& context)
+      : credentials_(credentials),
+        context_(context) {}
+
+  void Intercept(grpc::experimental::InterceptorBatchMethods* batch) override {
+    using Point = grpc::experimental::InterceptionHookPoints;
+    const bool sends_message = batch->QueryInterceptionHookPoint(Point::PRE_SEND_MESSAGE);
+    const bool sends_status = batch->QueryInterceptionHookPoint(Point::PRE_SEND_STATUS);
+    if ((sends_message || sends_status) && credentials_.is_revoked(context_)) {
+      // A cancellation does not hold back this batch, so its message is emptied too.
+      const grpc::Slice nothing;
+      if (auto* const message = sends_message ? batch->GetSerializedSendMessage() : nullptr)
+        *message = grpc::ByteBuffer(&nothing, 1);
+      if (sends_status) {
+        batch->ModifySendStatus(
+            {grpc::StatusCode::PERMISSION_DENIED, "the client's certificate is revoked"});
+      } else {
+        context_.TryCancel();
+      }
+    }
+    batch->Proceed();
+  }
+
+ private:
+  const Credentials& credentials_;
+  grpc::ServerContextBase& context_;
+};
+
+class HealthGuards final : public grpc::experimental::ServerInterceptorFactoryInterface {
+ public:
+  explicit HealthGuards(const Credentials& credentials) : credentials_(credentials) {}
+
+  grpc::experimental::Interceptor* CreateServerInterceptor(
+      grpc::experimental::ServerRpcInfo* call) override {
+    if (call->method() == nullptr || !std::string_view(call->method()).starts_with("/grpc.health."))
+      return nullptr;
+    return std::make_unique<HealthGuard>(credentials_, *call->server_context()).release();
+  }
+
+ private:
+  const Credentials& credentials_;
+};
+
 }  // namespace
 
 void Credentials::use(TlsPtr checked) {
   const TlsPtr taken = std::move(checked);
   const std::lock_guard lock(mutex_);
   next_ = taken->certificates();
+  if (revocations_ == nullptr) revocations_ = taken;
 }
 
 std::shared_ptr<grpc::ServerCredentials> Credentials::for_server() {
@@ -102,14 +157,35 @@ grpc_ssl_certificate_config_reload_status Credentials::fetch(
   return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
 }
 
+std::string Credentials::key_in(const std::string& pem) const {
+  constexpr std::size_t kKeysMax = 2048;
+  const std::lock_guard lock(mutex_);
+  if (const auto known = keys_.find(pem); known != keys_.end()) return known->second;
+  if (keys_.size() == kKeysMax) keys_.clear();
+  return keys_[pem] = peer_in(pem).value_or(Peer()).key;
+}
+
 // Members do not call each other over gRPC, so every caller is a client.
-std::shared_ptr<const Peer> Credentials::peer_of(const grpc::CallbackServerContext& context) const {
-  Peer peer;
+std::shared_ptr<const Peer> Credentials::peer_of(const grpc::ServerContextBase& context) const {
+  Peer peer{.address = address_in(context.peer())};
   if (const auto known = config_.tls ? context.auth_context() : nullptr) {
     const auto names = known->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
     if (!names.empty()) peer.name.assign(names.front().data(), names.front().size());
+    const auto texts = known->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
+    if (!texts.empty()) peer.key = key_in({texts.front().data(), texts.front().size()});
   }
   return std::make_shared<const Peer>(std::move(peer));
+}
+
+bool Credentials::is_revoked(const grpc::ServerContextBase& context) const {
+  const auto peer = peer_of(context);
+  const std::lock_guard lock(mutex_);
+  return revocations_ != nullptr && revocations_->is_revoked_key(peer->key);
+}
+
+std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> Credentials::health_guard()
+    const {
+  return std::make_unique<HealthGuards>(*this);
 }
 
 }  // namespace holdfast::real

@@ -112,7 +112,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
       clear_calls_ = acceptor(grpc::InsecureServerCredentials());
     }
     builder.RegisterService(this);
-    receive_payloads(builder, config_);
+    receive_payloads(builder, config_, credentials_.health_guard());
     builder.AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
         static_cast<int>(GrpcLog::kHandshakeMax.ns() / Duration::milliseconds(1).ns()));

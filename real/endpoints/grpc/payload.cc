@@ -136,12 +136,16 @@ class HealthInflaters final : public grpc::experimental::ServerInterceptorFactor
 
 }  // namespace
 
-void receive_payloads(grpc::ServerBuilder& builder, const Config& config) {
+void receive_payloads(
+    grpc::ServerBuilder& builder,
+    const Config& config,
+    std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> other) {
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetMaxReceiveMessageSize(static_cast<int>(
       std::clamp(request_bytes_max(config), kReceivedBytes, std::size_t{1} << 30)));
   std::vector<std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface>> factories;
   factories.push_back(std::make_unique<HealthInflaters>());
+  factories.push_back(std::move(other));
   builder.experimental().SetInterceptorCreators(std::move(factories));
 }
 

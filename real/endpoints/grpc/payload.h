@@ -18,8 +18,11 @@
 namespace holdfast::real::grpc_api {
 
 // Configures the server to pass requests on without decompressing them.  The exception is gRPC's
-// built-in health service, which still receives its requests decompressed.
-void receive_payloads(grpc::ServerBuilder& builder, const Config& config);
+// built-in health service, which still receives its requests decompressed.  This sets all
+// interceptors of the server, so it takes the `other` one.
+void receive_payloads(grpc::ServerBuilder& builder,
+                      const Config& config,
+                      std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> other);
 
 // Parses `payload` into `request`, and releases the memory of `payload`.  Returns nullopt on
 // success, or else the error kTooLarge or kBadRequest.  May be called from any thread.

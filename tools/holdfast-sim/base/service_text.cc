@@ -178,6 +178,10 @@ std::string retention_text(const protocol_client::RetentionRequest& body) {
       return fmt::format("pin the positions from {} for a backup", body.hold.from.value);
     case Change::kSetRoles:
       return "set the roles";
+    case Change::kRevoke:
+      return "revoke a certificate";
+    case Change::kAdmit:
+      return "take a revocation back";
     case Change::kCarryOut:
       return "apply the retention";
   }
@@ -294,6 +298,8 @@ std::string_view client_text(Certificate certificate) {
       return "a client that truncates";
     case Certificate::kContractor:
       return "a writer whose role may be taken away";
+    case Certificate::kVisitor:
+      return "a client whose key may be revoked";
   }
   return "an unknown client";
 }

@@ -58,6 +58,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"request catchup", CalledAt::kBoth},
     {"request find", CalledAt::kBoth},
     {"request status", CalledAt::kBoth},
+    {"request status --readers", CalledAt::kBoth},
     {"request hand-over"},
     {"request member list", CalledAt::kBoth},
     {"request member add"},
@@ -82,6 +83,8 @@ constexpr GatedCall kGatedCalls[] = {
     {"request retention pin"},
     {"request retention release"},
     {"request roles set"},
+    {"request revoke"},
+    {"request revoke --undo"},
     {"request retention carry out"},
     // The simulator records each of the following calls as a trace event of the kind kAsked, and
     // the call is recognised by its name at the start of that event's text.
@@ -212,7 +215,9 @@ struct RequestVariants {
     return names;
   }
 
-  Names operator()(const protocol_client::ListenersRequest&) const {
+  Names operator()(const protocol_client::ListenersRequest& body) const {
+    if (body.detail == protocol_client::ListenersRequest::Detail::kReaders)
+      return {"request status --readers"};
     return {"request listener list"};
   }
 
@@ -239,6 +244,10 @@ struct RequestVariants {
         return {"request retention pin"};
       case Change::kSetRoles:
         return {"request roles set"};
+      case Change::kRevoke:
+        return {"request revoke"};
+      case Change::kAdmit:
+        return {"request revoke --undo"};
       case Change::kCarryOut:
         return {"request retention carry out"};
     }
