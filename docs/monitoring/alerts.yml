@@ -43,11 +43,24 @@ groups:
         annotations:
           summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) learns from nobody, or is over 15 s behind"
           runbook: "operate/listeners.md, Upstreams; holdfast listeners shows from whom it learns"
+      - alert: HoldfastListenerGone
+        # It ends when Prometheus no longer has the target.
+        expr: >-
+          (last_over_time(holdfast_listening_depth{member="0"}[7d]) and on (job, instance) up == 0)
+          unless on (job, instance) last_over_time(holdfast_listening_depth{member!="0"}[7d])
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) does not answer"
+          runbook: "operate/listeners.md, Listeners that have gone"
       - alert: HoldfastMemberRestarts
-        expr: resets(holdfast_uptime_seconds[30m]) > 2
+        # Three starts after a failure.  Releases up to 0.3.0 do not say how a process ended, so there all starts count.
+        expr: >-
+          changes((holdfast_restart_after_failure_seconds > 0 > time() - 1800)[30m:15s]) >= 2
+          or (resets(holdfast_uptime_seconds[30m]) > 2 unless on (job, instance) last_over_time(holdfast_restart_after_failure_seconds[30m]))
         labels: {severity: page}
         annotations:
-          summary: "member {{ $labels.member }} of {{ $labels.cluster }} starts again and again"
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} crashes or fails again and again"
           runbook: "operate/monitor.md, A member crashes"
       - alert: HoldfastAppendsRefused
         expr: holdfast_appends_refused == 1
@@ -104,7 +117,10 @@ groups:
           summary: "one of a hundred syncs of member {{ $labels.member }} of {{ $labels.cluster }} takes over 250 ms"
           runbook: "reference/metrics.md, Labels: holdfast_disk_seconds"
       - alert: HoldfastDiskLost
-        expr: holdfast_incarnation > min_over_time(holdfast_incarnation[1d])
+        # A machine that joins gets an incarnation too, but has not voted with an earlier one.
+        expr: >-
+          holdfast_incarnation
+          > min_over_time((holdfast_incarnation and ignoring (status) holdfast_status{status="VOTING"} == 1)[1d:1m])
         labels: {severity: ticket}
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} had to recover, as after the loss of its disk"

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -85,6 +86,10 @@ def scrape_states(programs, folder):
         own = select(states["well"], 'holdfast_incarnation{member="2"}')[0]
         states["well"][own.replace("incarnation", "service_ready")] = 1
         states["well"][own.replace("incarnation", "service_differs")] = 0
+        cluster.kill(LISTENER)
+        reach("listener down", link_up=6, listening_depth=0)
+        cluster.start(LISTENER)
+        reach("listener killed before", link_up=6, listening_depth=1)
         cluster.kill(3)
         reach("one down", link_up=2, coordinating=1, listening_depth=1)
         cluster.kill(2)
@@ -98,6 +103,18 @@ def scrape_states(programs, folder):
         cluster.start_all()
         reach("full", link_up=6, disk_low=3, appends_refused=1, listening_depth=1)
         check(cluster.call("append", "x").returncode != DONE, "appends are refused", cluster)
+        for member in FOUNDERS:
+            cluster.stop(member)
+            text = cluster.config(member).read_text()
+            cluster.config(member).write_text(text.partition("\n[store]\nreserve")[0])
+        cluster.start_all()
+        reach("stopped before", link_up=6, coordinating=1, listening_depth=1, disk_low=0)
+        cluster.kill(2)
+        shutil.rmtree(cluster.data(2))
+        cluster.start(2)
+        reach("recovered", link_up=6, coordinating=1, listening_depth=1, lag=0, incarnation=1)
+        call("member", "add", cluster.addresses[LISTENER])
+        reach("joined", link_up=12, coordinating=1, listening_depth=0, lag=0)
     finally:
         cluster.kill_all()
     return states
@@ -167,8 +184,6 @@ def troubles_of_members(alerts):
     old = [("ListenerIsOld", {"member": "0", "instance": "db4"})]
     story = alerts.story("old listener", old, 6 * MINUTE, quiet=4 * MINUTE)
     story.change('holdfast_listening_age_seconds{member="0"}', grows(1))
-    story = alerts.story("restarts", [("MemberRestarts", TWO)], 10 * MINUTE, quiet=3 * MINUTE)
-    story.change('holdfast_uptime_seconds{member="2"}', lambda time, _: time % (2 * MINUTE))
     story = alerts.story("lags", [("MemberLags", TWO)], 8 * MINUTE, quiet=5 * MINUTE)
     story.change("holdfast_learned", grows(100))
     story.change('holdfast_learned{member="2"}', grows(0))
@@ -180,6 +195,35 @@ def troubles_of_members(alerts):
     (build,) = select(story.after, 'holdfast_build_info{member="2"}')
     story.change(build, None)
     story.add(build.replace('version="', 'version="9'), 1)
+
+
+def comings_and_goings(alerts):
+    listener = {"member": "0", "instance": "db4"}
+    alerts.story("dead listener", [("ListenerGone", listener)], 80 * MINUTE, "listener down",
+                 quiet=8 * MINUTE)
+    retired = alerts.story("retired listener", [], 80 * MINUTE, "listener down")
+    retired.change('up{instance="db4"}', lambda time, _: 0 if time < 5 * MINUTE else None)
+    alerts.story("lost", [("DiskLost", TWO)], 2 * MINUTE, "recovered")
+    # The newcomer has its id for a while before it votes.
+    story = alerts.story("joined", [], 20 * MINUTE, "joined")
+    for selector in ('holdfast_incarnation{member="4"}',
+                     'holdfast_status{member="4",status="VOTING"}'):
+        story.change(selector, lambda time, value: value if time > 2 * MINUTE else 0)
+    story.change('holdfast_incarnation{member="2"}', 0)
+    failure = 'holdfast_restart_after_failure_seconds{instance="%s"}'
+    for name, state, who, fires in (("crashes", "listener killed before", listener, True),
+                                    ("planned restarts", "stopped before", TWO, False),
+                                    ("restarts of 0.3.0", "well", TWO, True)):
+        story = alerts.story(name, [("MemberRestarts", who)] if fires else [], 10 * MINUTE, state,
+                             quiet=3 * MINUTE)
+        story.change('holdfast_uptime_seconds{instance="%s"}' % who["instance"],
+                     lambda time, _: time % (2 * MINUTE))
+        # The clock of promtool begins at 0, so a real time of a start becomes one of the story.
+        story.change(failure % who["instance"], lambda time, value, begin=story.begin:
+                     value and begin + time - time % (2 * MINUTE))
+        if state == "well":
+            story.change(failure % who["instance"], None)
+            story.before = {s: v for s, v in story.before.items() if "after_failure" not in s}
 
 
 def troubles_of_disks(alerts):
@@ -195,8 +239,6 @@ def troubles_of_disks(alerts):
         labels = labels_of(series)
         takes = 0.5 if labels["member"] == "2" else 0.1
         story.change(series, grows(10 if float(labels["le"]) >= takes else 0))
-    story = alerts.story("lost", [("DiskLost", TWO)], MINUTE)
-    story.change('holdfast_incarnation{member="2"}', lambda _, value: value + 1)
     found = 'holdfast_damage_found_seconds{member="2"}'
     for name, fires, hours in (("damage", [("DamageFound", TWO)], 23), ("old damage", [], 25)):
         story = alerts.story(name, fires, hours * HOUR)
@@ -269,6 +311,7 @@ def check_alerts(states, folder):
     metrics = check_exported((rule["expr"] for rule in alerts.rules.values()), states["well"])
     for tell in (real_outages, troubles_of_members, troubles_of_disks, troubles_of_clients):
         tell(alerts)
+    comings_and_goings(alerts)
     troubles_of_certificates(alerts)
     troubles_of_backups(alerts)
     check(alerts.fired == set(alerts.rules), f"no case for {set(alerts.rules) - alerts.fired}")

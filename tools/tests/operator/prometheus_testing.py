@@ -20,11 +20,11 @@ def text_of(labels):
 
 
 def metrics_in(expression):
-    return set(re.findall(r"\b(?:holdfast|process)_\w+", expression))
+    return set(re.findall(r"\b(?:holdfast|process)_\w+|\bup\b", expression))
 
 
 def scrape(addresses):
-    """Series to value, of the machines that answer; `addresses` are by the label `instance`."""
+    """Series to value, also of `up`; `addresses` are by the label `instance`."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     found = {}
     for instance, address in addresses.items():
@@ -32,7 +32,8 @@ def scrape(addresses):
             with opener.open(f"http://{address}/metrics", timeout=30) as answer:
                 lines = answer.read().decode().splitlines()
         except OSError:
-            continue
+            lines = []
+        found[f'up{{instance="{instance}"}}'] = float(bool(lines))
         for line in lines:
             if not line.startswith("#"):
                 series, value = line.rsplit(" ", 1)
