@@ -4,6 +4,7 @@ import collections
 import contextlib
 import math
 import secrets
+import warnings
 from collections.abc import Generator, Iterable, Iterator
 from typing import Any, Self
 
@@ -17,6 +18,8 @@ from ._results import Answer, ConfigError, Entry, Error, Key, OutcomeUnknown, Re
 _SLOW_BYTES_PER_SECOND = 50_000
 # A query ends after this many broken connections, because it may be killing the machines.
 _BROKEN_MAX = 2
+# How long tail() tries to compare its start with the end of the log.
+_END_SECONDS = 1.0
 
 
 class Client:
@@ -126,14 +129,23 @@ class Client:
         """Yields the entries from `start` or a Unix time on, and then waits for new ones.
 
         By default it begins after the entries that were acknowledged before the call.  `timeout`
-        limits each outage.
+        limits each outage.  A `start` beyond the end of the log causes a RuntimeWarning.
         """
         fields = _start_of(start, since_ms)
         if start is None and since_ms is None:
             fields["from"] = self._next_position(timeout)
         else:
             self._reach(timeout)
+        if start is not None:
+            self._warn_if_beyond_end(start, min(timeout, _END_SECONDS))
         return _entries(self._call(Needs.COORDINATOR, timeout), "Tail", request_of("Tail", fields))
+
+    def _warn_if_beyond_end(self, start: int, timeout: float) -> None:
+        with contextlib.suppress(Error):
+            if start > (after_end := max(self._next_position(timeout), 1)):
+                warnings.warn(f"position {start} is beyond the end of the log, which is at "
+                              f"{after_end - 1}, so the entries in between will be left out; is it "
+                              "from before a restore?", RuntimeWarning, stacklevel=3)
 
     def _call(self, needs: Needs, timeout: float) -> Call:
         _require_seconds("timeout", timeout)
