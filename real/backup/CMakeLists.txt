@@ -12,8 +12,8 @@ set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 
 # A log as one file, what survived of one, and logs of Mesos.
 holdfast_layer(real_backup
-  HEADERS backup.h import_mesos.h record_file.h sum.h survivor_file.h
-  SOURCES backup.cc import_mesos.cc record_file.cc survivor_file.cc ${base}.cc ${base}.h
+  HEADERS backup.h backup_copy.h import_mesos.h record_file.h replacement.h sum.h survivor_file.h
+  SOURCES backup.cc backup_copy.cc import_mesos.cc record_file.cc replacement.cc survivor_file.cc ${base}.cc ${base}.h
   DEPS real_member
   LIBS protobuf::libprotobuf-lite)
 target_include_directories(holdfast_real_backup SYSTEM PRIVATE ${generated})

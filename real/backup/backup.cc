@@ -224,6 +224,8 @@ BackupResult<BackupSurvey> survey_backup(
   for (const std::uint64_t number :
        {head.cluster, head.log, head.begin.value, head.end.value, head.taken})
     sum.add(number);
+  for (const auto& [key, name] : head.access.revoked)
+    sum.add(key);
   bool is_of_service = false;
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
@@ -246,34 +248,6 @@ std::uint64_t BackupSurvey::other_cluster(std::uint64_t nonce) const {
   sum.add(restored_cluster);
   sum.add(nonce % kNonces);
   return (sum.value() / 2 / kNonces | 1) * kNonces + nonce % kNonces;
-}
-
-BackupResult<void> write_moved_backup(const std::string& file,
-                                      const std::string& copy,
-                                      Position begin) {
-  const auto reader = BackupReader::open(file);
-  if (!reader) return tl::unexpected(reader.error());
-  BackupHead head = (*reader)->head();
-  protocol_service::EntryMover mover(head.begin, begin);
-  if (head.retention) {
-    for (Retention::Hold& hold : head.retention->holds)
-      hold.from = mover.moved(std::min(hold.from, head.end.next()));
-  }
-  head.begin = begin;
-  head.end = mover.moved(head.end);
-  head.format = std::max(head.format, kFormat4);
-  head.has_runs = true;
-  const auto writer = BackupWriter::create(copy, head);
-  if (!writer) return tl::unexpected(writer.error());
-  while (true) {
-    auto next = (*reader)->next();
-    if (!next) return tl::unexpected(next.error());
-    if (!*next) return (*writer)->finish();
-    ReadEntry& entry = **next;
-    entry.bytes = mover.move(entry.position, entry.bytes);
-    entry.position = mover.moved(entry.position);
-    if (auto added = (*writer)->add(entry); !added) return added;
-  }
 }
 
 Retention restored_retention(const BackupHead& head) {

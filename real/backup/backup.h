@@ -127,12 +127,6 @@ struct BackupSurvey {
 BackupResult<BackupSurvey> survey_backup(
     const std::string& file, const std::function<void(const BackupHead&, Position)>& at = nullptr);
 
-// Copies the backup of a service to the new file `copy`, in which the log begins at `begin`.  The
-// service still applies each command as if it had its earlier position.
-BackupResult<void> write_moved_backup(const std::string& file,
-                                      const std::string& copy,
-                                      Position begin);
-
 // Returns the retention limits and holds with which a cluster restored from this backup starts; see
 // retention_after_restore() in protocol/server/restore/restore.h.
 Retention restored_retention(const BackupHead& head);

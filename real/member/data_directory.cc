@@ -62,7 +62,7 @@ constexpr const char* kFilling = "filling";
 constexpr const char* kListed = "listed";
 
 // Returns true for the names that a data directory may contain: a member's own files, the file
-// system's lost+found, and old contents that the steps of a restore have moved aside.
+// system's lost+found, and old contents that a restore has moved aside.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "log.new" || name == "log.damaged" || name == "flight" ||
@@ -93,6 +93,10 @@ StoreResult<void> make_directory(const std::string& path) {
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
     if (is_ours(name) || (is_used && name != kFilling)) continue;
+    if (name == "restoring" || name == "restored") {
+      return fail(StoreError::Kind::kForeign,
+                  path + ": a restore did not finish; repeat its command");
+    }
     if (name == kFilling) {
       return fail(StoreError::Kind::kForeign,
                   path + ": an earlier restore or import did not finish; " + refill_advice(path));

@@ -22,16 +22,21 @@
 #include "protocol/text/units.h"
 
 #include "real/backup/backup.h"
+#include "real/backup/backup_copy.h"
 #include "real/backup/import_mesos.h"
+#include "real/backup/replacement.h"
 #include "real/client/client.h"
 #include "real/config/exit_code.h"
+#include "real/config/folder.h"
 
 #include "tools/common/progress_line.h"
+#include "tools/holdfast/backup_limit.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/catchup.h"
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/new_cluster_check.h"
+#include "tools/holdfast/restore_run.h"
 
 namespace holdfast::tools {
 namespace {
@@ -50,15 +55,20 @@ constexpr const char* kBackupFooter =
     "refused, 7 no member answered in time.";
 
 constexpr const char* kRestoreFooter =
-    "Creates the data directory of a member of a NEW cluster.  Run it once for each member,\n"
-    "with the same file, before any of them is started.  Never run it again: start a member\n"
-    "whose disk was lost with an empty directory instead (docs/operate/disasters.md).  The id of "
-    "the\n"
-    "new cluster is derived from the file; the command prints the id to configure.\n"
+    "With FOLDER, it stops each machine, moves its data into a folder old.N, restores it and "
+    "starts\n"
+    "it, by ssh as root unless the machine is on loopback.  It can be repeated at any moment.\n"
+    "With --config, it only creates the data directory of a member of a NEW cluster.  Run that "
+    "for\n"
+    "each member, with the same file, and never for one that has been started: a member whose "
+    "disk\n"
+    "was lost starts with an empty directory (docs/operate/disasters.md).  The id of the new "
+    "cluster\n"
+    "is derived from the file; the command prints the id to configure.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged or cannot be read,\n"
     "4 the directory is not empty, or cluster.id is wrong, 5 in use, 6 the cluster is or may be "
     "in\n"
-    "use already, 10 the disk failed, 11 the disk is full.";
+    "use already, 7 a machine does not answer, 10 the disk failed, 11 the disk is full.";
 
 constexpr const char* kImportFooter =
     "Stop all replicas of Mesos first.  Import each replica into a member of its own before any\n"
@@ -78,6 +88,9 @@ struct BackupArguments : CommonArguments {
   // `format` is the backup's file format, 1 or 2.  The default, 0, selects 2 if the log is stored
   // in format 3 or later, and otherwise 1.
   int format = 0;
+  // A backup to copy in the place of the log, and where the copy ends.
+  std::string input;
+  LimitArguments limit;
 
   bool to_pipe() const { return output == "-"; }
 };
@@ -91,6 +104,10 @@ struct RestoreArguments {
   std::string config;
   std::string input;
   bool never_started = false;
+  bool replaces = false;
+  std::string folder;
+  std::string program = "holdfastd";
+  std::string deadline = "60s";
 };
 
 int complain_of_file(const std::string& text) {
@@ -146,6 +163,11 @@ class BackupOutput {
         .access = range.access,
         .format = range.format,
         .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2};
+    if (arguments_.format == 1 && !range.access.revoked.empty()) {
+      out_ = tl::unexpected<std::string>(
+          "--format 1: that format cannot hold revocations; leave out the flag");
+      return false;
+    }
     if (arguments_.format == 1 && !range.access.roles.empty()) {
       out_ = tl::unexpected<std::string>(
           "--format 1: that format cannot hold the roles of the log; leave out the flag, or move "
@@ -202,7 +224,23 @@ class BackupOutput {
   std::optional<ProgressLine> line_;
 };
 
+int shorten(const BackupArguments& arguments) {
+  if (arguments.input.empty() || !arguments.limit.is_set() || arguments.to_pipe())
+    return complain_of_file(
+        "--to and --until shorten a backup: give one of them, with a file each for --input and "
+        "--output");
+  if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
+  const auto chosen = choose_end(arguments.input, arguments.limit);
+  if (!chosen) return complain(chosen.error().text, chosen.error().code);
+  if (const auto done = real::copy_backup(arguments.input, arguments.output, {.end = chosen->end});
+      !done)
+    return complain_of_file(done.error());
+  std::fputs(chosen->text.c_str(), stdout);
+  return 0;
+}
+
 int back_up(const BackupArguments& arguments, const CLI::App& command) {
+  if (!arguments.input.empty() || arguments.limit.is_set()) return shorten(arguments);
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   if (arguments.to_pipe() && ::isatty(STDOUT_FILENO) == 1)
@@ -284,6 +322,8 @@ int check_backup(const CheckArguments& arguments) {
 void report_retention(const real::BackupHead& head) {
   if (!head.access.roles.empty())
     std::puts("roles: those of the old log; see `holdfast roles show`");
+  if (!head.access.revoked.empty())
+    std::puts("revocations: those of the old log; see `holdfast revoke`");
   if (!head.retention) {
     std::puts(
         "retention: the backup does not say, so the log keeps every entry; if the old log had "
@@ -303,7 +343,43 @@ void report_retention(const real::BackupHead& head) {
   }
 }
 
-int restore(const RestoreArguments& arguments) {
+int replace_directory(const RestoreArguments& arguments, Duration patience) {
+  const auto file = real::member_configuration_at(arguments.config);
+  if (!file) return complain_of_file(file.error());
+  // The directory is of another cluster, so nothing is taken from it.
+  const auto config = real::load_config(*file);
+  if (!config) return complain_of_file(config.error().front().to_text());
+  if (!config->self)
+    return complain_of_file(*file + ": has no [member] table; use the machine's own file");
+  const bool is_member = config->listed_ids().founders().contains(config->self->id);
+  if (is_member && !arguments.never_started)
+    return complain_of_file(
+        "--replace: add --never-started, if this member has never run in the restored cluster");
+  if (is_member && arguments.input.empty()) return complain_of_file("--input is required");
+  if (is_member && !is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
+  const std::string& directory = config->self->data_directory;
+  const auto done =
+      real::replace_directory(arguments.input, *config, patience, progress_of("restoring"));
+  if (!done) return complain(done.error().text, real::exit_code_of(done.error().kind));
+  give_to_owner_of_parent(directory);
+  if (!done->old_folder.empty())
+    fmt::print("the earlier data is in {}\n", real::terminal_text(done->old_folder));
+  if (done->was_done)
+    fmt::print("{} belongs to the restored cluster already\n", real::terminal_text(directory));
+  if (done->was_done || !is_member) return 0;
+  const auto reader = BackupReader::open(arguments.input);
+  if (!reader) return complain(reader.error(), ExitCode::kDamaged);
+  const real::BackupHead& head = (*reader)->head();
+  fmt::print("member {} holds positions {} to {}, in {}\n",
+             config->self->id.value,
+             head.begin.value,
+             head.end.value,
+             real::terminal_text(directory));
+  report_retention(head);
+  return 0;
+}
+
+int restore_member(const RestoreArguments& arguments) {
   const auto config = load_member_or_complain(arguments.config);
   if (!config) return static_cast<int>(ExitCode::kUsage);
   if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
@@ -339,6 +415,20 @@ int restore(const RestoreArguments& arguments) {
          "line");
   }
   return 0;
+}
+
+int restore(const RestoreArguments& arguments) {
+  const auto patience = patience_or_complain({.deadline = arguments.deadline});
+  if (!patience) return static_cast<int>(ExitCode::kUsage);
+  if (!arguments.folder.empty())
+    return restore_machines(
+        {arguments.folder, arguments.input, arguments.program, arguments.replaces, *patience});
+  if (arguments.config.empty())
+    return complain_of_file(
+        "restore: name the folder that `holdfast prepare-restore` wrote, or give --config");
+  if (arguments.replaces) return replace_directory(arguments, *patience);
+  return arguments.input.empty() ? complain_of_file("--input is required")
+                                 : restore_member(arguments);
 }
 
 int import(const RestoreArguments& arguments) {
@@ -421,6 +511,11 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
                    "log is in format 3, else 1)")
       ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
+  command
+      ->add_option(
+          "--input", backup->input, "Copy this backup instead of the log, up to --to or --until")
+      ->excludes("--at", "--format", "--json");
+  add_limit_options(*command, backup->limit);
   command->footer(kBackupFooter);
   command->callback([=] { done(back_up(*backup, *command)); });
 
@@ -433,10 +528,29 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   command->callback([=] { done(check_backup(*checked)); });
 
   const auto restored = std::make_shared<RestoreArguments>();
-  command = app.add_subcommand("restore", "Make a member of a new cluster from a backup");
-  command->add_option("--config", restored->config, "The new member's configuration")->required();
-  command->add_option("--input", restored->input, "A file that backup wrote")->required();
+  command = app.add_subcommand("restore", "Make the machines of a new cluster from a backup");
+  CLI::Option* const folder =
+      command->add_option("FOLDER",
+                          restored->folder,
+                          "The folder that prepare-restore wrote, or that of one machine in it");
+  command
+      ->add_option(
+          "--config", restored->config, "Instead of FOLDER: the new member's configuration")
+      ->excludes(folder);
+  command->add_option(
+      "--input", restored->input, "A file that backup wrote; with FOLDER only if it has moved");
   add_never_started(*command, *restored);
+  command->add_flag("--replace",
+                    restored->replaces,
+                    "Move the data of any other cluster into a folder old.N.  With --config, the "
+                    "command can then be repeated, and asks no other member");
+  command->add_option("--program", restored->program, "What runs a machine on loopback")
+      ->capture_default_str()
+      ->needs(folder);
+  command
+      ->add_option(
+          "--deadline", restored->deadline, "How long to wait for a machine to stop or to answer")
+      ->capture_default_str();
   command->footer(kRestoreFooter);
   command->callback([=] { done(restore(*restored)); });
 

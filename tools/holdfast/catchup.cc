@@ -67,17 +67,35 @@ void show_progress(const real::ClientOptions& options,
   }
 }
 
+// Tries again until `end` while the machine does not listen or is not ready, as just after its
+// start.
+real::ClientResult<std::optional<Position>> catch_up_patiently(Client& client,
+                                                               const Address& at,
+                                                               Duration patience,
+                                                               Instant end) {
+  while (true) {
+    auto upto = catch_up_visibly(client, at, patience);
+    const bool may_pass = !upto && (upto.error().kind == real::ErrorKind::kUnreachable ||
+                                    upto.error().kind == real::ErrorKind::kNotReady);
+    if (!may_pass || client.dialer().now() + client.options().pause > end) return upto;
+    client.dialer().sleep_until(client.dialer().now() + client.options().pause);
+  }
+}
+
 int catch_up(const Reading& arguments, const CLI::App& command) {
   auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   std::optional<Address> at;
   if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
+  // Scripts that give no --deadline expect a member that is down to fail at once.
+  const Instant end =
+      client.dialer().now() + (command.count("--deadline") != 0 ? call->patience : Duration());
   const auto print = [](const std::string& name, const std::optional<Position>& upto) {
     std::printf("%s\t%s\n", name.c_str(), upto ? std::to_string(upto->value).c_str() : "-");
   };
   if (!arguments.at.empty()) {
-    const auto upto = catch_up_visibly(client, *at, call->patience);
+    const auto upto = catch_up_patiently(client, *at, call->patience, end);
     if (!upto) return complain(upto.error());
     print(arguments.at, *upto);
     return 0;
@@ -87,7 +105,7 @@ int catch_up(const Reading& arguments, const CLI::App& command) {
   for (const real::ClientOptions::Member& each : call->client.members) {
     if (at && each.address != *at) continue;
     const std::string name = std::to_string(int{each.id.value});
-    const auto upto = catch_up_visibly(client, each.address, call->patience);
+    const auto upto = catch_up_patiently(client, each.address, call->patience, end);
     if (upto) {
       print(name, *upto);
     } else {

@@ -28,6 +28,7 @@
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/input/line_reader.h"
 #include "tools/holdfast/many_lines.h"
+#include "tools/holdfast/readers.h"
 #include "tools/holdfast/status.h"
 
 namespace holdfast::tools {
@@ -118,13 +119,15 @@ using Write = std::function<ExitCode(std::string)>;
 // breaks or the coordinator changes.
 class Appender {
  public:
-  Appender(Client& client, Duration patience, const LineKeys& keys)
+  Appender(Client& client, Duration patience, const LineKeys& keys, ReusedKeys& reused)
       : client_(client),
+        reused_(reused),
         patience_(patience),
         keys_(keys) {}
 
   // Prints the entry's position, or an error.
   ExitCode append(std::string entry) {
+    const std::uint64_t hash = reused_.hash_of(entry);
     const auto position = client_.append_again(
         std::move(entry), patience_, keys_.key_of(line_), keys_.after_of(line_));
     if (!position) {
@@ -138,6 +141,7 @@ class Appender {
       }
       return static_cast<ExitCode>(code);
     }
+    reused_.check(keys_.key_of(line_), hash, *position);
     ++line_;
     std::printf("%" PRIu64 "\n", position->value);
     return ExitCode::kDone;
@@ -145,6 +149,7 @@ class Appender {
 
  private:
   Client& client_;
+  ReusedKeys& reused_;
   Duration patience_;
   const LineKeys keys_;
   std::size_t line_ = 0;
@@ -267,13 +272,16 @@ int run_append(const AppendArguments& arguments, const CLI::App& command, Output
   const auto keys = call ? keys_of(arguments, command) : std::nullopt;
   if (!keys) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  const Write append = std::bind_front(&Appender::append, Appender(client, call->patience, *keys));
+  ReusedKeys reused(*call, command.count("--key") != 0);
+  const Write append =
+      std::bind_front(&Appender::append, Appender(client, call->patience, *keys, reused));
   if (command.count("--file") != 0) return write_whole_file(append, arguments.file);
   if (command.count("ENTRY") != 0) return static_cast<int>(append(arguments.entry));
   LineReader reader(command.count("--lines") == 0 ? "-" : arguments.lines, warn);
-  const int code = arguments.in_flight > 1
-                       ? append_many_lines(*call, reader, {arguments.in_flight, *keys}, output)
-                       : write_lines(append, reader, output);
+  const int code =
+      arguments.in_flight > 1
+          ? append_many_lines(*call, reader, {arguments.in_flight, *keys, reused}, output)
+          : write_lines(append, reader, output);
   return end_of_lines(code, reader);
 }
 
@@ -528,6 +536,10 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
   command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/monitor.md)");
   const CLI::Option* const watch =
       command->add_flag("--watch")->description("Refresh the status every second, until Ctrl-C");
+  const CLI::Option* const readers =
+      command->add_flag("--readers")
+          ->description("Instead, show the connected readers, and how far behind each is")
+          ->excludes("--watch");
   command->footer(
       "Exit codes: 0 a quorum votes and appends are accepted, 2 bad usage or configuration, 6\n"
       "appends are refused or unsafe, or the coordinator's service is not ready, 7 no quorum of\n"
@@ -535,6 +547,7 @@ void add_status(CLI::App& app, Output& output, const std::function<void(int)>& d
   command->callback([=, &output] {
     const auto call = prepare(*arguments);
     if (!call) return done(static_cast<int>(ExitCode::kUsage));
+    if (readers->count() != 0) return done(show_readers(*call, arguments->json, output));
     done(watch->count() == 0 ? show_status(*call, arguments->json, output)
                              : watch_status(*call, arguments->json, output));
   });

@@ -211,11 +211,31 @@ const Machine* find(const std::vector<Machine>& machines,
   return nullptr;
 }
 
+// Makes these machines and their listeners forget that the listener at `address` has left them.
+// Returns false if none of them knew it.
+bool forget(Client& client,
+            const std::vector<Machine>& machines,
+            const std::string& address,
+            Duration patience) {
+  bool was_known = false;
+  for (const Machine& machine : machines) {
+    if (machine.branch &&
+        std::ranges::count(machine.branch->gone, address, &Branch::Gone::address) != 0)
+      was_known |= client.kick_listener(*machine.clients, address, patience).has_value();
+    was_known |= forget(client, machine.listeners, address, patience);
+  }
+  return was_known;
+}
+
 int kick(Client& client, const ListenerArguments& arguments, Duration patience) {
   Forest forest(client);
   const std::vector<Machine> roots = look(client, forest, patience);
   const Machine* upstream = nullptr;
   const Machine* const listener = find(roots, arguments.listener, upstream);
+  if (listener == nullptr && forget(client, roots, arguments.listener, patience)) {
+    std::puts(real::terminal_text(arguments.listener + " is no longer reported as gone").c_str());
+    return static_cast<int>(ExitCode::kDone);
+  }
   if (listener == nullptr) {
     return complain(arguments.listener +
                         " learns from no machine that answers; `holdfast listeners` shows those "
@@ -290,8 +310,8 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
   command->add_flag("--json", arguments->json, "Print one JSON object");
   command->footer(kListenersFooter);
   // The flags of `listeners` may also follow these subcommands.
-  CLI::App* const kicking =
-      command->add_subcommand("kick", "Make a listener switch to another upstream");
+  CLI::App* const kicking = command->add_subcommand(
+      "kick", "Make a listener switch to another upstream, or forget one that has gone");
   kicking
       ->add_option(argument_name("HOST:PORT"),
                    arguments->listener,

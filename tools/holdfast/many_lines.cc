@@ -78,6 +78,7 @@ class Feeder {
  private:
   struct Line {
     std::size_t bytes = 0;
+    std::uint64_t hash = 0;
     std::optional<real::ClientResult<Position>> result = {};
   };
 
@@ -102,7 +103,7 @@ class Feeder {
 
   void send(std::string entry) {
     const std::size_t index = printed_ + open_.size();
-    Line& line = open_.emplace_back(Line{entry.size()});
+    Line& line = open_.emplace_back(Line{entry.size(), lines_.reused.hash_of(entry)});
     bytes_ += line.bytes;
     stream_.append_again(std::move(entry),
                          lines_.keys.key_of(index),
@@ -116,6 +117,7 @@ class Feeder {
   void print_acknowledged() {
     while (!open_.empty() && open_.front().result && *open_.front().result) {
       std::puts(std::to_string((*open_.front().result)->value).c_str());
+      lines_.reused.check(lines_.keys.key_of(printed_), open_.front().hash, **open_.front().result);
       bytes_ -= open_.front().bytes;
       open_.pop_front();
       ++printed_;

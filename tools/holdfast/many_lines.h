@@ -10,6 +10,7 @@
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/input/line_reader.h"
 #include "tools/holdfast/output.h"
+#include "tools/holdfast/reused_keys.h"
 
 namespace holdfast::tools {
 
@@ -35,6 +36,7 @@ struct LineKeys {
 struct ManyLines {
   std::size_t in_flight = 1;
   LineKeys keys;
+  ReusedKeys& reused;
 };
 
 // Appends all lines of `reader`, and prints their positions in the order of the lines.  Returns the

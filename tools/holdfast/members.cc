@@ -15,6 +15,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "protocol/client/health.h"
 #include "protocol/client/member_change.h"
 #include "protocol/client/member_move.h"
 #include "protocol/client/survey.h"
@@ -169,10 +170,25 @@ int run_visibly(const Call& call, const Change& change) {
   return static_cast<int>(ExitCode::kDone);
 }
 
+void warn_of_missing_service(const Call& call) {
+  Client client(call.client);
+  const real::Survey found =
+      real::survey(client, std::min(call.patience, Duration::milliseconds(500)));
+  for (const real::Survey::Row& row : found.rows) {
+    if (!row.status || row.status->service || !real::is_log_of_service(found.rows)) continue;
+    warn(
+        fmt::format("member {} does not run the service, so commands fail if it coordinates; start "
+                    "the service's program there",
+                    row.member.id.value));
+  }
+}
+
 int run_change(const Call& call, const ChangeMembersRequest& request) {
-  return run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
+  const int code = run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
     return real::change_and_wait(client, request, std::move(seen), control);
   });
+  if (code == 0 && !request.add.empty()) warn_of_missing_service(call);
+  return code;
 }
 
 std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) {
@@ -358,14 +374,21 @@ std::string founders_of(const ListOfMembers& list) {
 }
 
 SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
-  const auto members = members_in(list, config.members);
+  auto members = members_in(list, config.members);
   if (!members) return tl::unexpected(members.error());
+  // A machine's own file decides where it serves HTTP and gRPC, and whether it does.
+  for (real::Config::Member& member : *members) {
+    if (!config.self || member.address != config.self->reached.address) continue;
+    member.http_address = config.self->reached.http_address;
+    member.grpc_address = config.self->reached.grpc_address;
+  }
   ConfigText text(config);
   text.set_members(*members);
   if (!config.self) return text.as_file(config.file);
   // The founders are the members with which the log began.  Release 0.2.0 assumes that the file's
   // [[members]] are the founders, so cluster.founders must be set if the two lists differ.
-  if (!std::ranges::equal(list.founders, list.members, {}, {}, &ListedClient::id))
+  if (list.format < kFormat4 &&
+      !std::ranges::equal(list.founders, list.members, {}, {}, &ListedClient::id))
     text.set("cluster", "founders", founders_of(list));
   const real::Config::Member& at = config.self->reached;
   const auto own = std::ranges::find(*members, config.self->id, &real::Config::Member::id);
@@ -429,7 +452,7 @@ int show_config(const MemberArguments& arguments) {
   std::string text = fmt::format(
       "# Only members of release 0.2.0 need this line, in [cluster]:\n# founders = {}\n",
       founders_of(*list));
-  if (list->version == 0) text.clear();
+  if (list->version == 0 || list->format >= kFormat4) text.clear();
   for (const ListedClient& member : list->members) {
     for (const std::string& address : {member.address, member.client_address}) {
       if (address.empty() || real::Address::parse(address)) continue;
@@ -448,8 +471,9 @@ int show_config(const MemberArguments& arguments) {
     std::string grpc = member.grpc_address;
     for (const auto& known : call->config.members) {
       if (known.id != member.id) continue;
-      if (http.empty() && known.http_address) http = known.http_address->text();
-      if (grpc.empty() && known.grpc_address) grpc = known.grpc_address->text();
+      const bool stays = known.address.text() == member.address;
+      if ((stays || http.empty()) && known.http_address) http = known.http_address->text();
+      if ((stays || grpc.empty()) && known.grpc_address) grpc = known.grpc_address->text();
     }
     if (!http.empty()) text += fmt::format("http_address = {}\n", toml_text(http));
     if (!grpc.empty()) text += fmt::format("grpc_address = {}\n", toml_text(grpc));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tools/holdfast/backup.h"
+#include "tools/holdfast/backup_limit.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/setup/additions.h"
 #include "tools/holdfast/setup/layout.h"
@@ -17,28 +18,43 @@ namespace {
 constexpr const char* kNewClusterFooter =
     "Contacts no machine.  Each member gets a folder, whose files go to /etc/holdfast on its "
     "host.\n"
-    "The status page listens on loopback.  A host that is named again gets the next port of each\n"
+    "The status page listens on loopback by default.  A host that is named again gets the next "
+    "port of each\n"
     "kind.  For a service, start its program wherever the printed steps start holdfastd.\n"
     "Exit codes: 0 done, 2 bad usage, 4 the folder exists, 10 or 11 the files cannot be written.";
 
 constexpr const char* kFolderFooter =
     "Asks the cluster for its present members, and works without an answer too.  It changes no\n"
-    "machine, but prints the commands that do.  It never replaces a key.\n"
+    "machine, but prints the commands that do.  It replaces a key only if you ask for that.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 3 the backup is damaged, 4 the new folder\n"
-    "exists, 6 another cluster answers (prepare-restore only warns of that), 10 or 11 the files\n"
-    "cannot be written.";
+    "exists, 6 another cluster answers (prepare-restore only warns of that) or a round is missing, "
+    "10\n"
+    "or 11 the files cannot be written.";
 
 // Prints the steps or the error, and returns the exit code.
 int report_steps(const SetupResult<std::string>& steps) {
-  if (!steps) return complain(steps.error().text, steps.error().code);
-  std::fputs(steps->c_str(), stdout);
-  return 0;
+  std::fputs((steps ? *steps : steps.error().steps).c_str(), stdout);
+  return steps ? 0 : complain(steps.error().text, steps.error().code);
 }
 
 int report_new_folder(SetupResult<std::string> steps) {
   if (!steps && steps.error().code == real::ExitCode::kForeign)
     steps.error().text += "; name a new folder with --output";
   return report_steps(steps);
+}
+
+int prepare_restore(const ClusterFolder& folder,
+                    RestoredArguments arguments,
+                    const LimitArguments& limit) {
+  if (!is_file_or_complain(arguments.input)) return static_cast<int>(real::ExitCode::kUsage);
+  if (!limit.is_set()) return report_new_folder(write_restored_cluster(folder, arguments));
+  return report_new_folder(
+      choose_end(arguments.input, limit).and_then([&](const ChosenEnd& chosen) {
+        arguments.end = chosen.end;
+        return write_restored_cluster(folder, arguments).map([&](const std::string& steps) {
+          return chosen.text + steps;
+        });
+      }));
 }
 
 using FolderCommand = std::function<int(const ClusterFolder&)>;
@@ -106,29 +122,42 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->required();
 
   const auto renewal = std::make_shared<RenewalArguments>();
-  command = add_folder_command(app,
-                               "renew-certificates",
-                               "Renew the certificates in a cluster's folder",
-                               done,
-                               [=](const ClusterFolder& folder) {
-                                 return report_steps(renew_certificates(folder, *renewal));
-                               });
+  command = add_folder_command(
+      app,
+      "renew-certificates",
+      "Renew the certificates in a cluster's folder, reissue one, or change the authorities",
+      done,
+      [=](const ClusterFolder& folder) {
+        return report_steps(renew_certificates(folder, *renewal));
+      });
   CLI::Option* const names = command->add_option(
       "NAME", renewal->names, "Only those of these folders, such as member2 or client-shop");
-  command->add_flag("--authorities", renewal->authorities, "Also renew both authorities")
-      ->excludes(names);
+  CLI::Option* const authorities =
+      command->add_flag("--authorities", renewal->authorities, "Also renew both authorities")
+          ->excludes(names);
+  command
+      ->add_flag("--reissue",
+                 renewal->reissues,
+                 "Issue them from the present authority, for the present host")
+      ->needs(names);
+  command->add_flag("--new-key", renewal->new_key, "Like --reissue, with new keys")->needs(names);
+  command
+      ->add_option(
+          "--change-authority",
+          renewal->round,
+          "Round 1, 2 or 3 of a change to new authorities (docs/operate/change-authority.md)")
+      ->check(CLI::Range(1, 3))
+      ->excludes(names)
+      ->excludes(authorities);
 
   const auto restored = std::make_shared<RestoredArguments>();
-  command =
-      add_folder_command(app,
-                         "prepare-restore",
-                         "Write the files of the cluster that a backup makes",
-                         done,
-                         [=](const ClusterFolder& folder) {
-                           if (!is_file_or_complain(restored->input))
-                             return static_cast<int>(real::ExitCode::kUsage);
-                           return report_new_folder(write_restored_cluster(folder, *restored));
-                         });
+  const auto limit = std::make_shared<LimitArguments>();
+  command = add_folder_command(
+      app,
+      "prepare-restore",
+      "Write the files of the cluster that a backup makes",
+      done,
+      [=](const ClusterFolder& folder) { return prepare_restore(folder, *restored, *limit); });
   command->add_option("MEMBER",
                       restored->members,
                       "The folders of its members, such as member1 (default: the present members)");
@@ -137,7 +166,8 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
   command->add_flag("--raise-positions",
                     restored->raises_positions,
                     "For a service: go on above all positions of the old cluster, so that fencing "
-                    "tokens and ids keep rising.  Writes a copy of the backup, OUTPUT.backup");
+                    "tokens and ids keep rising");
+  add_limit_options(*command, *limit);
 }
 
 void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done) {
@@ -172,6 +202,10 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
            "The first port for the status page (default: 200 above --port)");
   add_port(
       "--grpc-port", arguments->grpc_port, "The first port for gRPC clients (default: no gRPC)");
+  command->add_flag(
+      "--public-http",
+      arguments->public_http,
+      "Serve the status page and the metrics at each member's host, for Prometheus elsewhere");
   command
       ->add_option("--data", arguments->data, "The folder in which members keep their directories")
       ->capture_default_str();

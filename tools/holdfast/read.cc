@@ -27,6 +27,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/page_reader.h"
+#include "tools/holdfast/readers.h"
 #include "tools/holdfast/status.h"
 #include "tools/holdfast/times.h"
 
@@ -272,6 +273,9 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     const auto upto = client.catchup(*at, call->patience);
     if (!upto) return complain(upto.error());
     end = *upto;
+    if (range.from) warn_if_beyond_end(*range.from, end);
+  } else if (range.from) {
+    warn_if_beyond_end(*range.from, client, *at);
   }
   const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
   return PagedRead{client, *at, *call, printer, end, page_time_max(command, *call)}.run(range);
@@ -311,6 +315,7 @@ class Tail {
   // Without `from` and `since_ms`, printing begins after the last acknowledged entry.
   int run(std::optional<Position> from, std::optional<std::uint64_t> since_ms) {
     since_ms_ = since_ms;
+    checks_start_ = from.has_value();
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
       const Instant asked = real::monotonic_now();
@@ -406,6 +411,9 @@ class Tail {
     }
     const auto page = source_.read(*from);
     if (!page) return tl::unexpected(page.error());
+    if (std::exchange(checks_start_, false) && page->entries.empty()) {
+      if (const auto at = source_.choose()) warn_if_beyond_end(*from, client_, *at);
+    }
     for (const real::ReadEntry& entry : page->entries) {
       printer_.print(entry);
       from = entry.position.next();
@@ -430,6 +438,8 @@ class Tail {
   std::optional<Position> first_unseen_;
   // This is true if the last attempt reached a machine that could not tell where the log ends.
   bool awaits_quorum_ = false;
+  // This is true until the position that the user gave is compared with the end of the log.
+  bool checks_start_ = false;
   bool has_warned_ = false;
   bool has_met_other_cluster_ = false;
 };

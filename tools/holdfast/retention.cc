@@ -16,6 +16,7 @@
 #include "real/client/client.h"
 
 #include "tools/holdfast/call.h"
+#include "tools/holdfast/readers.h"
 #include "tools/holdfast/roles.h"
 #include "tools/holdfast/times.h"
 #include "tools/holdfast/wrapped.h"
@@ -226,7 +227,15 @@ int hold(const RetentionArguments& arguments, const Call& call) {
   if (Position{arguments.from} > Position::max())
     return complain("--from: not a valid position", ExitCode::kUsage);
   return ask(arguments, call, [&](real::Client& client) {
-    return client.set_hold({arguments.name, Position{arguments.from}}, call.patience);
+    auto report = client.set_hold({arguments.name, Position{arguments.from}}, call.patience);
+    if (const auto member =
+            report ? real::choose_voter(client, Duration::seconds(1)).value_or(NodeId{}) : NodeId{};
+        member != NodeId{})
+      warn_if_beyond_end(
+          Position{arguments.from},
+          client,
+          client.options().members[real::place_of(client.options(), member)].address);
+    return report;
   });
 }
 

@@ -7,11 +7,16 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "protocol/client/readers.h"
 #include "protocol/client/roles.h"
 #include "protocol/text/terminal_text.h"
 
 #include "real/client/client.h"
+#include "real/wire/certificates.h"
 
+#include "tools/holdfast/config.h"
+#include "tools/holdfast/setup/config_text.h"
+#include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/times.h"
 
 namespace holdfast::tools {
@@ -23,10 +28,14 @@ constexpr const char* kRolesFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time (in both\n"
     "cases nothing was changed), 8 outcome unknown: repeat it.";
 
+constexpr Duration kAnswerTime = Duration::seconds(1);
+
 struct RolesArguments : CommonArguments {
   std::string role;
   std::vector<std::string> clients;
   bool nobody = false;
+  // The file that `roles add` edits in the place of the log.
+  std::string write;
 };
 
 void print_roles(const Access& access, bool as_json) {
@@ -58,10 +67,83 @@ int show_roles(const RolesArguments& arguments, const Call& call) {
   return 0;
 }
 
-int store_roles(const RolesArguments& arguments, const Call& call, RoleTable roles) {
+// Returns true if `table` lets the client do what needs `role`.  Without roles, all clients may do
+// everything.
+bool allows(const RoleTable& table, std::size_t role, const std::string& name) {
+  return table.empty() || real::has_role(table, static_cast<real::Role>(role), name);
+}
+
+void warn_of_losses(const RoleTable& before, const RoleTable& after, const Call& call) {
+  // The name "*" stands here for every client that no role names.
+  std::set<std::string> names{"*"};
+  for (const auto& [role, holders] : before)
+    names.insert(holders.begin(), holders.end());
+  for (const std::string& name : names) {
+    std::vector<std::string_view> lost;
+    for (std::size_t role = 0; role < real::kRoleNames.size(); ++role)
+      if (allows(before, role, name) && !allows(after, role, name))
+        lost.push_back(real::kRoleNames[role]);
+    if (lost.empty()) continue;
+    warn(fmt::format(
+        "{} no longer {}",
+        name == "*" ? "the clients that these roles do not name may" : "\"" + name + "\" may",
+        fmt::join(lost, ", ")));
+  }
+  if (call.config.self || !call.config.tls) return;
+  const auto own = real::peer_in(read_setup_file(call.config.tls->files.certificate).value_or(""));
+  if (own && !allows(after, static_cast<std::size_t>(real::Role::kAdminister), own->name)) {
+    warn("this client, \"" + own->name +
+         "\", can no longer change the roles; with a member's file, `holdfast roles add "
+         "administer " +
+         for_shell(own->name) + " --config FILE` takes that back");
+  }
+}
+
+// A request needs the consent of a machine's file too, so a new name in the log may change nothing.
+void warn_of_files(const RoleTable& before, const RoleTable& after, const Call& call) {
+  std::set<std::string> names;
+  for (std::size_t role = 0; role < real::kRoleNames.size(); ++role) {
+    const auto holders = after.find(real::kRoleNames[role]);
+    if (before.empty() || holders == after.end()) continue;
+    for (const std::string& name : holders->second)
+      if (!allows(before, role, name) &&
+          !(call.config.roles && allows(call.config.roles->table(), role, name)))
+        names.insert(name);
+  }
+  if (names.empty()) return;
+  real::Client client(call.client);
+  const auto member = real::choose_voter(client, kAnswerTime);
+  const auto status = member.and_then([&](NodeId id) { return client.status(id, kAnswerTime); });
+  if (!status || status->roles_digest.value_or(0) == 0) return;
+  warn(
+      fmt::format("member {} also has [roles] in its file, which must allow {} too; remove that "
+                  "table from all files and reload, so that the log alone decides",
+                  status->member.value,
+                  fmt::join(names, ", ")));
+}
+
+// Returns the roles in the log.  A change needs more than this question, so a refusal names that
+// role.
+real::ClientResult<RoleTable> roles_before(const Call& call) {
+  auto report = real::Client(call.client).show_retention(call.patience);
+  if (report) return report->access.roles;
+  std::string& text = report.error().text;
+  for (const std::string_view words : {"the role read", "roles.read"}) {
+    if (const std::size_t at = text.find(words); at != std::string::npos)
+      text.replace(at + words.size() - 4, 4, "administer");
+  }
+  return tl::unexpected(report.error());
+}
+
+int store_roles(const RolesArguments& arguments,
+                const Call& call,
+                const RoleTable& before,
+                RoleTable roles) {
   const auto report = real::Client(call.client).set_roles(std::move(roles), call.patience);
   if (!report) return complain(report.error());
   print_roles(report->access, arguments.json);
+  warn_of_losses(before, report->access.roles, call);
+  warn_of_files(before, report->access.roles, call);
   return 0;
 }
 
@@ -75,36 +157,51 @@ bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
              real::ExitCode::kUsage);
     return false;
   }
-  for (const std::string& name : arguments.clients) {
-    if (name != "*" && name.find_first_of(",=*") != std::string::npos)
-      warn("\"" + name + "\" matches only a certificate whose common name is exactly that text");
-  }
+  for (const std::string& name : arguments.clients)
+    if (const std::string warning = real::warning_of_name(name); !warning.empty()) warn(warning);
   return true;
 }
 
 int add_to_role(const RolesArguments& arguments, const Call& call) {
   if (!is_role_or_complain("add", arguments)) return static_cast<int>(real::ExitCode::kUsage);
-  const auto before = real::Client(call.client).show_retention(call.patience);
+  const auto before = roles_before(call);
   if (!before) return complain(before.error());
-  RoleTable table = before->access.roles;
-  if (table.empty()) {
-    return complain("the log has no roles to add to; begin with `holdfast roles import`",
-                    real::ExitCode::kRefused);
+  if (before->empty() && arguments.role != "administer") {
+    return complain(
+        "the log has no roles to add to; begin with `holdfast roles import`, or with the role "
+        "administer",
+        real::ExitCode::kRefused);
   }
-  auto& names = table[arguments.role];
+  auto names = RoleTable(*before)[arguments.role];
   if (!names.contains("*")) names.insert(arguments.clients.begin(), arguments.clients.end());
-  return store_roles(arguments, call, {{arguments.role, names}});
+  return store_roles(arguments, call, *before, {{arguments.role, names}});
+}
+
+int add_to_file(const RolesArguments& arguments) {
+  const auto config =
+      is_role_or_complain("add", arguments) ? load_or_complain(arguments.write) : std::nullopt;
+  if (!config) return static_cast<int>(real::ExitCode::kUsage);
+  if (!config->roles) {
+    warn(config->file + " has no [roles], so it shuts nobody out, and stays as it is");
+    return 0;
+  }
+  ConfigText text(*config);
+  for (const std::string& name : arguments.clients)
+    text.add_to_list("roles", arguments.role, toml_text(name));
+  const auto done =
+      text.as_file(config->file).and_then([](const File& file) { return replace_files({file}); });
+  return done ? 0 : complain(done.error().text, done.error().code);
 }
 
 int set_role(const RolesArguments& arguments, const Call& call) {
   if (!is_role_or_complain("set", arguments)) return static_cast<int>(real::ExitCode::kUsage);
   if (arguments.clients.empty() != arguments.nobody)
     return complain("roles set: name the clients, or say --nobody", real::ExitCode::kUsage);
-  const auto before = real::Client(call.client).show_retention(call.patience);
+  const auto before = roles_before(call);
   if (!before) return complain(before.error());
   // Once the log stores any role, a role without stored clients is granted to no client.  So the
   // first role must be "administer", or the caller could never change the roles again.
-  if (before->access.roles.empty() && arguments.role != "administer") {
+  if (before->empty() && arguments.role != "administer") {
     return complain(
         "the log has no roles yet, so this would shut all other clients out; begin with `holdfast "
         "roles import`, "
@@ -114,13 +211,22 @@ int set_role(const RolesArguments& arguments, const Call& call) {
   return store_roles(
       arguments,
       call,
+      *before,
       {{arguments.role, std::set(arguments.clients.begin(), arguments.clients.end())}});
 }
 
 int import_roles(const RolesArguments& arguments, const Call& call) {
-  if (call.config.roles) return store_roles(arguments, call, call.config.roles->table());
-  return complain(call.config.file + " has no [roles]; give a member's file with --config",
-                  real::ExitCode::kUsage);
+  if (!call.config.roles) {
+    return complain(call.config.file + " has no [roles]; give a member's file with --config",
+                    real::ExitCode::kUsage);
+  }
+  for (const real::ConfigError& warning : call.config.warnings)
+    if (warning.to_text().find("roles.") != std::string::npos) warn(warning.to_text());
+  const auto before = roles_before(call);
+  if (!before) return complain(before.error());
+  // While the log has no roles, those of the file decide.
+  const RoleTable& table = call.config.roles->table();
+  return store_roles(arguments, call, before->empty() ? table : *before, table);
 }
 
 }  // namespace
@@ -143,6 +249,7 @@ void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
     command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/access.md)");
     command->footer(kRolesFooter);
     command->callback([=] {
+      if (!arguments->write.empty()) return done(add_to_file(*arguments));
       const auto call = prepare(*arguments);
       done(call ? run(*arguments, *call) : static_cast<int>(real::ExitCode::kUsage));
     });
@@ -159,10 +266,14 @@ void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
   adding->add_option("ROLE", arguments->role, "read, append, truncate or administer")->required();
   adding->add_option("CLIENT", arguments->clients, "The common names of their certificates")
       ->required();
+  adding->add_option(
+      "--write", arguments->write, "Add them to [roles] of this file, and not to the log");
   add("import", "Replace the roles in the log by [roles] of the configuration file", import_roles);
   add("off",
       "Remove the roles from the log, so that only the files decide",
-      [](const RolesArguments& given, const Call& call) { return store_roles(given, call, {}); });
+      [](const RolesArguments& given, const Call& call) {
+        return store_roles(given, call, {}, {});
+      });
 }
 
 }  // namespace holdfast::tools

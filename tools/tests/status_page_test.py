@@ -279,6 +279,9 @@ def listener_behind(cluster, operator):
         check("Listener" not in operator.text("notices"), "the notice is gone", cluster)
         operator.until(lambda: "caught_up" in cluster.log(LISTENER).read_text(), "it says so")
         cluster.kill(LISTENER)
+        operator.finds("Appends work.", "well", notice="has learned from no machine for")
+        done = cluster.call("listeners", "kick", cluster.addresses[LISTENER])
+        check(done.returncode == DONE, "the listener is forgotten", cluster, done)
     finally:
         links.close()
 

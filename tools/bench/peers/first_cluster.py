@@ -71,14 +71,19 @@ class Operator:
 
 
 def holdfast(operator: Operator) -> None:
+    def paste(printed: str) -> None:
+        for step in re.findall(r"^  (\S.*(?:\n    .*)*)", printed, re.M):
+            operator.enter("admin", step, pasted=True)
+
     manual = (ROOT / "docs/operate/deploy.md").read_text()
     section = manual.split("## A cluster on three machines\n")[1].split("\n## ")[0]
     for prompt, line in re.findall(r"^(\w+)# ((?:.*\\\n)*.*)", section, re.M):
         for host in HOSTS if prompt == "all" else [prompt]:
             printed = operator.enter(host, line)
         if " new-cluster " in line:
-            for step in re.findall(r"^  (\S.*(?:\n    .*)*)", printed, re.M):
-                operator.enter("admin", step, pasted=True)
+            paste(printed)
+    for client in ("shop:append", "audit:read"):
+        paste(operator.enter("admin", f"holdfast new-client orders {client}"))
     shop, audit = (
         f"--config orders/client-{name}/orders-client.toml" for name in ("shop", "audit")
     )

@@ -8,6 +8,8 @@
 
 #include "real/config/config.h"
 
+#include "tools/holdfast/setup/cluster_folder.h"
+
 namespace holdfast::tools {
 
 struct Finding {
@@ -23,6 +25,8 @@ struct Finding {
   std::string text;
   // The operator's next step.  Empty if the level is kFine.
   std::string next_step = {};
+  // Whole lines for a shell, which carry out that step.
+  std::string commands = {};
 };
 
 using Findings = std::vector<Finding>;
@@ -38,5 +42,8 @@ Findings examine_machine(const real::Config& config);
 Findings examine_cluster(const real::Config& config,
                          const real::Config& machine,
                          Duration patience);
+
+// Compares the cluster's folder, the files that the machines use, and the log.
+Findings examine_folder(const ClusterFolder& folder);
 
 }  // namespace holdfast::tools

@@ -33,6 +33,7 @@
 #include "tools/holdfast/read.h"
 #include "tools/holdfast/rescue.h"
 #include "tools/holdfast/retention.h"
+#include "tools/holdfast/revoke.h"
 #include "tools/holdfast/roles.h"
 #include "tools/holdfast/service.h"
 
@@ -62,6 +63,7 @@ std::vector<CommandGroup> command_groups() {
         "roles",
         "service",
         "renew-certificates",
+        "revoke",
         "upgrade"}},
       {"Back up and restore", {"backup", "check-backup", "prepare-restore", "restore"}},
       {"Examine and repair", {"check", "dump", "catchup", "rescue"}}};
@@ -113,6 +115,7 @@ int holdfast_main(int argc, char** argv) {
   add_catchup_command(app, done);
   add_retention_commands(app, done);
   add_roles_commands(app, done);
+  add_revoke_command(app, done);
   add_service_commands(app, done);
   add_member_commands(app, done);
   add_listener_commands(app, done);

@@ -95,7 +95,7 @@ SetupResult<std::vector<File>> files_of(const Subject& subject,
   const real::Config& model = folder.model().config;
   std::vector<File> files;
   if (model.tls) {
-    const auto authority = folder.authority(subject.host.empty() ? "clients" : "members");
+    const auto authority = folder.signer(subject.host.empty() ? "clients" : "members");
     if (!authority) return tl::unexpected(authority.error());
     if (authority->days_left() <= 0) {
       return bad_usage(
@@ -134,27 +134,86 @@ std::string source_of_members(const ClusterFolder& folder) {
                      folder.model().config.file);
 }
 
+// Returns the name of the administrator's certificate if the log can get its first roles without
+// shutting out another client of the folder, and otherwise "".
+std::string first_administrator(const ClusterFolder& folder) {
+  const real::Config& model = folder.model().config;
+  if (!folder.access || folder.has_log_roles() || folder.format < kFormat3 || model.roles)
+    return "";
+  const Holder& last = folder.holders.back();
+  const auto certificate = last.name == "client" ? last.certificate() : std::nullopt;
+  return certificate ? certificate->name : "";
+}
+
 std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
   const real::Config& model = folder.model().config;
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
-  if (model.roles || !folder.log_roles.empty()) return problem_of_client_roles(client);
+  if (model.roles || folder.has_log_roles()) return problem_of_client_roles(client);
   if (client == name_in(client)) return "";
+  if (!first_administrator(folder).empty()) return problem_of_client_roles(client);
+  if (const Holder& last = folder.holders.back();
+      folder.access && last.name.starts_with("client-")) {
+    return fmt::format(
+        "{} has no [roles], nor has the log, and the first ones would shut out {}; give the name "
+        "alone, or first give the present clients "
+        "their roles with `holdfast roles add`, beginning with administer",
+        model.file,
+        last.name);
+  }
   return model.file +
-         " has no [roles], and no coordinator reports roles in the log; give the name alone, or "
+         " has no [roles], and no coordinator reports roles in the log; start the cluster, give "
+         "the name alone, or "
          "see docs/operate/access.md";
 }
 
-// Returns the commands that give the client its roles in the log, or "" if the log has no roles.
+// Returns the commands that give the client its roles in the log, or "" if it needs none there.
 std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
-  if (folder.log_roles.empty()) return "";
-  std::string steps = "\nAdd it to the present roles in the log:\n\n";
-  for (const std::string& role : roles_in(client)) {
-    steps += fmt::format("  holdfast roles add --config {} {} {}\n",
-                         for_shell(folder.model().config.file),
-                         role,
-                         name_in(client));
-  }
+  const std::string administrator = client == name_in(client) ? "" : first_administrator(folder);
+  if (!folder.has_log_roles() && administrator.empty()) return "";
+  const auto step = [&](const std::string& role, const std::string& name) {
+    return fmt::format("  holdfast roles add --config {} {} {}\n",
+                       for_shell(folder.model().config.file),
+                       role,
+                       for_shell(name));
+  };
+  std::string steps =
+      administrator.empty()
+          ? "\nAdd it to the present roles in the log:\n\n"
+          : "\nGive it its roles. From then on, a client may do only what its roles allow:\n\n" +
+                step("administer", administrator);
+  for (const std::string& role : roles_in(client))
+    steps += step(role, name_in(client));
   return steps;
+}
+
+// The machine's file is edited where it is, so that it keeps the changes that only it has.
+std::string file_role_steps(const std::string& client,
+                            const ClusterFolder& folder,
+                            const Holder& machine) {
+  const MachineSteps steps = machine.steps();
+  const auto files = folder.files_at(machine);
+  const bool is_too_old = !files && files.error().kind == real::ErrorKind::kBadRequest;
+  if (is_too_old) return steps.copy_configuration() + steps.reload();
+  std::string lines;
+  for (const std::string& role : roles_in(client))
+    lines += steps.edit_configuration("roles add " + role + " " + name_in(client));
+  return lines + steps.reload();
+}
+
+// A command that is typed twice makes a second machine on the same host.
+std::string note_of_twin(const ClusterFolder& folder, const NewMachineArguments& arguments) {
+  for (const Holder& holder : folder.holders) {
+    if (is_this_machine(arguments.host) || !holder.is_machine() ||
+        !holder.name.starts_with(arguments.kind) || holder.listed_as != NodeId{} ||
+        !is_same_host(holder.config.self->reached.address.host, arguments.host))
+      continue;
+    return fmt::format(
+        "Warning: {} is for that host too. If you meant it, delete the new folder;\n`holdfast "
+        "doctor {}` prints its steps again.\n",
+        (folder.path / holder.name).string(),
+        for_shell(folder.path));
+  }
+  return "";
 }
 
 }  // namespace
@@ -199,7 +258,8 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
       fmt::format("The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
                   kind,
                   own.string(),
-                  source_of_members(folder) + (folder.runs_service ? kRunTheService : ""),
+                  note_of_twin(folder, arguments) + source_of_members(folder) +
+                      (folder.runs_service ? kRunTheService : ""),
                   is_this_machine(host) ? "" : ", with the package installed on " + host,
                   steps.copy_folder(),
                   steps.start());
@@ -239,8 +299,7 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
     const auto file = of_machine.as_file(holder.config.file);
     if (!file) return tl::unexpected(file.error());
     changed.push_back(*file);
-    const MachineSteps steps(holder.config.file, holder.config.cluster, *holder.config.self);
-    if (!holder.is_gone) reloads += steps.copy_configuration() + steps.reload();
+    if (!holder.is_gone) reloads += file_role_steps(client, folder, holder);
   }
   const fs::path own = folder.path / ("client-" + name);
   if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
@@ -253,12 +312,10 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
       fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder)) +
       log_role_steps(client, folder);
   if (reloads.empty()) return said;
-  return fmt::format(
-      "{}\nIts roles are now in the machines' files in {}. Put those in force, in the place of\n"
-      "any changes that were made only on a machine:\n\n{}",
-      said,
-      folder.path.string(),
-      reloads);
+  return fmt::format("{}\nIts roles are now in the machines' files in {}. Put them in force:\n\n{}",
+                     said,
+                     folder.path.string(),
+                     reloads);
 }
 
 }  // namespace holdfast::tools

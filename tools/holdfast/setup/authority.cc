@@ -122,7 +122,27 @@ std::string alternative_name(const std::string& host) {
   return (is_numeric ? "IP:" : "DNS:") + host;
 }
 
+Owned<EVP_PKEY> key_in(const std::string& text) {
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+  return Owned<EVP_PKEY>(
+      PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, no_passphrase, nullptr));
+}
+
 }  // namespace
+
+bool is_for_host(const std::string& chain, const std::string& host) {
+  const PemBlock block = next_certificate(chain, 0);
+  X509* const certificate = block.certificate.get();
+  return certificate != nullptr &&
+         (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
+          X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1);
+}
+
+bool is_authority(const std::string& chain) {
+  const PemBlock block = next_certificate(chain, 0);
+  return block.certificate &&
+         (X509_get_key_usage(block.certificate.get()) & KU_DIGITAL_SIGNATURE) == 0;
+}
 
 struct Authority::Pair {
   std::shared_ptr<EVP_PKEY> key{EVP_EC_gen("P-256"), Release()};
@@ -144,11 +164,9 @@ tl::expected<Authority, std::string> Authority::create(const std::string& name) 
 }
 
 tl::expected<Authority, std::string> Authority::load(const Credentials& own) {
-  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
   auto pair = std::make_shared<Pair>();
   pair->certificate = next_certificate(own.certificate, 0).certificate;
-  pair->key = Owned<EVP_PKEY>(
-      PEM_read_bio_PrivateKey(reader_of(own.key).get(), nullptr, no_passphrase, nullptr));
+  pair->key = key_in(own.key);
   if (!pair->certificate) return tl::unexpected<std::string>("holds no certificate");
   if (!pair->key || X509_check_private_key(pair->certificate.get(), pair->key.get()) != 1)
     return tl::unexpected<std::string>("the key beside it is not its key, or has a passphrase");
@@ -203,17 +221,54 @@ tl::expected<std::string, std::string> Authority::renew(std::string chain) const
   return chain.replace(block.at, block.size, renewed->certificate);
 }
 
+bool Authority::has_signed(const std::string& chain) const {
+  const PemBlock block = next_certificate(chain, 0);
+  return block.certificate && X509_verify(block.certificate.get(), pair_->key.get()) == 1;
+}
+
+bool Authority::is_in(const std::string& bundle) const {
+  return removed_from(bundle) != bundle;
+}
+
+std::string Authority::removed_from(std::string bundle) const {
+  for (PemBlock block = next_certificate(bundle, 0); block.certificate;) {
+    const bool is_own = X509_check_private_key(block.certificate.get(), pair_->key.get()) == 1;
+    if (is_own) bundle.erase(block.at, block.size);
+    block = next_certificate(bundle, is_own ? block.at : block.at + 1);
+  }
+  return bundle;
+}
+
+tl::expected<std::string, std::string> Authority::adopt(const std::string& chain) const {
+  const PemBlock block = next_certificate(chain, 0);
+  X509* const certificate = block.certificate.get();
+  if (certificate == nullptr) return tl::unexpected<std::string>("holds no certificate");
+  // seal() adds these two again.
+  for (const int kind : {NID_subject_key_identifier, NID_authority_key_identifier})
+    X509_EXTENSION_free(X509_delete_ext(certificate, X509_get_ext_by_NID(certificate, kind, -1)));
+  EVP_PKEY* const key = pair_->key.get();
+  if (X509_set_version(certificate, X509_VERSION_3) != 1 || !draw_serial(certificate) ||
+      !set_dates(certificate, kSignedDays) ||
+      !seal(certificate, pair_->certificate.get(), key, {})) {
+    return failure();
+  }
+  return in_pem(certificate, key).map([](const Credentials& made) { return made.certificate; });
+}
+
 tl::expected<Credentials, std::string> Authority::own() const {
   return in_pem(pair_->certificate.get(), pair_->key.get());
 }
 
 tl::expected<Credentials, std::string> Authority::sign(const std::string& name,
-                                                       const std::string& host) const {
+                                                       const std::string& host,
+                                                       const std::string& key) const {
   Extensions extensions{{NID_basic_constraints, "critical,CA:FALSE"},
                         {NID_key_usage, "critical,digitalSignature"},
                         {NID_ext_key_usage, host.empty() ? "clientAuth" : "serverAuth,clientAuth"}};
   if (!host.empty()) extensions.emplace_back(NID_subject_alt_name, alternative_name(host));
-  const Pair pair;
+  Pair pair;
+  if (!key.empty()) pair.key = key_in(key);
+  if (!pair.key) return tl::unexpected<std::string>("holds no key, or one with a passphrase");
   if (!pair.begin(name, kSignedDays) ||
       !seal(pair.certificate.get(), pair_->certificate.get(), pair_->key.get(), extensions)) {
     return failure();

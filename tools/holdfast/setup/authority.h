@@ -16,6 +16,13 @@ struct Credentials {
   std::string key;
 };
 
+// Returns false if gRPC clients that call `host` would refuse the first certificate in the PEM
+// text.
+bool is_for_host(const std::string& chain, const std::string& host);
+
+// Returns true if the first certificate in the PEM text may only sign other certificates.
+bool is_authority(const std::string& chain);
+
 // New keys use the curve P-256.  Error texts come from OpenSSL.
 class Authority {
  public:
@@ -43,11 +50,24 @@ class Authority {
   // unless this authority has signed that certificate.
   tl::expected<std::string, std::string> renew(std::string chain) const;
 
+  // Returns true if this authority has signed the first certificate in the PEM text.
+  bool has_signed(const std::string& chain) const;
+
+  // Returns true if the PEM text has a certificate of this authority itself.
+  bool is_in(const std::string& bundle) const;
+
+  // Returns the PEM text without such certificates.
+  std::string removed_from(std::string bundle) const;
+
+  // Like renew(), for a certificate that another authority has signed.  Returns it alone.
+  tl::expected<std::string, std::string> adopt(const std::string& chain) const;
+
   // Issues a certificate with the common name `name`.  With a `host`, it is a member's certificate
   // for that host, valid for both TLS servers and TLS clients.  Without one, it is a client's
-  // certificate.
+  // certificate.  It is for the private `key`, or for a new one if that is empty.
   tl::expected<Credentials, std::string> sign(const std::string& name,
-                                              const std::string& host = {}) const;
+                                              const std::string& host = {},
+                                              const std::string& key = {}) const;
 
  private:
   struct Pair;

@@ -7,6 +7,8 @@
 
 #include "protocol/client/causes.h"
 
+#include "real/wire/certificates.h"
+
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
 
@@ -25,6 +27,8 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
         name.starts_with("member") || name.starts_with("listener") || name.starts_with("client");
     if (at.depth() == 1 || !is_holder) at.disable_recursion_pending();
     if (at.depth() != 1 || at->path().extension() != ".toml") continue;
+    // A copy from a Mac leaves a file ._NAME beside each file.
+    if (at->path().filename().string().starts_with('.')) continue;
     auto config = real::load_config(at->path());
     if (!config) return bad_usage(config.error().front().to_text());
     if (std::ranges::count(holders, name, &Holder::name) != 0)
@@ -85,8 +89,8 @@ MachineAnswers ask_machines(std::vector<Holder>& holders, Duration patience) {
   return heard;
 }
 
-// Asks the members whether they run a service and which access roles the log stores, and records
-// both in `folder`.  Requires: folder.present, the current list of members, is set.
+// Asks the members whether they run a service and which roles and revocations the log stores, and
+// records both in `folder`.  Requires: folder.present, the current list of members, is set.
 void ask_about_log(ClusterFolder& folder, Duration patience) {
   auto options = folder.model().config.client_options();
   if (!options) return;
@@ -100,7 +104,7 @@ void ask_about_log(ClusterFolder& folder, Duration patience) {
     folder.runs_service |= status->service.has_value();
     if (status->role != real::MemberRole::kCoordinator) continue;
     if (const auto report = client.show_retention(member.client_address, patience))
-      folder.log_roles = report->access.roles;
+      folder.access = report->access;
   }
 }
 
@@ -130,16 +134,38 @@ unsigned Holder::number_as(const std::string& kind) const {
   return number;
 }
 
-SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration patience) {
+MachineSteps Holder::steps() const {
+  return {config.file, config.cluster, *config.self};
+}
+
+MachineSteps Holder::steps_with_key() const {
+  return {config.file, config.cluster, *config.self, config.tls ? config.tls->files.key : ""};
+}
+
+std::optional<real::Peer> Holder::certificate() const {
+  if (!config.tls) return std::nullopt;
+  return real::peer_in(read_setup_file(config.tls->files.certificate).value_or(""));
+}
+
+SetupResult<ClusterFolder> ClusterFolder::read(const std::string& path) {
   auto holders = read_holders(path);
   if (!holders) return tl::unexpected(holders.error());
   ClusterFolder folder{path, std::move(*holders), std::nullopt};
   const real::Config& first = folder.holders.front().config;
   if (!consists_of(first.cluster_name, "_-"))
     return bad_usage(first.file + ": cluster.name names files, so use letters, digits, _ and -");
+  return folder;
+}
+
+SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration patience) {
+  auto opened = read(path);
+  if (!opened) return opened;
+  ClusterFolder& folder = *opened;
+  folder.patience = patience;
   const MachineAnswers heard = ask_machines(folder.holders, patience);
   if (heard.newest) {
-    const auto present = members_in(*heard.newest, first.members);
+    folder.format = heard.newest->format;
+    const auto present = members_in(*heard.newest, folder.holders.front().config.members);
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;
   }
@@ -161,7 +187,7 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
   for (Holder& holder : folder.holders)
     holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
   if (folder.present) ask_about_log(folder, patience);
-  return folder;
+  return opened;
 }
 
 SetupResult<void> ClusterFolder::check_is_current() const {
@@ -190,6 +216,45 @@ SetupResult<const Holder*> ClusterFolder::find(const std::string& name) const {
     names += " " + holder.name;
   }
   return bad_usage(path.string() + " has no folder '" + name + "'; it has" + names);
+}
+
+bool ClusterFolder::is_revoked(const Holder& holder) const {
+  const auto certificate = access ? holder.certificate() : std::nullopt;
+  return certificate && access->revoked.contains(certificate->key);
+}
+
+real::ClientResult<real::MachineFiles> ClusterFolder::files_at(const Holder& machine) const {
+  real::Address at = machine.config.self->reached.client_address;
+  for (const real::Config::Member& member : members())
+    if (member.id == machine.listed_as) at = member.client_address;
+  // The machine's own certificate may be the one that the machine does not accept.
+  real::ClientResult<real::Branch> branch = tl::unexpected(real::Failed{
+      .kind = real::ErrorKind::kUnreachable, .text = "its certificates cannot be read"});
+  for (const Holder* const as : {&model(), &machine}) {
+    auto options = as->config.client_options();
+    if (!options) continue;
+    options->members = {{NodeId{}, at}};
+    options->configured.clear();
+    branch = real::Client(*options).inspect(at, real::ListenersRequest::Detail::kFiles, patience);
+    if (branch || branch.error().kind != real::ErrorKind::kRefused) break;
+  }
+  return branch.map(
+      [](const real::Branch& told) { return told.files.value_or(real::MachineFiles()); });
+}
+
+bool ClusterFolder::is_changing_authority(const std::string& kind) const {
+  std::error_code ignored;
+  return fs::exists(authority_file(kind + kNew), ignored);
+}
+
+SetupResult<Authority> ClusterFolder::signer(const std::string& kind) const {
+  if (!is_changing_authority(kind)) return authority(kind);
+  auto next = authority(kind + kNew);
+  const auto is_signed = [&](const Holder& holder) {
+    return holder.config.tls &&
+           next->has_signed(read_setup_file(holder.config.tls->files.certificate).value_or(""));
+  };
+  return !next || std::ranges::any_of(holders, is_signed) ? next : authority(kind);
 }
 
 fs::path ClusterFolder::authority_file(const std::string& kind) const {

@@ -11,6 +11,7 @@
 
 #include "tools/holdfast/setup/authority.h"
 #include "tools/holdfast/setup/files.h"
+#include "tools/holdfast/setup/steps.h"
 
 namespace holdfast::tools {
 
@@ -28,6 +29,13 @@ struct Holder {
 
   bool is_listener() const { return name.starts_with("listener") && listed_as == NodeId{}; }
 
+  // Requires: is_machine().
+  MachineSteps steps() const;
+  MachineSteps steps_with_key() const;
+
+  // Returns the name and the key in its certificate, or nullopt without a readable one.
+  std::optional<real::Peer> certificate() const;
+
   // Returns the number at the end of `name` if `kind` comes before it, else 0.
   unsigned number_as(const std::string& kind) const;
 };
@@ -38,12 +46,18 @@ struct ClusterFolder {
   std::vector<Holder> holders;
   // Unset if no machine answered.
   std::optional<std::vector<real::Config::Member>> present;
-  // The roles in the cluster's log, and whether a member runs a service, as the cluster reported
-  // them.
-  RoleTable log_roles = {};
+  // The roles and revocations in the cluster's log, its format, and whether a member runs a
+  // service, as the cluster reported them.
+  std::optional<Access> access = {};
+  std::uint32_t format = kFormat2;
   bool runs_service = false;
   // An address at which another cluster answers, unless a quorum of this one answers too.
   std::optional<real::Address> other_cluster_at = {};
+  // How long a machine may take to answer.
+  Duration patience = {};
+
+  // Reads the configurations, and asks no machine.
+  static SetupResult<ClusterFolder> read(const std::string& path);
 
   // Reads the configurations, and asks each machine for the members, for `patience` at most.
   static SetupResult<ClusterFolder> open(const std::string& path, Duration patience);
@@ -60,9 +74,24 @@ struct ClusterFolder {
   // The error lists the names that exist.
   SetupResult<const Holder*> find(const std::string& name) const;
 
-  // `kind` is "members" or "clients".
+  bool has_log_roles() const { return access && !access->roles.empty(); }
+
+  bool is_revoked(const Holder& holder) const;
+
+  // Asks a machine what it uses.  It fails with kBadRequest at release 0.3.0 or older.
+  real::ClientResult<real::MachineFiles> files_at(const Holder& machine) const;
+
+  // `kind` is "members" or "clients".  While an authority is being changed, there is also one whose
+  // kind ends with kNew.
+  static constexpr const char* kNew = "-new";
   std::filesystem::path authority_file(const std::string& kind) const;
   SetupResult<Authority> authority(const std::string& kind) const;
+
+  bool is_changing_authority(const std::string& kind) const;
+
+  // Returns the authority for new certificates.  That is the new one once it has signed a
+  // certificate of the folder, because all trust it by then.
+  SetupResult<Authority> signer(const std::string& kind) const;
 };
 
 }  // namespace holdfast::tools

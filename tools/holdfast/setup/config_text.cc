@@ -58,8 +58,10 @@ SetupResult<std::vector<real::Config::Member>> members_in(
     };
     take(listed.address, member.address);
     take(listed.client_address, member.client_address);
-    take(listed.http_address, member.http_address);
-    take(listed.grpc_address, member.grpc_address);
+    // No command changes these two in the list, so the file knows better.
+    const bool has_moved = old == known.end() || old->address != member.address;
+    if (has_moved || !member.http_address) take(listed.http_address, member.http_address);
+    if (has_moved || !member.grpc_address) take(listed.grpc_address, member.grpc_address);
     if (member.address.port == 0 || member.client_address.port == 0) {
       return bad_usage(fmt::format(
           "member {} is listed without a valid address; correct that with `holdfast member move`",
@@ -102,6 +104,12 @@ void ConfigText::set(std::string_view table, std::string_view key, const std::st
     line = lines_.erase(line, last + 1);
   }
   if (!value.empty()) lines_.insert(line, fmt::format("{} = {}", key, value));
+}
+
+void ConfigText::add(std::string_view table, std::string_view key, const std::string& value) {
+  if (header_of(table) == lines_.end())
+    lines_.insert(lines_.end(), {"", fmt::format("[{}]", table)});
+  set(table, key, value);
 }
 
 void ConfigText::add_to_list(std::string_view table,

@@ -20,7 +20,8 @@ std::string toml_text(const std::string& text);
 std::string address_lines(const real::Config::Member& machine);
 
 // Returns the members of `list`.  Addresses that the list lacks come from the entry of `known` with
-// the same id.  Fails if a member is left without a valid address.
+// the same id, and so do the addresses for HTTP and gRPC unless the member has moved.  Fails if a
+// member is left without a valid address.
 SetupResult<std::vector<real::Config::Member>> members_in(
     const real::ListOfMembers& list, const std::vector<real::Config::Member>& known);
 
@@ -35,6 +36,9 @@ class ConfigText {
 
   // Gives a key of an existing table this value, which is TOML.  An empty value removes the key.
   void set(std::string_view table, std::string_view key, const std::string& value);
+
+  // Like set(), but starts the table if the text lacks it.
+  void add(std::string_view table, std::string_view key, const std::string& value);
 
   // Adds `value` to the list that the key has, or starts that list.
   void add_to_list(std::string_view table, std::string_view key, const std::string& value);

@@ -51,10 +51,15 @@ struct Replacement {
 int write_draft(const File& file, std::vector<Replacement>& drafts) {
   std::error_code error;
   // If the file is a symbolic link, its target is replaced, so that the link stays.
-  const fs::path target = fs::canonical(file.path, error);
+  const fs::path target = fs::weakly_canonical(file.path, error);
   if (error) return error.value();
   struct stat old = {};
-  if (::stat(target.c_str(), &old) != 0) return errno;
+  if (::stat(target.c_str(), &old) != 0) {
+    if (errno != ENOENT) return errno;
+    old.st_uid = ::geteuid();
+    old.st_gid = ::getegid();
+    old.st_mode = file.is_secret ? 0600 : 0644;
+  }
   std::string draft = target.string() + ".XXXXXX";
   const int out = ::mkostemp(draft.data(), O_CLOEXEC);
   if (out < 0) return errno;
@@ -79,23 +84,34 @@ SetupResult<std::string> read_setup_file(const fs::path& path) {
 }
 
 SetupResult<void> create_folder(const fs::path& folder, const std::vector<File>& files) {
+  return create_folder(folder, [&](const fs::path&) { return files; });
+}
+
+SetupResult<void> create_folder(const fs::path& folder, const FillFolder& fill) {
+  const fs::path target = folder.has_filename() ? folder : folder.parent_path();
   std::error_code error;
-  if (!fs::create_directory(folder, error)) {
-    if (error && error != std::errc::file_exists) {
-      return tl::unexpected(SetupError{folder.string() + ": cannot be created: " + error.message(),
-                                       ExitCode::kStorage});
-    }
+  if (fs::exists(fs::symlink_status(target, error))) {
     return tl::unexpected(
         SetupError{folder.string() + ": already exists, and may hold the keys of a cluster",
                    ExitCode::kForeign});
   }
-  for (const File& file : files) {
-    const int problem = write_new(folder / file.path, file);
-    if (problem == 0) continue;
-    fs::remove_all(folder, error);
-    return cannot_write(folder / file.path, problem, "nothing was kept");
+  // A command that was killed may have left this folder.
+  const fs::path draft = target.parent_path() / ("." + target.filename().string() + ".part");
+  fs::remove_all(draft, error);
+  if (!fs::create_directory(draft, error)) {
+    return tl::unexpected(SetupError{folder.string() + ": cannot be created: " + error.message(),
+                                     ExitCode::kStorage});
   }
-  return {};
+  auto made = fill(draft).and_then([&](const std::vector<File>& files) -> SetupResult<void> {
+    for (const File& file : files) {
+      if (const int problem = write_new(draft / file.path, file))
+        return cannot_write(folder / file.path, problem, "nothing was kept");
+    }
+    if (::rename(draft.c_str(), target.c_str()) == 0) return {};
+    return cannot_write(folder, errno, "nothing was kept");
+  });
+  if (!made) fs::remove_all(draft, error);
+  return made;
 }
 
 SetupResult<void> replace_files(const std::vector<File>& files) {

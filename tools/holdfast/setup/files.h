@@ -3,6 +3,7 @@
 // Writes configurations, certificates and keys so that a failure loses nothing.
 
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,8 @@ struct SetupError {
   // The text says what is wrong, and what to do.
   std::string text;
   real::ExitCode code = real::ExitCode::kUsage;
+  // The steps for the part that has succeeded, if any.
+  std::string steps = {};
 };
 
 template <typename T>
@@ -35,12 +38,18 @@ struct File {
 SetupResult<std::string> read_setup_file(const std::filesystem::path& path);
 
 // Creates `folder` with these files, whose paths are relative to it.  Fails with kForeign if the
-// folder exists.  After any other error nothing is left of it.
+// folder exists.  The folder appears only when it is complete.
 SetupResult<void> create_folder(const std::filesystem::path& folder,
                                 const std::vector<File>& files);
 
-// Replaces existing files, and keeps their owners and permissions.  All new texts are on the disk
-// before the first file is replaced, and each file is always either the old or the new one.
+// The same, with the files that `fill` returns.  `fill` may itself write into the folder that it
+// gets.
+using FillFolder = std::function<SetupResult<std::vector<File>>(const std::filesystem::path&)>;
+SetupResult<void> create_folder(const std::filesystem::path& folder, const FillFolder& fill);
+
+// Writes files in their order.  Those that exist keep their owners and permissions.  All new texts
+// are on the disk before the first file is replaced, and each file is always either the old or the
+// new one.
 SetupResult<void> replace_files(const std::vector<File>& files);
 
 }  // namespace holdfast::tools

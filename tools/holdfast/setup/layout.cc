@@ -128,13 +128,13 @@ class Layout {
     const auto at = [&](const std::string& where, unsigned first) {
       return real::Address{where, static_cast<std::uint16_t>(first + earlier)}.text();
     };
-    return {
-        .address = at(host, arguments_.port),
-        .client = at(host, arguments_.first_client_port()),
-        // A loopback host keeps its own address, because such members would otherwise all serve
-        // their pages at the same port of 127.0.0.1.
-        .http = at(is_loopback_address(host) ? host : "127.0.0.1", arguments_.first_http_port()),
-        .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
+    return {.address = at(host, arguments_.port),
+            .client = at(host, arguments_.first_client_port()),
+            // A loopback host keeps its own address, because such members would otherwise all serve
+            // their pages at the same port of 127.0.0.1.
+            .http = at(arguments_.public_http || is_loopback_address(host) ? host : "127.0.0.1",
+                       arguments_.first_http_port()),
+            .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
   }
 
   // The administrator's client comes first.
@@ -239,7 +239,7 @@ class Layout {
     const std::string data = (fs::path(arguments_.data) / directory).string();
     return cluster_text() +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
-           "format = 4  # in which `holdfast init` founds the log\n" + tls_text(stem_of(i)) +
+           "format = 4  # for `holdfast init`; never needs a change\n" + tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
            roles_text() +
            "\n[store]\non_damage = \"repair\"  # fetch what the disk damages from the others\n"

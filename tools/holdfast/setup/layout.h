@@ -20,6 +20,7 @@ struct NewClusterArguments {
   unsigned http_port = 0;
   unsigned grpc_port = 0;
   bool tls = false;
+  bool public_http = false;
   // NAME:ROLE,ROLE
   std::vector<std::string> clients;
 

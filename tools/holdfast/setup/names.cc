@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <strings.h>
 
 #include "protocol/client/roles.h"
 
@@ -63,7 +64,8 @@ bool is_this_machine(const std::string& host) {
 }
 
 bool is_same_host(const std::string& one, const std::string& other) {
-  return one == other || (is_localhost(one) && is_localhost(other));
+  return ::strcasecmp(one.c_str(), other.c_str()) == 0 ||
+         (is_localhost(one) && is_localhost(other));
 }
 
 std::string problem_of_client_name(const std::string& client) {

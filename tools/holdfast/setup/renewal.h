@@ -15,10 +15,18 @@ struct RenewalArguments {
   std::vector<std::string> names;
   // Also renew both authorities, and their copies in all folders.  Requires: `names` is empty.
   bool authorities = false;
+  // Issue the certificates as for new holders, with their present keys or with new ones.
+  bool reissues = false;
+  bool new_key = false;
+  // The round of a change of the authorities, or 0.
+  int round = 0;
 };
 
 // Returns the steps that put the certificates in use.
 SetupResult<std::string> renew_certificates(const ClusterFolder& folder,
                                             const RenewalArguments& arguments);
+
+// Returns the host that a machine's certificate should name: the one that gRPC clients call.
+std::string host_in_certificate(const Holder& machine);
 
 }  // namespace holdfast::tools

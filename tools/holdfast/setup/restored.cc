@@ -1,6 +1,7 @@
 #include "tools/holdfast/setup/restored.h"
 
 #include <algorithm>
+#include <charconv>
 #include <ctime>
 #include <map>
 #include <random>
@@ -11,7 +12,7 @@
 #include "protocol/service/records.h"
 #include "protocol/text/terminal_text.h"
 
-#include "real/backup/backup.h"
+#include "real/backup/backup_copy.h"
 
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
@@ -113,128 +114,183 @@ bool is_left_out(const Holder& holder, const Seats& seats) {
 
 std::string restore_steps(const ClusterFolder& folder,
                           const Seats& seats,
-                          std::uint64_t cluster,
-                          const RestoredArguments& arguments) {
-  const fs::path root = arguments.output;
+                          const fs::path& root,
+                          bool is_of_service) {
   std::string said = fmt::format("The files of the restored cluster are in {}.\n\n", root.string());
-  std::string stops, restores, starts, left_out;
-  std::vector<fs::path> members;
+  std::string members, listeners, left_out;
   for (const Holder& holder : folder.holders) {
     if (is_left_out(holder, seats)) left_out += " " + holder.name;
     if (!holder.is_machine() || is_left_out(holder, seats)) continue;
-    real::Config::Self self = *holder.config.self;
     const bool votes = seats.contains(holder.name);
-    if (votes) self.reached = seats.at(holder.name);
+    const real::Config::Member& at = votes ? seats.at(holder.name) : holder.config.self->reached;
     said += fmt::format("{}: {} at {}\n",
                         holder.name,
-                        votes ? fmt::format("member {}", self.reached.id.value) : "a listener",
-                        self.reached.address.text());
-    const MachineSteps steps(root / holder.name / fs::path(holder.config.file).filename(),
-                             cluster,
-                             self,
-                             holder.config.tls ? holder.config.tls->files.key : "");
-    stops += votes ? steps.set_aside_member() : steps.set_aside_listener();
-    starts += steps.start_prepared(root);
-    if (!votes) continue;
-    restores += steps.restore(arguments.input);
-    members.push_back(root / holder.name);
+                        votes ? fmt::format("member {}", at.id.value) : "a listener",
+                        at.address.text());
+    const bool names_program = is_of_service && is_this_machine(at.address.host);
+    (votes ? members : listeners) += fmt::format("  holdfast restore {}{}\n",
+                                                 for_shell(root / holder.name),
+                                                 names_program ? " --program holdfastd" : "");
   }
   if (!left_out.empty()) said += "Left out, and to be stopped if they still run:" + left_out + "\n";
   return fmt::format(
-      "{}\nIf a step fails, run all steps again: they leave restored machines as they are.\n"
-      "Stop the old cluster, and move its data into folders named old.*:\n\n{}\n"
-      "Restore each member:\n\n{}\n"
-      "Start the machines, if most members are restored:\n\n"
-      "{}{}  holdfast upgrade --finish --deadline 10m --config {}\n\n"
-      "Every client needs its new file from {}. Use that folder from now on.\n"
+      "{0}\nEach of these commands stops a machine, moves its data into a folder old.N, restores "
+      "it,\n"
+      "and starts it. It can be repeated, and `holdfast restore {3}` runs all of them.\n\n{1}{2}\n"
+      "Every client needs its new file from {3}. Use that folder from now on.\n"
       "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n",
       said,
-      stops,
-      restores,
-      mark_if_quorum_is_prepared(root, members),
-      starts,
-      for_shell(root / seats.begin()->first),
-      root.string());
+      members,
+      listeners,
+      for_shell(root));
 }
 
-// Returns the arguments with which the raised copy of the backup is restored.
-SetupResult<RestoredArguments> write_raised_backup(RestoredArguments arguments) {
-  const auto backup = real::survey_backup(arguments.input);
-  if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
-  if (!backup->is_of_service)
-    return bad_usage("--raise-positions: " + arguments.input + " is the backup of a plain log");
-  const auto now = static_cast<std::uint64_t>(std::time(nullptr));
-  const Position begin = protocol_service::raised_begin(now + 1);
-  if (now + 60 < backup->head.taken || begin <= backup->head.end)
+constexpr const char* kPlanFile = ".restore";
+constexpr const char* kCopyFile = "restored.backup";
+
+// Writes the folder of the restored cluster.
+class Preparation {
+ public:
+  Preparation(const ClusterFolder& folder, const RestoredArguments& arguments, Seats seats)
+      : folder_(folder),
+        arguments_(arguments),
+        seats_(std::move(seats)) {}
+
+  SetupResult<std::string> run() {
+    const auto original = real::survey_backup(arguments_.input);
+    if (!original) return tl::unexpected(SetupError{original.error(), real::ExitCode::kDamaged});
+    backup_ = *original;
+    note_differences();
+    const auto fill = [this](const fs::path& draft) {
+      return choose_backup(draft).and_then([this] { return files(); });
+    };
+    return create_folder(arguments_.output, fill).map([this] {
+      return notes_ + (backup_.is_of_service ? kRunTheService : "") +
+             restore_steps(folder_, seats_, arguments_.output, backup_.is_of_service);
+    });
+  }
+
+ private:
+  void note_differences() {
+    if (backup_.head.cluster != folder_.model().config.cluster) {
+      notes_ += fmt::format("Note: the backup is of another cluster, {} with the id {}.\n",
+                            real::terminal_text(backup_.head.cluster_name),
+                            backup_.head.cluster);
+    }
+    if (folder_.other_cluster_at) {
+      notes_ += fmt::format(
+          "Warning: another cluster than that of {} runs at {}.\n"
+          "The steps stop it, and take away all that it has acknowledged.\n",
+          folder_.path.string(),
+          folder_.other_cluster_at->text());
+    }
+    if (backup_.is_of_service && !arguments_.raises_positions) {
+      notes_ +=
+          "Warning: the service will give out positions again that the old cluster has used. If "
+          "they "
+          "are\nfencing tokens or ids, remove the new folder, and add --raise-positions.\n";
+    }
+    if (!folder_.access && folder_.model().config.tls)
+      notes_ +=
+          "Note: the old cluster does not answer. If you have revoked a certificate since the "
+          "backup,\nrevoke it again afterwards.\n";
+  }
+
+  SetupResult<Position> raised_begin() const {
+    if (!backup_.is_of_service)
+      return bad_usage("--raise-positions: " + arguments_.input + " is the backup of a plain log");
+    const auto now = static_cast<std::uint64_t>(std::time(nullptr));
+    const Position begin = protocol_service::raised_begin(now + 1);
+    if (now + 60 >= backup_.head.taken && begin > backup_.head.end) return begin;
     return bad_usage(
         "--raise-positions: the backup is younger than this machine's time; set its clock");
-  std::string copy = fs::path(arguments.output + "/").parent_path().string() + ".backup";
-  if (std::error_code error; fs::exists(arguments.output, error))
-    return tl::unexpected(SetupError{arguments.output + ": exists", real::ExitCode::kForeign});
-  if (const auto done = real::write_moved_backup(arguments.input, copy, begin); !done)
-    return tl::unexpected(SetupError{done.error(), real::ExitCode::kStorage});
-  arguments.input = std::move(copy);
-  return arguments;
-}
+  }
 
-SetupResult<std::string> write_cluster_of(const ClusterFolder& folder,
-                                          const RestoredArguments& arguments) {
-  SetupResult<std::vector<std::string>> names = arguments.members;
-  if (names->empty()) names = present_folders(folder);
-  if (!names) return tl::unexpected(names.error());
-  const auto seats = seats_of(folder, *names);
-  if (!seats) return tl::unexpected(seats.error());
-  const auto backup = real::survey_backup(arguments.input);
-  if (!backup) return tl::unexpected(SetupError{backup.error(), real::ExitCode::kDamaged});
-  const std::uint64_t old_id = folder.model().config.cluster;
-  // Each restore gets a new id.  With the id of an earlier restore, its machines and clients would
-  // mix two logs.
-  const std::uint64_t new_id = backup->other_cluster(std::random_device()());
-  std::vector<File> files;
-  auto copied = copy_credentials(folder, "authorities", files);
-  for (const Holder& holder : folder.holders) {
-    if (!copied || is_left_out(holder, *seats)) continue;
-    const auto file = restored_configuration(holder, *seats, new_id);
-    if (!file) return tl::unexpected(file.error());
-    files.push_back(*file);
-    if (holder.is_machine()) files.push_back(mark_to_prepare(holder.name));
-    copied = copy_credentials(folder, holder.name, files);
+  // Chooses the given backup, or writes a changed copy of it into `draft`.
+  SetupResult<void> choose_backup(const fs::path& draft) {
+    real::BackupChanges changes{.end = arguments_.end};
+    if (arguments_.raises_positions) {
+      const auto begin = raised_begin();
+      if (!begin) return tl::unexpected(begin.error());
+      changes.begin = *begin;
+    }
+    const Access access = folder_.access.value_or(Access());
+    for (const auto& revoked : access.revoked)
+      if (!backup_.head.access.revoked.contains(revoked.first)) changes.revoked.insert(revoked);
+    std::error_code ignored;
+    path_ = fs::absolute(arguments_.input, ignored);
+    if (!changes.end && !changes.begin && changes.revoked.empty()) return {};
+    path_ = kCopyFile;
+    const auto copy = real::copy_backup(arguments_.input, draft / path_, changes).and_then([&] {
+      return real::survey_backup(draft / path_);
+    });
+    if (!copy) return tl::unexpected(SetupError{copy.error(), real::ExitCode::kStorage});
+    backup_ = *copy;
+    return {};
   }
-  if (copied) copied = create_folder(arguments.output, files);
-  if (!copied) return tl::unexpected(copied.error());
-  std::string steps = (backup->is_of_service ? kRunTheService : "") +
-                      restore_steps(folder, *seats, new_id, arguments);
-  if (backup->is_of_service && !arguments.raises_positions) {
-    steps =
-        "Warning: the service will give out positions again that the old cluster has used. If they "
-        "are\nfencing tokens or ids, remove the new folder, and add --raise-positions.\n" +
-        steps;
+
+  SetupResult<std::vector<File>> files() const {
+    // Each restore gets a new id.  With the id of an earlier restore, its machines and clients
+    // would mix two logs.
+    const std::uint64_t new_id = backup_.other_cluster(std::random_device()());
+    const std::uint64_t replaced = folder_.other_cluster_at ? 0 : folder_.model().config.cluster;
+    std::vector<File> files{{kPlanFile, fmt::format("{}\n{}", replaced, path_.string())}};
+    auto copied = copy_credentials(folder_, "authorities", files);
+    for (const Holder& holder : folder_.holders) {
+      if (!copied || is_left_out(holder, seats_)) continue;
+      const auto file = restored_configuration(holder, seats_, new_id);
+      if (!file) return tl::unexpected(file.error());
+      files.push_back(*file);
+      if (holder.is_machine()) files.push_back(mark_to_prepare(holder.name));
+      copied = copy_credentials(folder_, holder.name, files);
+    }
+    return copied.map([&] { return files; });
   }
-  if (folder.other_cluster_at) {
-    steps = fmt::format(
-        "Warning: another cluster than that of {} runs at {}.\n"
-        "The steps stop it, and take away all that it has acknowledged.\n{}",
-        folder.path.string(),
-        folder.other_cluster_at->text(),
-        steps);
-  }
-  if (backup->head.cluster == old_id) return steps;
-  return fmt::format("Note: the backup is of another cluster, {} with the id {}.\n{}",
-                     real::terminal_text(backup->head.cluster_name),
-                     backup->head.cluster,
-                     steps);
-}
+
+  const ClusterFolder& folder_;
+  const RestoredArguments& arguments_;
+  const Seats seats_;
+  // The backup that the machines get, and its path from the new folder.
+  real::BackupSurvey backup_;
+  fs::path path_;
+  std::string notes_;
+};
 
 }  // namespace
 
+SetupResult<RestorePlan> RestorePlan::read(const fs::path& folder) {
+  const std::string text = read_setup_file(folder / kPlanFile).value_or("");
+  const std::size_t line_end = text.find('\n');
+  RestorePlan plan;
+  if (line_end == std::string::npos ||
+      std::from_chars(text.data(), text.data() + line_end, plan.replaced).ec != std::errc()) {
+    return bad_usage(
+        fmt::format("{} is not from `holdfast prepare-restore`, or lacks its file {}; run that "
+                    "command first, and name the folder that it writes",
+                    folder.string(),
+                    kPlanFile));
+  }
+  plan.backup = folder / text.substr(line_end + 1);
+  return plan;
+}
+
 SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,
                                                 const RestoredArguments& arguments) {
-  if (!arguments.raises_positions) return write_cluster_of(folder, arguments);
-  return write_raised_backup(arguments).and_then([&](const RestoredArguments& raised) {
-    auto steps = write_cluster_of(folder, raised);
-    if (std::error_code ignored; !steps) fs::remove(raised.input, ignored);
-    return steps;
-  });
+  SetupResult<std::vector<std::string>> names = arguments.members;
+  if (names->empty()) names = present_folders(folder);
+  if (!names) return tl::unexpected(names.error());
+  auto seats = seats_of(folder, *names);
+  if (!seats) return tl::unexpected(seats.error());
+  auto steps = Preparation(folder, arguments, std::move(*seats)).run();
+  if (!steps && steps.error().code == real::ExitCode::kForeign &&
+      RestorePlan::read(arguments.output)) {
+    steps.error().text = fmt::format(
+        "{0}: already exists, with a prepared restore; go on with `holdfast restore {1}` if it is "
+        "the one that you want",
+        arguments.output,
+        for_shell(arguments.output));
+  }
+  return steps;
 }
 
 }  // namespace holdfast::tools

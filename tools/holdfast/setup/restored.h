@@ -2,6 +2,7 @@
 
 // Writes the folder of the cluster that a backup makes, from the folder of the old cluster.
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,17 @@ struct RestoredArguments {
   std::vector<std::string> members;
   // For a service: the new cluster is made from a copy of the backup with higher positions.
   bool raises_positions = false;
+  // The last position to keep, if that is not the end of the backup.
+  std::optional<Position> end;
+};
+
+// What `holdfast restore FOLDER` needs to know.  It is stored in that folder.
+struct RestorePlan {
+  // The cluster whose directories are set aside, or 0 for any.
+  std::uint64_t replaced = 0;
+  std::string backup;
+
+  static SetupResult<RestorePlan> read(const std::filesystem::path& folder);
 };
 
 // Returns the steps that restore and start the cluster.  `folder` is only read.

@@ -13,23 +13,16 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr const char* kUnpack = "cd /etc/holdfast && tar -xom --backup=numbered";
+constexpr const char* kRefuseOlderRelease =
+    "holdfast restore --help | grep -q -e --replace ||\n"
+    "    { echo \"This machine has an older release of holdfast, or none: install this one.\"; "
+    "exit 2; }\n    ";
 
 }  // namespace
 
 File mark_to_prepare(const fs::path& folder) {
   return {folder / kToPrepare,
           "While this file exists, the printed steps may make the machine's data directory.\n"};
-}
-
-std::string mark_if_quorum_is_prepared(const fs::path& folder,
-                                       const std::vector<fs::path>& members) {
-  std::string marks;
-  for (const fs::path& member : members)
-    marks += " " + for_shell(member / kPrepared);
-  return fmt::format("  [ $(ls{} | wc -l) -le {} ] ||\n    touch {}\n",
-                     marks,
-                     members.size() / 2,
-                     for_shell(folder / kPrepared));
 }
 
 MachineSteps::MachineSteps(fs::path file,
@@ -43,7 +36,8 @@ MachineSteps::MachineSteps(fs::path file,
       file_on_machine_(for_shell(is_local_ ? file_ : "/etc/holdfast" / file_.filename())),
       data_(for_shell(self.data_directory)),
       unit_("holdfastd@" + for_shell(file_.stem())),
-      key_(key.empty() ? "" : for_shell("/etc/holdfast" / key.filename())) {}
+      key_(key.empty() ? "" : for_shell("/etc/holdfast" / key.filename())),
+      key_name_(for_shell(key.filename())) {}
 
 std::string MachineSteps::by_ssh(const std::string& command) const {
   return fmt::format("ssh root@{} {}", host_, for_shell(command));
@@ -55,18 +49,19 @@ std::string MachineSteps::copy(const std::string& files, const std::string& then
       "(cd {} && tar -ch {}) |\n    {}", for_shell(file_.parent_path()), files, by_ssh(then));
 }
 
+// Returns a command that ends its shell at a machine of another cluster than this one and `also`.
+std::string MachineSteps::refuse_other_cluster(std::uint64_t also) const {
+  return fmt::format(
+      "if grep -s ^cluster {}/identity | grep -vx{} \"cluster {}\"; then\n"
+      "    echo \"This machine belongs to that cluster: use its folder.\"; exit 4; fi\n    ",
+      data_,
+      also == 0 ? "" : fmt::format(" -e \"cluster {}\" -e", also),
+      cluster_);
+}
+
 std::string MachineSteps::copy_within_cluster(const std::string& files,
                                               const std::string& then) const {
-  if (is_local_) return "";
-  const std::string command = fmt::format(
-      "if grep -s ^cluster {}/identity | grep -vx \"cluster {}\"; then\n"
-      "    echo \"This machine belongs to that cluster: use its folder.\"; exit 4; fi\n"
-      "    {}{}",
-      data_,
-      cluster_,
-      kUnpack,
-      then);
-  return "  " + copy(files, command) + "\n";
+  return is_local_ ? "" : "  " + copy(files, refuse_other_cluster() + kUnpack + then) + "\n";
 }
 
 std::string MachineSteps::give_key() const {
@@ -82,7 +77,8 @@ std::string MachineSteps::copy_configuration() const {
 }
 
 std::string MachineSteps::copy_certificates() const {
-  return copy_within_cluster("*.pem", "");
+  return key_.empty() ? copy_within_cluster("*.pem", "")
+                      : copy_within_cluster("*.pem " + key_name_, give_key());
 }
 
 // The command is safe to repeat, because a second process finds the directory locked, and exits.
@@ -106,19 +102,15 @@ std::string MachineSteps::mark(const char* name) const {
   return for_shell(file_.parent_path() / name);
 }
 
-// Returns a shell line that runs `command` only if the marker file kToPrepare exists.  The subshell
-// makes `set -e` notice a failure of any part of a list such as `a && b`.
-std::string MachineSteps::if_to_prepare(const std::string& command) const {
-  return fmt::format("  [ ! -e {} ] || ( {} )\n", mark(kToPrepare), command);
-}
-
+// Returns a shell line that runs `command` only if the marker file kToPrepare exists, and then
+// renames that file.  The subshell makes `set -e` notice a failure of any part of `a && b`.
 std::string MachineSteps::prepare(const std::string& command) const {
-  return if_to_prepare(fmt::format("{} && mv {} {}", command, mark(kToPrepare), mark(kPrepared)));
+  return fmt::format(
+      "  [ ! -e {0} ] || ( {1} && mv {0} {2} )\n", mark(kToPrepare), command, mark(kPrepared));
 }
 
-std::string MachineSteps::start_prepared(const fs::path& cluster) const {
-  return fmt::format("  ls {}{} >/dev/null && {}\n",
-                     cluster.empty() ? "" : for_shell(cluster / kPrepared) + " ",
+std::string MachineSteps::start_prepared() const {
+  return fmt::format("  ls {} >/dev/null && {}\n",
                      mark(kPrepared),
                      is_local_ ? "{ " + start_command() + " }" : start_command());
 }
@@ -144,54 +136,63 @@ std::string MachineSteps::initialise() const {
       by_ssh(key_.empty() ? init : fmt::format("chown holdfast {} && {{ {}; }}", key_, init))));
 }
 
-// Returns a command that moves old data into a subdirectory old.XXXXXX.  The data directory itself
-// stays, because it may be a mount point or a link.  flock also waits for a restore that has
-// outlived its ssh connection.  The systemd unit is disabled, so that a reboot cannot start the
-// member before its new data is in place.
-std::string MachineSteps::set_aside() const {
-  const std::string command = fmt::format(
-      "{1} || {{\n"
-      "    {2} if [ -e {0} ]; then flock {0}/lock \\\n"
-      "    find {0}/ -mindepth 1 -maxdepth 1 ! -name \"old.*\" ! -name lost+found \\\n"
-      "    -exec mv -t \"$(mktemp -d {0}/old.XXXXXX)\" {{}} +; fi; }}",
-      data_,
-      is_of_this_cluster(),
-      is_local_ ? fmt::format("[ ! -e {0}/lock ] || fuser -s -k -TERM {0}/lock || true;", data_)
-                : "systemctl disable --now " + unit_ + " &&");
-  if (is_local_) return command;
-  return copy("*", fmt::format("{}{} || exit\n    {}", kUnpack, give_key(), command));
+std::string MachineSteps::edit_configuration(const std::string& words) const {
+  if (is_local_) return "";
+  return "  " +
+         by_ssh(fmt::format(
+             "{}holdfast {} --write {}", refuse_other_cluster(), words, file_on_machine_)) +
+         "\n";
 }
 
-std::string MachineSteps::set_aside_member() const {
-  return if_to_prepare(set_aside());
+std::string MachineSteps::restart() const {
+  return is_local_ ? "" : "  " + by_ssh("systemctl restart " + unit_) + "\n";
 }
 
-std::string MachineSteps::set_aside_listener() const {
-  return prepare(set_aside());
+std::string MachineSteps::show_configuration() const {
+  return is_local_ ? "" : by_ssh(fmt::format("[ ! -e {0} ] || cat {0}", file_on_machine_));
 }
 
-// The command accepts exit code 6 of `holdfast restore`.  It means that the other members have
-// started the cluster without this one, which then recovers the log from them.
-std::string MachineSteps::restore(const std::string& backup) const {
-  const auto command = [this](const char* user, const std::string& input) {
-    return fmt::format(
-        "{} ||\n    {}holdfast restore --never-started --config {} --input {} ||\n"
-        "    [ $? = 6 -a ! -e {}/log ]",
-        is_of_this_cluster(),
-        user,
-        file_on_machine_,
-        input,
-        data_);
+// The systemd unit is disabled, so that a reboot cannot start the machine before its new data is in
+// place.  The backup is saved in a temporary file, because a restore reads its input several times.
+std::string MachineSteps::replace_directory(const std::string& backup,
+                                            std::uint64_t replaced,
+                                            const std::string& holdfast) const {
+  const std::string guard = replaced == 0 ? "" : refuse_other_cluster(replaced);
+  const auto restore = [&](const std::string& input) {
+    return fmt::format("restore --replace --never-started --config {}{}",
+                       file_on_machine_,
+                       backup.empty() ? "" : " --input " + input);
   };
-  if (is_local_) return prepare(command("", for_shell(backup)));
-  // The backup is saved in a temporary file, because a restore reads its input several times.
+  if (is_local_) {
+    return fmt::format("{0}{1} || [ ! -e {2}/lock ] || fuser -s -k -TERM {2}/lock\n{3} {4}",
+                       guard,
+                       is_of_this_cluster(),
+                       data_,
+                       for_shell(holdfast),
+                       restore(for_shell(backup)));
+  }
   const std::string there = fmt::format(
-      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT &&\n"
-      "    cat > $f && mkdir -p -m 750 {0} && chown holdfast: {0}/ $f || exit\n"
-      "    {1}",
+      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
+      "    mkdir -p -m 750 {0} && chown holdfast: {0}/ $f{1} || exit\n"
+      "    {2} || systemctl disable --now {3} || exit\n"
+      "    runuser -u holdfast -- holdfast {4}",
       data_,
-      command("runuser -u holdfast -- ", "$f"));
-  return prepare(fmt::format("{} < {}", by_ssh(there), for_shell(backup)));
+      backup.empty() ? "" : " && holdfast check-backup $f >/dev/null",
+      is_of_this_cluster(),
+      unit_,
+      restore("$f"));
+  return fmt::format("{} && {} < {}",
+                     copy("*", kRefuseOlderRelease + guard + kUnpack + give_key()),
+                     by_ssh(there),
+                     backup.empty() ? "/dev/null" : for_shell(backup));
+}
+
+std::string MachineSteps::start_quietly(const std::string& program) const {
+  if (!is_local_) return start_command();
+  return fmt::format("{} --config {} >/dev/null 2>> {} &",
+                     for_shell(program),
+                     for_shell(file_),
+                     for_shell(fs::path(file_).replace_extension(".log")));
 }
 
 }  // namespace holdfast::tools

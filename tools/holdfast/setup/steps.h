@@ -14,7 +14,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
-#include <vector>
 
 #include "real/config/config.h"
 
@@ -33,11 +32,6 @@ inline constexpr const char* kPrepared = ".prepared";
 // Returns the mark for the folder of a machine of a new cluster.
 File mark_to_prepare(const std::filesystem::path& folder);
 
-// Marks the cluster's `folder` as prepared if most of the folders `members` are.  A restored member
-// must not start earlier: `restore` would refuse the others, and they could not recover either.
-std::string mark_if_quorum_is_prepared(const std::filesystem::path& folder,
-                                       const std::vector<std::filesystem::path>& members);
-
 // A machine on loopback runs from its folder, as a process of the user.  Any other has the package,
 // and is reached by ssh.  Each function returns whole lines, or none if there is nothing to do.
 class MachineSteps {
@@ -50,7 +44,8 @@ class MachineSteps {
                const std::filesystem::path& key = {});
 
   // These three fail at a machine whose directory is of another cluster.  Files that are replaced
-  // on the machine stay there under numbered names.
+  // on the machine stay there under numbered names.  The certificates include the key, if it is
+  // given.
   std::string copy_folder() const;
   std::string copy_configuration() const;
   std::string copy_certificates() const;
@@ -61,14 +56,31 @@ class MachineSteps {
   // Copies the folder, and runs `init`.  That prepares the machine.
   std::string initialise() const;
 
-  // Copies the folder.  Unless the machine belongs to this cluster already, the step then stops it,
-  // and moves the contents of its directory.  That prepares a listener; a member needs restore().
-  std::string set_aside_member() const;
-  std::string set_aside_listener() const;
-  std::string restore(const std::string& backup) const;
+  // Fails unless the machine is prepared.
+  std::string start_prepared() const;
 
-  // Fails unless the machine is prepared, and so is the folder `cluster`, if that is given.
-  std::string start_prepared(const std::filesystem::path& cluster = {}) const;
+  // Runs `holdfast WORDS --write` on the configuration that the machine has.
+  std::string edit_configuration(const std::string& words) const;
+
+  std::string restart() const;
+
+  // The path of the configuration on the machine, as a word of a shell.
+  const std::string& file_on_machine() const { return file_on_machine_; }
+
+  // The rest are commands that `holdfast restore` runs, and not lines for people.
+
+  // Prints the configuration that the machine has, if any.  Empty on loopback.
+  std::string show_configuration() const;
+
+  // Copies the folder, stops the machine, and runs `restore --replace` there.  `backup` is empty
+  // for a listener.  It fails at a directory of another cluster than this one and `replaced`,
+  // unless that is 0.  `holdfast` is the path of that program on this machine.
+  std::string replace_directory(const std::string& backup,
+                                std::uint64_t replaced,
+                                const std::string& holdfast) const;
+
+  // `program` is for a machine on loopback.
+  std::string start_quietly(const std::string& program) const;
 
  private:
   std::string by_ssh(const std::string& command) const;
@@ -76,10 +88,9 @@ class MachineSteps {
   std::string copy_within_cluster(const std::string& files, const std::string& then) const;
   std::string give_key() const;
   std::string start_command() const;
-  std::string set_aside() const;
+  std::string refuse_other_cluster(std::uint64_t also = 0) const;
   std::string is_of_this_cluster() const;
   std::string mark(const char* name) const;
-  std::string if_to_prepare(const std::string& command) const;
   std::string prepare(const std::string& command) const;
 
   const std::filesystem::path file_;
@@ -91,6 +102,7 @@ class MachineSteps {
   const std::string data_;
   const std::string unit_;
   const std::string key_;
+  const std::string key_name_;
 };
 
 }  // namespace holdfast::tools

@@ -210,7 +210,7 @@ def all_replaced(site):
     site.works(4, 5, 6)
     site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
     site.must("holdfast member config --write t/*/*.toml")
-    site.must(f"grep -Fx 'founders = [1, 2, 3]' {site.file(5)}")
+    site.must(f"! grep founders {site.file(5)}")
     site.must("export HOLDFAST_CONFIG=t/client")
     site.down(5)
     site.up(1, 5)
@@ -332,7 +332,7 @@ def refusals(site):
         ("new-client t shop:read", 4, "already exists"),
         ("new-client t audit", 2, "the roles are"),
         ("new-client t ../audit:read", 2, "is not a name"),
-        ("renew-certificates t", 2, "nothing was changed"),
+        ("renew-certificates t member3", 2, "nothing was changed"),
         ("renew-certificates t member9", 2, "it has member1"),
         ("prepare-restore t --input good.pem --output t/r", 3, "not a backup"),
         ("init --config t/client", 2, "no configuration of a member"),
@@ -356,7 +356,8 @@ def scheduled(site):
     script = f"{ROOT}/tools/package/scheduled-backup t kept"
     site.must("mkdir kept; touch kept/t-mine.backup kept/t-2-20010101T000000Z.backup")
     others = set(site.contents("kept/*"))
-    site.fails(f"{script} 0", 2, "KEEP is 1 or more")
+    site.fails(f"{script} 07", 2, "KEEP '07' must be 1 or more")
+    site.fails(f"{script}.missing 1", 2, "FOLDER 'kept.missing' is no folder")
     site.fails(f"{script} 2 --deadline 100ms", 7, "")
     site.must("tail -n 1 kept/t.prom", 'holdfast_backup_last_success_seconds{cluster="t"} 0')
     site.found()
@@ -368,8 +369,9 @@ def scheduled(site):
     site.must("promtool check metrics <kept/t.prom && grep -q '} [1-9]' kept/t.prom")
     site.fails(f"flock kept/t.lock {script} 1", 5, "under way")
     # The clock was ahead once.
-    site.must(f"touch kept/t-29990101T000000Z.backup; {script} 1 {WAIT}")
-    site.must("holdfast check-backup kept/t-????????T*")
+    site.must(f"touch kept/t-2999010{{1,2}}T000000Z.backup; {script} 2 {WAIT}",
+              "...in the future...")
+    site.must("ls kept/t-20??????T* | wc -l; rm kept/t-2999*", "2")
     site.down(1, 2, 3)
     before = site.contents("kept/*")
     site.fails(f"{script} 1 --deadline 100ms", 7, "")

@@ -57,10 +57,10 @@ class Operator(Site):
         self.append()
         return steps
 
-    def prepare_restore(self, source="t", output="r"):
+    def prepare_restore(self, source="t", output="r", flags=""):
         self.must(f"holdfast backup --output {output}.backup {WAIT}")
         steps = self.steps(
-            f"holdfast prepare-restore {source} --input {output}.backup --output {output}")
+            f"holdfast prepare-restore {source} --input {output}.backup --output {output} {flags}")
         self.must(f"export HOLDFAST_CONFIG={output}/client")
         return steps
 
@@ -88,7 +88,7 @@ class Operator(Site):
     def begin_again_after_each(self, steps):
         for count in range(1, len(steps) + 1):
             self.script(steps[:count])
-            if sum(">/dev/null && " in step for step in steps[:count]) >= 2:
+            if len(re.findall(">/dev/null && |holdfast restore", "".join(steps[:count]))) >= 2:
                 self.append()
 
     def stop(self, *names):
@@ -148,34 +148,35 @@ def test_restore(operator):
     operator.must("ls -d t-*/old.*/log; grep -h event=ready *.log r/*/*.log | wc -l", before)
     # Nobody could tell `restore` that member 2 has voted.
     operator.lose_disk_while_all_are_down()
-    operator.script(steps)
+    operator.paste([f"{step} --deadline 1s" for step in steps])
     operator.until("cat t-2.log r/member2/t-2.log | grep event=registered")
     operator.has_all()
 
 
 def test_restore_with_broken_connections(remote):
     remote.running("--tls")
-    # The last step would wait for all members.
-    *steps, finish = remote.prepare_restore()
+    remote.prepare_restore()
     remote.must("printf 't-2\\nt-3\\n' >unreachable")
-    remote.paste(steps)
-    remote.must("test -e t-1/log && ! fuser -s t-1/lock")
-    remote.must("echo t-3 >unreachable; echo 'restore.*t-2' >dropped")
-    remote.paste(steps)
-    # As if that restore had been killed.
-    remote.must("touch t-2/filling && rm t-2/log/CURRENT dropped")
-    remote.paste(steps)
+    remote.fails("holdfast restore r", 7, "member3: reaching the machine has failed")
+    remote.must("test -e t-1/old.1/log && test ! -e t-2/old.1")
+    remote.must("echo t-3 >unreachable; echo 'restore --replace.*t-2' >dropped")
+    remote.fails("holdfast restore r", 7, "member2: the restore has failed")
+    remote.must("test -e t-2/old.1/log && rm dropped")
+    remote.must("holdfast restore r/member2", "...Still to restore: member3")
     remote.append()
     remote.must("rm unreachable")
-    remote.script([*steps, finish])
+    remote.must("holdfast restore r", "...The restored cluster works...")
     remote.has_all()
+    remote.must("! grep event=registered t-3.log")
+    remote.must("echo t-?/old.*", "t-1/old.1 t-2/old.1 t-3/old.1")
 
 
 def test_restore_that_failed_everywhere(operator):
     operator.running()
     steps = operator.prepare_restore()
     operator.must("mv r.backup elsewhere")
-    operator.paste(steps[:-1])
+    operator.fails("holdfast restore r", 3, "no machine was changed")
+    operator.must("holdfast status --config t/client")
     operator.must("mv elsewhere r.backup")
     operator.script(steps)
     operator.has_all()
@@ -202,7 +203,8 @@ def test_steps_of_earlier_clusters(remote):
     remote.script(remote.prepare_restore("r", "s"))
     remote.append()
     before = remote.contents("etc/*")
-    remote.paste(earlier + first[:-1])
+    remote.paste(earlier + first)
+    remote.fails("holdfast restore r", 6, "another cluster answers")
     assert remote.contents("etc/*") == before
     remote.has_all()
 

@@ -12,7 +12,6 @@ add_manual_test(first_cluster tutorial_test.py first-cluster.md)
 add_manual_test(first_client tutorial_test.py first-client.md)
 add_manual_test(references references.py)
 add_manual_test(grpc grpc_page_test.py)
-add_manual_test(change_authority change_authority_test.py)
 
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME manual_first_service

@@ -69,22 +69,9 @@ class Site:
         return printed
 
     def follow(self, said):
-        """Types printed steps at admin, except the change of members.  The test stands in for ssh:
-        it takes the command and its input to the other machine."""
-        admin = self.hosts["admin"]
-        ssh = 'ssh() { echo "$1 $2" >ssh.command; cat >ssh.input; }; : >ssh.command'
+        """Types printed steps at admin, except the change of members."""
         for step in re.findall(r"^  (?!holdfast member)(\S.*(?:\n    .*)*)", said, re.M):
-            admin.must(f"{ssh}\n{step}")
-            if called := admin.path("/srv/ssh.command").read_text():
-                name, command = called.removeprefix("root@").split(" ", 1)
-                self.copy("admin", "/srv/ssh.input", name, "/srv")
-                self.hosts[name].must(f"exec <ssh.input\n{command}")
-
-    def copy(self, source, pattern, target, folder):
-        files = list(self.hosts[source].root.glob(pattern.lstrip("/")))
-        check(files, f"{source} has {pattern}")
-        for file in files:
-            shutil.copy(file, self.hosts[target].path(folder))
+            self.hosts["admin"].must(step)
 
     def edit(self, name, pattern, new):
         file = self.hosts[name].path(CONFIG)
@@ -140,16 +127,11 @@ def install(machine, programs):
 
 def begin(site):
     # So that gRPC, too, starts under the unit's restrictions.
-    site.hosts["admin"].must(
-        "holdfast new-cluster --name orders --tls --grpc-port 7301 --client shop:append db1 db2 db3"
-    )
-    for member, name in enumerate(FOUNDERS, 1):
-        site.copy("admin", f"/srv/orders/member{member}/*", name, "/etc/holdfast")
-        site.hosts[name].must("chown holdfast /etc/holdfast/orders.key")
-        site.hosts[name].must(f"holdfast init --config {CONFIG}")
-    for name in FOUNDERS:
-        site.hosts[name].must(f"systemctl enable --now {UNIT}")
-    site.db1.must("holdfast upgrade --finish --deadline 60s")
+    admin = site.hosts["admin"]
+    site.follow(admin.must("holdfast new-cluster --name orders --tls --grpc-port 7301 db1 db2 db3"))
+    site.is_well()
+    site.follow(admin.must("holdfast new-client orders shop:append"))
+    check("agree" in site.type("holdfast doctor"), "the folder and the machines agree")
     pid = site.db1.must(f"systemctl show --value --property=MainPID {UNIT}").strip()
     process = site.db1.must(f"cat /proc/{pid}/status").expandtabs(1)
     for restriction in ("Seccomp: 2", "NoNewPrivs: 1", "CapBnd: 0000000000000000"):
@@ -184,9 +166,7 @@ def lost_disk(site):
 def restore(site, backup):
     admin = site.hosts["admin"]
     shutil.copy(site.db1.path(f"/srv/{backup}"), admin.path("/srv/orders.backup"))
-    said = site.type("prepare-restore")
-    print(said)
-    site.follow(said)
+    print(site.type("prepare-restore") + site.type("holdfast restore"))
     admin.must("rm -r orders && mv restored orders")
     site.db1.must(f"test -e {CONFIG}.~1~")
     site.is_well()
@@ -242,13 +222,15 @@ def renew_certificate(site):
         text = site.db1.run("openssl s_client -connect db4:7101")[1]
         return re.search("-----BEGIN CERTIFICATE.*END CERTIFICATE-----\n", text, re.S)[0]
 
-    for words in ("renew-certificates orders", "--authorities"):
+    for words in ("renew-certificates orders\n", "--authorities"):
         said = site.type(words)
         new = site.hosts["admin"].path("/srv/orders/member4/orders.pem").read_text()
         check(new != shown(), "there is a new certificate")
         site.follow(said)
         site.wait(lambda: shown() == new, "db4 presents it")
         site.is_well()
+    site.follow(site.type("--new-key"))
+    site.is_well()
 
 
 def members_change(site):
@@ -270,6 +252,7 @@ def members_change(site):
     site.type("member replace")
     site.type("member cancel")
     site.is_well()
+    check("member 3" in site.type("holdfast revoke"), "db3 is revoked")
     site.type("member config")
     listed = site.db1.path(CONFIG).read_text()
     check("db4:7001" in listed and "db3" not in listed, f"db4 has the place of db3:\n{listed}")
@@ -289,6 +272,7 @@ def main():
     with machines.network(["admin", *FOUNDERS, "db4"], pathlib.Path("/")) as hosts:
         for machine in hosts.values():
             install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))
+        machines.let_in_by_ssh(hosts["admin"], hosts.values())
         site = Site(page, hosts)
         steps = (begin, full_disk, lost_disk, backups, scheduled_backups, lost_majority, upgrade)
         for step in (*steps, members_change, renew_certificate, new_client, sizing):

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import systemd_apart
 
@@ -188,6 +188,20 @@ class Machine:
             time.sleep(0.02)
         for folder, _, _ in os.walk(self._group, topdown=False):
             os.rmdir(folder)
+
+
+def let_in_by_ssh(admin: Machine, machines: Iterable[Machine]) -> None:
+    """Lets root on `admin` log in to these machines, with a key that exists only there."""
+    admin.must("rm -rf ~/.ssh; mkdir -m 700 ~/.ssh")
+    admin.must("ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519")
+    admin.write("root/.ssh/config", "StrictHostKeyChecking accept-new\nLogLevel error\n")
+    key = admin.path("root/.ssh/id_ed25519.pub").read_text()
+    for machine in machines:
+        machine.write("root/.ssh/authorized_keys", key)
+        # The start-up files of this machine's root have nothing to do there.
+        machine.write("root/.bashrc", "")
+        machine.must("chmod 700 /root /root/.ssh; rm -rf /etc/dropbear; mkdir /etc/dropbear\n"
+                     "systemd-run --quiet --unit=dropbear -p KillMode=process dropbear -F -R -s")
 
 
 def address_of(index: int) -> str:

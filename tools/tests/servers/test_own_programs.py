@@ -21,5 +21,5 @@ def test_seeds_pass(simulator, tmp_path, seeds):
     text = pathlib.Path(__file__).with_name("holdfast.toml").read_text()
     (tmp_path / "holdfast.toml").write_text(f"date = {day}\n{text}")
     told = simulator("exec", "holdfast.toml", "--seed", 1, "--seeds", seeds, "--no-shrink").stdout
-    for call in ("append", "backup", "read", "replace"):
+    for call in ("append", "backup", "read", "replace", "restore"):
         assert re.search(rf"call {call} +[1-9]", told), told

@@ -226,6 +226,8 @@ def plain_member(cluster):
     cluster.fails(REFUSED, "runs no service", "query", "size", *cluster.at(3), *WAIT)
     findings = cluster.attempt("doctor", "--json", *WAIT).stdout
     check(b"Member 3 does not run the service" in findings, f"doctor says so: {findings}")
+    said = cluster.attempt("member", "add", f"127.0.0.1:{cluster.ports_of(3)[0]}", *WAIT).stderr
+    check(b"member 3 does not run the service" in said, f"so does `member add`: {said}")
 
     def appends():
         cluster.attempt("hand-over", "--to", 3, *WAIT)

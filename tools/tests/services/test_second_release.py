@@ -1,5 +1,6 @@
 """A service survives its second release and its worst day (docs/program/second-release.md)."""
 
+import json
 import re
 import signal
 import subprocess
@@ -198,18 +199,40 @@ def test_tokens_rise_after_a_restore(new):
                    "--deadline=0.1s")
         assert "--raise-positions" in warden.offline(*prepare, "--output", f"{restored}.plain")
         steps = warden.offline(*prepare, "--output", restored, "--raise-positions")
-        assert f"{restored}.backup" in steps and "Warning" not in steps
+        assert "--program holdfastd" in steps and "Warning" not in steps
         warden.offline(*prepare, "--output", restored, "--raise-positions", code=4)
         warden.name = restored
         for member in MEMBERS:
             warden.offline("restore", "--never-started", "--config", warden.config(member),
-                           "--input", f"{restored}.backup")
+                           "--input", f"{restored}/restored.backup")
             warden.launch(member)
         assert warden.run("query", "k") == "a"
         tokens.append(int(warden.run("submit", "put j b")))
         warden.run("service", "snapshot")
         time.sleep(1)
     assert tokens == sorted(set(tokens))
+
+
+def test_restore_stops_before_a_bad_command(new):
+    warden = new().found()
+    early = int(warden.run("submit", "put k a"))
+    warden.run("service", "snapshot")
+    good = int(warden.run("submit", "put k b"))
+    warden.run("submit", "put k bad")
+    while json.loads(warden.run("status", "--json"))["members"][0]["begin"] <= early:
+        time.sleep(0.1)
+    warden.run("backup", "--output", "input")
+    warden.wipe()
+    prepare = ("prepare-restore", warden.name, "--input", "input", "--deadline=0.1s", "--output=r")
+    mark = warden.offline(*prepare, "--to", early, code=2).split("at position ")[1].split(",")[0]
+    assert "the first snapshot" in warden.offline(*prepare, "--to", mark, code=2)
+    warden.offline(*prepare, "--to", good, "--raise-positions")
+    warden.name = "r"
+    for member in MEMBERS:
+        warden.offline("restore", "--replace", "--never-started", "--config", warden.config(member),
+                       "--input", "r/restored.backup")
+        warden.launch(member)
+    assert warden.run("query", "k") == "b"
 
 
 def test_versions(new):

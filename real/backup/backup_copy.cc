@@ -1,0 +1,94 @@
+#include "real/backup/backup_copy.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/service/records.h"
+
+namespace holdfast::real {
+namespace {
+
+using protocol_service::ServiceRecord;
+
+// Finds the first position at which the log of a service has a whole state: its first entry if the
+// log was never truncated, and otherwise the end of its first snapshot.
+class FirstState {
+ public:
+  explicit FirstState(Position begin) : begin_(begin) {}
+
+  void add(const ReadEntry& entry) {
+    if (found_) return;
+    const ServiceRecord record = protocol_service::decode_service_record(*entry.bytes);
+    if (record.kind >= ServiceRecord::Kind::kForeign) return;
+    if (record.kind == ServiceRecord::Kind::kMark) mark_ = entry.position;
+    const bool ends_snapshot = record.kind == ServiceRecord::Kind::kEnd && mark_ == record.mark;
+    if (begin_ == Position{} || record.is_first || ends_snapshot) found_ = entry.position;
+  }
+
+  std::optional<Position> found() const { return found_; }
+
+ private:
+  const Position begin_;
+  std::optional<Position> mark_;
+  std::optional<Position> found_;
+};
+
+}  // namespace
+
+BackupResult<BackupCut> find_cut(const std::string& file, const BackupLimit& limit) {
+  const auto reader = BackupReader::open(file);
+  if (!reader) return tl::unexpected(reader.error());
+  const BackupHead& head = (*reader)->head();
+  BackupCut cut{.end = std::min(head.end, limit.to.value_or(head.end))};
+  FirstState state(head.begin);
+  while (true) {
+    auto next = (*reader)->next();
+    if (!next) return tl::unexpected(next.error());
+    if (!*next) break;
+    ReadEntry& entry = **next;
+    state.add(entry);
+    if (!cut.next && limit.until_ms && entry.time_ms >= *limit.until_ms)
+      cut.end = entry.position.previous();
+    if (entry.position <= cut.end) {
+      cut.last = std::move(entry);
+    } else if (cut.left_out++ == 0) {
+      cut.next = std::move(entry);
+    }
+  }
+  cut.end_min = state.found();
+  return cut;
+}
+
+BackupResult<void> copy_backup(const std::string& file,
+                               const std::string& copy,
+                               const BackupChanges& changes) {
+  const auto reader = BackupReader::open(file);
+  if (!reader) return tl::unexpected(reader.error());
+  BackupHead head = (*reader)->head();
+  const Position end = changes.end.value_or(head.end);
+  protocol_service::EntryMover mover(head.begin, changes.begin.value_or(head.begin));
+  if (head.retention) {
+    for (Retention::Hold& hold : head.retention->holds)
+      hold.from = mover.moved(std::min(hold.from, end.next()));
+  }
+  head.begin = mover.moved(head.begin);
+  head.end = mover.moved(end);
+  head.access.revoked.insert(changes.revoked.begin(), changes.revoked.end());
+  if (changes.begin || !head.access.revoked.empty()) head.format = std::max(head.format, kFormat4);
+  head.has_runs = head.format >= kFormat3;
+  const auto writer = BackupWriter::create(copy, head);
+  if (!writer) return tl::unexpected(writer.error());
+  while (true) {
+    auto next = (*reader)->next();
+    if (!next) return tl::unexpected(next.error());
+    if (!*next) return (*writer)->finish();
+    ReadEntry& entry = **next;
+    // The rest is read too, because only the end of the file has its checksum.
+    if (entry.position > end) continue;
+    if (changes.begin) entry.bytes = mover.move(entry.position, entry.bytes);
+    entry.position = mover.moved(entry.position);
+    if (auto added = (*writer)->add(entry); !added) return added;
+  }
+}
+
+}  // namespace holdfast::real

@@ -1,0 +1,49 @@
+#pragma once
+
+// Writes a changed copy of a backup: a shorter one, or one with higher positions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "real/backup/backup.h"
+
+namespace holdfast::real {
+
+// Where a copy should end.  At most one field is set.
+struct BackupLimit {
+  // The last position to keep.
+  std::optional<Position> to{};
+  // The entries from this Unix time on are left out.
+  std::optional<std::uint64_t> until_ms{};
+};
+
+struct BackupCut {
+  // The last position of the copy.
+  Position end;
+  // The last entry that is kept, and the first that is not.
+  std::optional<ReadEntry> last{};
+  std::optional<ReadEntry> next{};
+  std::uint64_t left_out = 0;
+  // For a service: the lowest end with which the copy has a whole state.
+  std::optional<Position> end_min{};
+};
+
+// Reads and verifies the whole backup.  Errors are those of BackupReader.
+BackupResult<BackupCut> find_cut(const std::string& file, const BackupLimit& limit);
+
+struct BackupChanges {
+  std::optional<Position> end{};
+  // For a service: the position at which the copy begins.  The service still applies each command
+  // as if it had its earlier position.
+  std::optional<Position> begin{};
+  // Added to the revocations of the backup.
+  KeyNames revoked{};
+};
+
+// `copy` must not exist.  Requires: `changes.end` is within the backup.
+BackupResult<void> copy_backup(const std::string& file,
+                               const std::string& copy,
+                               const BackupChanges& changes);
+
+}  // namespace holdfast::real

@@ -1,0 +1,178 @@
+#include "real/backup/replacement.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <tuple>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "real/client/retry.h"
+#include "real/disk/machine_files.h"
+#include "real/member/data_directory.h"
+#include "real/wire/monotonic.h"
+#include "real/wire/system_text.h"
+
+namespace holdfast::real {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The backup is written into the first of these folders.  That gets the second name once the
+// earlier contents are out of the way, and its files then move up.  The file `identity` always
+// moves last, so it says to whom the directory belongs.
+constexpr const char* kRestoring = "restoring";
+constexpr const char* kRestored = "restored";
+
+StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
+  if (code == 0) return {};
+  const bool is_full = code == ENOSPC || code == EDQUOT;
+  return tl::unexpected(StoreError{is_full ? StoreError::Kind::kFull : StoreError::Kind::kIo,
+                                   path.string() + ": cannot be " + what + ": " +
+                                       system_text(code) +
+                                       "; correct that, and repeat the command"});
+}
+
+bool is_there(const fs::path& path) {
+  std::error_code ignored;
+  return fs::exists(fs::symlink_status(path, ignored));
+}
+
+StoreResult<void> sync_folder(const fs::path& folder) {
+  return outcome_of(machine_files().sync_directory(folder), folder, "synced");
+}
+
+StoreResult<void> make_folder(const fs::path& folder) {
+  std::error_code error;
+  if (fs::create_directory(folder, error)) return sync_folder(folder.parent_path());
+  return outcome_of(error.value(), folder, "created");
+}
+
+StoreResult<void> remove_folder(const fs::path& folder) {
+  std::error_code error;
+  fs::remove_all(folder, error);
+  return outcome_of(error.value(), folder, "removed");
+}
+
+bool belongs_to(const Config& config, const fs::path& folder) {
+  const auto owner = owner_in(folder / "identity");
+  return owner && owner->cluster == config.cluster && !is_there(folder / "filling");
+}
+
+// Returns the names to move out of `folder`.
+StoreResult<std::vector<std::string>> contents_of(const fs::path& folder) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (name != "lock" && name != "lost+found" && name != kRestoring && !name.starts_with("old."))
+      names.push_back(name);
+  }
+  // While `filling` is there, the file `identity` does not count.
+  std::ranges::sort(names, {}, [](const std::string& name) {
+    return std::tuple(name == "filling", name == "identity", name);
+  });
+  return outcome_of(error.value(), folder, "read").map([&] { return names; });
+}
+
+StoreResult<void> move_all(const std::vector<std::string>& names,
+                           const fs::path& from,
+                           const fs::path& to) {
+  for (const std::string& name : names) {
+    const auto moved =
+        outcome_of(machine_files().rename(from / name, to / name), from / name, "moved")
+            .and_then([&] { return sync_folder(to); })
+            .and_then([&] { return sync_folder(from); });
+    if (!moved) return moved;
+  }
+  return {};
+}
+
+// Returns the folder that has the earlier contents now, or "" if there were none.  An attempt that
+// was broken off has left a folder without these names, which is used again.
+StoreResult<std::string> set_aside(const fs::path& directory) {
+  const auto names = contents_of(directory);
+  if (!names) return tl::unexpected(names.error());
+  if (names->empty()) return "";
+  fs::path old;
+  const auto has = [&](const std::string& name) { return is_there(old / name); };
+  for (int number = 1; old.empty() || has("identity") || std::ranges::any_of(*names, has); ++number)
+    old = directory / ("old." + std::to_string(number));
+  return make_folder(old).and_then([&] { return move_all(*names, directory, old); }).map([&] {
+    return old.string();
+  });
+}
+
+StoreResult<void> move_up(const fs::path& directory) {
+  const fs::path restored = directory / kRestored;
+  return contents_of(restored)
+      .and_then([&](const auto& names) { return move_all(names, restored, directory); })
+      .and_then([&] { return remove_folder(restored); });
+}
+
+StoreResult<Replacement> replace_locked(const std::string& file,
+                                        const Config& config,
+                                        const BackupProgress& at) {
+  const fs::path directory = config.self->data_directory;
+  if (belongs_to(config, directory))
+    return remove_folder(directory / kRestored).map([] { return Replacement{.was_done = true}; });
+  if (belongs_to(config, directory / kRestored))
+    return move_up(directory).map([] { return Replacement(); });
+  Config staged = config;
+  staged.self->data_directory = directory / kRestoring;
+  if (auto removed = remove_folder(directory / kRestoring); !removed)
+    return tl::unexpected(removed.error());
+  const bool is_member = config.listed_ids().founders().contains(config.self->id);
+  if (auto written = is_member ? restore(file, staged, at) : StoreResult<void>(); !written) {
+    maybe(remove_folder(directory / kRestoring).has_value());
+    std::string& text = written.error().text;
+    text = text.substr(0, text.find("; then remove")) + "; the earlier contents of " +
+           directory.string() + " are unchanged";
+    if (written.error().kind == StoreError::Kind::kFull)
+      text += ": free space, or delete what you no longer need there, and repeat the command";
+    return tl::unexpected(written.error());
+  }
+  const auto old = set_aside(directory);
+  if (!old) return tl::unexpected(old.error());
+  if (!is_member) return Replacement{.old_folder = *old};
+  return outcome_of(machine_files().rename(directory / kRestoring, directory / kRestored),
+                    directory / kRestoring,
+                    "renamed")
+      .and_then([&] { return sync_folder(directory); })
+      .and_then([&] { return move_up(directory); })
+      .map([&] { return Replacement{.old_folder = *old}; });
+}
+
+}  // namespace
+
+StoreResult<Replacement> replace_directory(const std::string& file,
+                                           const Config& config,
+                                           Duration patience,
+                                           const BackupProgress& at) {
+  const fs::path directory = config.self->data_directory;
+  if (const auto made = make_folder(directory); !made) return tl::unexpected(made.error());
+  const fs::path lock = directory / "lock";
+  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (fd < 0) return tl::unexpected(outcome_of(errno, lock, "opened").error());
+  const Instant end = monotonic_now() + patience;
+  while (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    const bool is_done = belongs_to(config, directory);
+    if (is_done || monotonic_now() > end) {
+      ::close(fd);
+      if (is_done) return Replacement{.was_done = true};
+      return tl::unexpected(StoreError{StoreError::Kind::kLocked,
+                                       directory.string() +
+                                           ": in use by another process; stop it (fuser " +
+                                           lock.string() + " names it) first"});
+    }
+    sleep_until(monotonic_now() + Duration::milliseconds(50));
+  }
+  auto replaced = replace_locked(file, config, at);
+  ::close(fd);
+  return replaced;
+}
+
+}  // namespace holdfast::real

@@ -1,0 +1,29 @@
+#pragma once
+
+// Replaces the contents of a data directory by those for a restored cluster, so that the work can
+// be broken off at any moment and repeated (docs/internals/adr/0014-restored-clusters.md).
+
+#include <string>
+
+#include "real/backup/backup.h"
+
+namespace holdfast::real {
+
+struct Replacement {
+  // The directory belonged to the restored cluster already, and is unchanged.
+  bool was_done = false;
+  // The folder into which this call has moved earlier contents, or empty.
+  std::string old_folder{};
+};
+
+// Moves all that is of another cluster into a folder old.N of the data directory.  A member of
+// `config.members` then has the backup `file`, like after restore(); any other machine has nothing.
+// The earlier contents are not touched until the backup is written.  Waits up to `patience` for
+// another process to release the directory.  Requires: config.self is set, and the machine has
+// never voted in the restored cluster, unless its directory shows that.
+StoreResult<Replacement> replace_directory(const std::string& file,
+                                           const Config& config,
+                                           Duration patience,
+                                           const BackupProgress& at);
+
+}  // namespace holdfast::real

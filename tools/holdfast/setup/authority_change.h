@@ -1,0 +1,20 @@
+#pragma once
+
+// Changes both authorities of a cluster's folder in three rounds
+// (docs/operate/change-authority.md).
+
+#include <string>
+
+#include "tools/holdfast/setup/cluster_folder.h"
+
+namespace holdfast::tools {
+
+// Writes the files of round 1, 2 or 3, and returns the steps that distribute them.  A round can be
+// repeated.  It fails with kRefused while the folder or a machine lacks the round before.
+SetupResult<std::string> change_authorities(const ClusterFolder& folder, int round);
+
+// Returns true if the machine uses other certificates, or trusts other authorities, than its folder
+// has.
+bool uses_other_certificates(const Holder& machine, const real::MachineFiles& in_use);
+
+}  // namespace holdfast::tools

@@ -1,0 +1,119 @@
+"""`holdfast restore FOLDER`, and restores that stop before the end of their backup."""
+
+import json
+
+import pytest
+
+from files_test import WAIT
+from test_repeated_steps import REMOTE, Operator
+
+
+@pytest.fixture
+def local(shell):
+    return Operator(shell, "127.0.0.1")
+
+
+@pytest.fixture
+def remote(shell):
+    return Operator(shell, REMOTE)
+
+
+@pytest.mark.parametrize("flag", ["--to", "--until"])
+def test_stops_before_a_bad_write(local, flag):
+    local.running()
+    good = local.log
+    local.must("sleep 0.05")
+    local.append()
+    bad = json.loads(local.must("holdfast read --json | tail -1"))
+    local.append()
+    local.must(f"holdfast retention hold audit --from {bad['position'] + 1}")
+    limit = bad["position"] - 1 if flag == "--to" else bad["time"]
+    local.must(f"holdfast backup --output b {WAIT}")
+    local.must(f"holdfast prepare-restore t --input b --output r {flag} {limit}",
+               f"...2 later entries are left out, from position {bad['position']}, of "
+               f"{bad['time']} on...")
+    local.must("holdfast restore r && export HOLDFAST_CONFIG=r/client")
+    local.must("holdfast retention show", f"...holds the positions from {bad['position']} on...")
+    local.log = good
+    local.has_all()
+    local.must(f"holdfast backup --input b {flag} {limit} --output short")
+    local.must("holdfast check-backup short", "short: intact, 1 entries...")
+
+
+def test_limits_that_leave_nothing(local):
+    local.running()
+    local.must(f"holdfast backup --output b {WAIT}")
+    prepare = "holdfast prepare-restore t --input b --output r"
+    local.fails(f"{prepare} --to 0", 2, "has no entry that is so early; its first is at position")
+    local.fails(f"{prepare} --until yesterday", 2, "has no entry that is so early")
+    local.fails(f"{prepare} --until nonsense", 2, "--until: ")
+    local.fails("holdfast backup --to 1 --output c", 2, "--input")
+    local.must("test ! -e r && test ! -e .r.part && test ! -e c")
+    local.must(f"{prepare} --to 99", "...nothing is left out...")
+    local.fails(prepare, 4, "go on with `holdfast restore r`")
+    local.fails("holdfast restore t", 2, "is not from `holdfast prepare-restore`")
+    local.fails("holdfast restore r/client", 2, "is not the folder of a machine")
+    local.fails("holdfast restore r --input t/client/t-client.toml", 3, "no machine was changed")
+
+
+def test_backup_of_an_older_format_needs_no_further_step(local):
+    steps = local.new_cluster()
+    local.must("sed -i /^format/d t/member?/*.toml")
+    local.script(steps)
+    local.append()
+    local.prepare_restore()
+    said = local.must("holdfast restore r")
+    assert "format" not in said and "0.1.0" not in said
+    local.must("holdfast upgrade --check", "finished: the members use format 4...")
+    local.has_all()
+
+
+def test_restore_that_a_later_one_has_overtaken(remote):
+    remote.running()
+    remote.prepare_restore(output="forgotten")
+    remote.must("export HOLDFAST_CONFIG=t/client")
+    remote.script(remote.prepare_restore())
+    remote.append()
+    before = remote.contents("etc/*")
+    remote.fails("holdfast restore forgotten", 4, "with --replace if that cluster's data")
+    assert remote.contents("etc/*") == before
+    remote.has_all()
+    remote.must("holdfast restore forgotten --replace && test -e t-1/old.2/log")
+
+
+def test_edits_on_a_machine_survive(remote):
+    remote.running()
+    remote.must(r"""printf '[tunables]\nscrub_interval = "2d"\n' >>etc/t-1.toml""")
+    remote.must("sed -i s/repair/stop/ etc/t-1.toml")
+    remote.prepare_restore()
+    said = remote.must("holdfast restore r")
+    assert "keeps tunables.scrub_interval" in said and "values of store.on_damage replace" in said
+    remote.must("grep -q 2d etc/t-1.toml && grep -q stop etc/t-1.toml.~1~")
+    remote.must("holdfast doctor r", "0 problems, 0 warnings...")
+
+
+def test_copy_of_the_folder_and_a_lost_disk(local):
+    """The mark is wrong then, and the other members notice that."""
+    local.running()
+    local.prepare_restore()
+    local.must("cp -a r copy && holdfast restore r")
+    local.has_all()
+    local.stop("t-2")
+    local.must("rm -r t-2 && holdfast restore copy/member2")
+    local.until("grep event=older_copy copy/member2/t-2.log")
+    local.has_all()
+
+
+def test_readers_beyond_the_end_are_warned(local):
+    local.running()
+    end = int(local.log.split()[0])
+    for command in ("read", "read --local", "retention hold x"):
+        assert "beyond the end" in local.must(f"holdfast {command} --from 1000")
+    assert "beyond" not in local.must(f"holdfast read --from {end + 1}")
+    local.must("holdfast tail --from 1000 2>far &")
+    local.must(f"holdfast tail --from {end + 1} >next 2>&1 &")
+    local.until("grep 'is beyond the end of the log' far")
+    local.must("holdfast status --readers", "...1000 beyond the end...")
+    local.append()
+    local.until("grep entry next")
+    local.must("! grep beyond next")
