@@ -39,7 +39,10 @@ class MemberChange {
       const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
       if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides)))
         return follow();
-      const bool may_pass = has_changed || failed.kind == ErrorKind::kNewcomerWaits ||
+      // A change whose first list is being written shows in no list yet, and may be this very one.
+      const bool is_early =
+          list_.goal.empty() && failed.text == "another change of the members is under way";
+      const bool may_pass = has_changed || is_early || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
       // A request that is sent just before the timeout may fail with another error text for lack of
       // time.  That text is ignored, because a new text counts as progress and restarts the

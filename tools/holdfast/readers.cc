@@ -123,7 +123,8 @@ void warn_if_beyond_end(Position from, std::optional<Position> end) {
   if (from <= end.value_or(Position{}).next()) return;
   warn(fmt::format(
       "--from {} is beyond the end of the log, which is at {}, so the entries in between will be "
-      "left out; if the position is from before a restore, go on at the end of its backup",
+      "left out; if the position is from before a restore, go back to the position that `holdfast "
+      "restore` has printed",
       from.value,
       end.value_or(Position{}).value));
 }

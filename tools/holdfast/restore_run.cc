@@ -31,11 +31,6 @@ using real::ExitCode;
 constexpr Duration kAnswerTime = Duration::seconds(2);
 constexpr Duration kLookPause = Duration::milliseconds(100);
 
-bool has_mark(const Holder& machine, const char* mark) {
-  std::error_code ignored;
-  return fs::exists(fs::path(machine.config.file).replace_filename(mark), ignored);
-}
-
 bool is_founder(const Holder& holder) {
   return holder.is_machine() && holder.config.self->id != NodeId{};
 }
@@ -89,13 +84,15 @@ class RestoreRun {
     holdfast_ = fs::read_symlink("/proc/self/exe", ignored);
     if (!arguments.input.empty()) plan_.backup = arguments.input;
     if (arguments.replaces_any) plan_.replaced = 0;
+    if (const auto backup = real::BackupReader::open(plan_.backup))
+      backup_end_ = (*backup)->head().end;
   }
 
   // An empty `name` stands for all machines.  One that fails does not hold up the others.
   int run(const std::string& name) {
     std::vector<const Holder*> machines;
     for (const Holder& holder : folder_.holders) {
-      const bool is_marked = has_mark(holder, kToPrepare) || has_mark(holder, kPrepared);
+      const bool is_marked = holder.has_mark(kToPrepare) || holder.has_mark(kPrepared);
       if (holder.is_machine() && is_marked && (name.empty() || name == holder.name))
         machines.push_back(&holder);
     }
@@ -117,7 +114,7 @@ class RestoreRun {
  private:
   SetupResult<void> check_backup(const std::vector<const Holder*>& machines) const {
     const auto is_waiting = [](const Holder* machine) {
-      return is_founder(*machine) && has_mark(*machine, kToPrepare);
+      return is_founder(*machine) && machine->has_mark(kToPrepare);
     };
     const auto first = std::ranges::find_if(machines, is_waiting);
     if (first == machines.end()) return {};
@@ -150,7 +147,7 @@ class RestoreRun {
 
   // The mark changes before the first start, so a machine with the old mark has never voted.
   SetupResult<void> prepare(const Holder& machine) const {
-    if (!has_mark(machine, kToPrepare)) return {};
+    if (!machine.has_mark(kToPrepare)) return {};
     const MachineSteps steps = machine.steps_with_key();
     std::string on_machine;
     return in_shell(steps.show_configuration(), "reaching the machine", &on_machine)
@@ -205,7 +202,7 @@ class RestoreRun {
     std::string left;
     bool lacks_member = false;
     for (const Holder& holder : folder_.holders) {
-      if (!holder.is_machine() || !has_mark(holder, kToPrepare)) continue;
+      if (!holder.is_machine() || !holder.has_mark(kToPrepare)) continue;
       left += " " + holder.name;
       lacks_member |= is_founder(holder);
     }
@@ -235,6 +232,9 @@ class RestoreRun {
     }
     fmt::print("The restored cluster works. Give each client its file from {}.\n",
                folder_.path.string());
+    if (backup_end_)
+      fmt::print("A reader that has got beyond position {} must go back to there.\n",
+                 backup_end_->value);
     return 0;
   }
 
@@ -242,6 +242,7 @@ class RestoreRun {
   const ClusterFolder folder_;
   RestorePlan plan_;
   std::string holdfast_;
+  std::optional<Position> backup_end_;
 };
 
 }  // namespace

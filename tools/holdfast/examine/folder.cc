@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,6 +12,7 @@
 #include "tools/holdfast/setup/authority_change.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/renewal.h"
+#include "tools/holdfast/setup/restored.h"
 
 namespace holdfast::tools {
 namespace {
@@ -32,6 +32,12 @@ class Comparison {
         path_(for_shell(folder.path)) {}
 
   Findings run() && {
+    if (has_unfinished_restore())
+      return {{kProblem,
+               "folder",
+               "the restore of " + path_ + " is not finished",
+               "Unless a later one has taken its place, go on:",
+               "  holdfast restore " + path_ + "\n"}};
     if (const auto current = folder_.check_is_current(); !current) {
       return {{kProblem,
                "folder",
@@ -59,6 +65,10 @@ class Comparison {
     note_open_work();
     if (findings_.empty())
       findings_.push_back({kFine, "folder", path_ + ", the machines and the log agree"});
+    if (const real::Config& model = folder_.model().config;
+        model.tls && !model.roles && folder_.access && !folder_.has_log_roles())
+      findings_.push_back(
+          {kFine, "roles", "there are no roles, so every client may do everything"});
     return std::move(findings_);
   }
 
@@ -73,6 +83,17 @@ class Comparison {
   std::string with_config(const std::string& words) const {
     return fmt::format(
         "  holdfast {} --config {}\n", words, for_shell(folder_.model().config.file));
+  }
+
+  // The marks also stay as they are if the machines were restored by hand.  So a restore counts as
+  // unfinished only if `holdfast restore` has changed a mark, or if the old cluster still answers.
+  bool has_unfinished_restore() const {
+    const auto has = [this](const char* mark) {
+      return std::ranges::any_of(folder_.holders,
+                                 [mark](const Holder& one) { return one.has_mark(mark); });
+    };
+    return RestorePlan::read(folder_.path) && has(kToPrepare) &&
+           (has(kPrepared) || folder_.other_cluster_at);
   }
 
   void find_machines_without_folder() {
@@ -236,12 +257,18 @@ class Comparison {
   }
 
   void note_open_work() {
-    if (folder_.is_changing_authority("members") || folder_.is_changing_authority("clients"))
+    if (folder_.is_changing_authority("members") || folder_.is_changing_authority("clients")) {
+      const auto next = folder_.authority(std::string("members") + ClusterFolder::kNew);
+      const auto& tls = folder_.model().config.tls;
+      const bool has_round_2 =
+          !next || (tls && next->has_signed(read_setup_file(tls->files.certificate).value_or("")));
       add("certificate",
           "a change of the authorities is under way",
-          fmt::format("Go on with `holdfast renew-certificates {} --change-authority ROUND`, which "
-                      "says if a round is missing.",
-                      path_));
+          fmt::format("When all machines and clients have the folder's files, run `holdfast "
+                      "renew-certificates {} --change-authority {}`.",
+                      path_,
+                      has_round_2 ? 3 : 2));
+    }
     if (folder_.has_log_roles() && folder_.model().config.roles)
       add("roles",
           "both the log and the machines' files have roles, and a request needs the consent of "

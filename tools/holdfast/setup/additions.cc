@@ -134,14 +134,24 @@ std::string source_of_members(const ClusterFolder& folder) {
                      folder.model().config.file);
 }
 
+// Returns the folder of another client than `client` and the administrator, or "".
+std::string other_client(const std::string& client, const ClusterFolder& folder) {
+  for (const Holder& holder : folder.holders)
+    if (holder.name.starts_with("client-") && holder.name != "client-" + name_in(client))
+      return holder.name;
+  return "";
+}
+
 // Returns the name of the administrator's certificate if the log can get its first roles without
 // shutting out another client of the folder, and otherwise "".
-std::string first_administrator(const ClusterFolder& folder) {
+std::string first_administrator(const std::string& client, const ClusterFolder& folder) {
   const real::Config& model = folder.model().config;
   if (!folder.access || folder.has_log_roles() || folder.format < kFormat3 || model.roles)
     return "";
-  const Holder& last = folder.holders.back();
-  const auto certificate = last.name == "client" ? last.certificate() : std::nullopt;
+  const auto administrator = folder.find("client");
+  const auto certificate = administrator && other_client(client, folder).empty()
+                               ? (*administrator)->certificate()
+                               : std::nullopt;
   return certificate ? certificate->name : "";
 }
 
@@ -150,15 +160,14 @@ std::string problem_of_new_client(const std::string& client, const ClusterFolder
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
   if (model.roles || folder.has_log_roles()) return problem_of_client_roles(client);
   if (client == name_in(client)) return "";
-  if (!first_administrator(folder).empty()) return problem_of_client_roles(client);
-  if (const Holder& last = folder.holders.back();
-      folder.access && last.name.starts_with("client-")) {
+  if (!first_administrator(client, folder).empty()) return problem_of_client_roles(client);
+  if (const std::string other = other_client(client, folder); folder.access && !other.empty()) {
     return fmt::format(
         "{} has no [roles], nor has the log, and the first ones would shut out {}; give the name "
         "alone, or first give the present clients "
         "their roles with `holdfast roles add`, beginning with administer",
         model.file,
-        last.name);
+        other);
   }
   return model.file +
          " has no [roles], and no coordinator reports roles in the log; start the cluster, give "
@@ -168,7 +177,8 @@ std::string problem_of_new_client(const std::string& client, const ClusterFolder
 
 // Returns the commands that give the client its roles in the log, or "" if it needs none there.
 std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
-  const std::string administrator = client == name_in(client) ? "" : first_administrator(folder);
+  const std::string administrator =
+      client == name_in(client) ? "" : first_administrator(client, folder);
   if (!folder.has_log_roles() && administrator.empty()) return "";
   const auto step = [&](const std::string& role, const std::string& name) {
     return fmt::format("  holdfast roles add --config {} {} {}\n",
@@ -302,7 +312,12 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
     if (!holder.is_gone) reloads += file_role_steps(client, folder, holder);
   }
   const fs::path own = folder.path / ("client-" + name);
-  if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
+  if (auto made = create_folder(own, *files); !made) {
+    // The command may be typed again because its steps were lost.
+    if (made.error().code == real::ExitCode::kForeign)
+      made.error().steps = log_role_steps(client, folder);
+    return tl::unexpected(made.error());
+  }
   if (const auto replaced = replace_files(changed); !replaced) {
     std::error_code ignored;
     fs::remove_all(own, ignored);

@@ -134,6 +134,11 @@ unsigned Holder::number_as(const std::string& kind) const {
   return number;
 }
 
+bool Holder::has_mark(const char* mark) const {
+  std::error_code ignored;
+  return fs::exists(fs::path(config.file).replace_filename(mark), ignored);
+}
+
 MachineSteps Holder::steps() const {
   return {config.file, config.cluster, *config.self};
 }

@@ -29,6 +29,9 @@ struct Holder {
 
   bool is_listener() const { return name.starts_with("listener") && listed_as == NodeId{}; }
 
+  // `mark` is kToPrepare or kPrepared.
+  bool has_mark(const char* mark) const;
+
   // Requires: is_machine().
   MachineSteps steps() const;
   MachineSteps steps_with_key() const;

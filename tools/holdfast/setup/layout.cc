@@ -362,8 +362,13 @@ SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments)
     if (!certificates) return bad_usage(certificates.error());
     files.insert(files.end(), certificates->begin(), certificates->end());
   }
-  if (const auto made = create_folder(folder, files); !made) return tl::unexpected(made.error());
-  return steps_of(arguments, layout, folder, members);
+  // The steps are kept, because this command cannot be repeated to print them again.
+  const std::string steps = steps_of(arguments, layout, folder, members);
+  files.push_back({".steps", steps});
+  auto made = create_folder(folder, files);
+  if (std::error_code ignored; !made && fs::exists(folder / ".steps", ignored))
+    made.error().text += " (its steps are in " + (folder / ".steps").string() + ")";
+  return made.map([&] { return steps; });
 }
 
 }  // namespace holdfast::tools

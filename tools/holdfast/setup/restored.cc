@@ -190,6 +190,12 @@ class Preparation {
           "they "
           "are\nfencing tokens or ids, remove the new folder, and add --raise-positions.\n";
     }
+    if (folder_.access) {
+      notes_ +=
+          "Warning: the old cluster still works. Stop its writers now: all that it has "
+          "acknowledged since\nthe backup, or acknowledges during the restore, stays only in the "
+          "folders old.N.\n";
+    }
     if (!folder_.access && folder_.model().config.tls)
       notes_ +=
           "Note: the old cluster does not answer. If you have revoked a certificate since the "

@@ -43,7 +43,8 @@ std::string MachineSteps::by_ssh(const std::string& command) const {
   return fmt::format("ssh root@{} {}", host_, for_shell(command));
 }
 
-// The files are copied with tar, which, unlike scp, can keep backups of the files it overwrites.
+// The files are copied with tar, which, unlike scp, needs no SFTP server, and keeps backups of the
+// files it overwrites.
 std::string MachineSteps::copy(const std::string& files, const std::string& then) const {
   return fmt::format(
       "(cd {} && tar -ch {}) |\n    {}", for_shell(file_.parent_path()), files, by_ssh(then));
@@ -53,7 +54,7 @@ std::string MachineSteps::copy(const std::string& files, const std::string& then
 std::string MachineSteps::refuse_other_cluster(std::uint64_t also) const {
   return fmt::format(
       "if grep -s ^cluster {}/identity | grep -vx{} \"cluster {}\"; then\n"
-      "    echo \"This machine belongs to that cluster: use its folder.\"; exit 4; fi\n    ",
+      "    echo \"This machine belongs to that cluster: use its folder.\"; exit 4; fi;\n    ",
       data_,
       also == 0 ? "" : fmt::format(" -e \"cluster {}\" -e", also),
       cluster_);
@@ -129,11 +130,11 @@ std::string MachineSteps::initialise() const {
   const std::string init = fmt::format(
       "holdfast init --config {} || [ $? = 6 ] || {}", file_on_machine_, is_of_this_cluster());
   if (is_local_) return prepare(init);
-  return prepare(fmt::format(
-      "scp -p {}/* root@{}:/etc/holdfast/ && {}",
-      for_shell(file_.parent_path()),
-      host_.find(':') == std::string::npos ? host_ : "[" + host_ + "]",
-      by_ssh(key_.empty() ? init : fmt::format("chown holdfast {} && {{ {}; }}", key_, init))));
+  std::string line = copy(
+      "*", fmt::format("{}{}{} && {{ {}; }}", refuse_other_cluster(), kUnpack, give_key(), init));
+  for (std::size_t at = line.find('\n'); at != std::string::npos; at = line.find('\n'))
+    line.replace(at, std::string_view("\n    ").size(), " ");
+  return prepare(line);
 }
 
 std::string MachineSteps::edit_configuration(const std::string& words) const {

@@ -8,7 +8,7 @@ import pytest
 from files_test import WAIT
 from test_repeated_steps import REMOTE, Operator
 
-AGREE = "0 problems, 0 warnings...agree"
+AGREE = "0 problems, 0 warnings...agree..."
 
 
 @pytest.fixture
@@ -46,12 +46,18 @@ def test_differences_and_their_cures(remote):
     assert "delete t/member3" in finding(remote, "member3 is revoked")["next_step"]
     remote.must("rm -r t/member3")
     found = json.loads(remote.must("holdfast doctor t --json"))["findings"]
-    remote.script([each["commands"] for each in found])
+    remote.script([each.get("commands", "") for each in found])
     remote.must("holdfast doctor t", AGREE)
     remote.must("! grep -r founders t etc")
 
     remote.must("mv t/member2 elsewhere")
     finding(remote, "member 2 at")
+
+
+def test_steps_of_new_cluster_that_were_lost(remote):
+    steps = remote.new_cluster("--tls")
+    remote.fails("holdfast new-cluster --name t db1", 4, "its steps are in t/.steps")
+    assert remote.steps("cat t/.steps") == steps
 
 
 def test_folder_of_another_cluster(remote):
@@ -95,6 +101,7 @@ def test_a_new_cluster_has_its_roles_in_the_log_and_speaks_of_no_formats(shell):
     local = Operator(shell, "127.0.0.1")
     local.running("--tls")
     steps = local.steps("holdfast new-client t shop:append")
+    assert steps[-1] in local.fails("holdfast new-client t shop:append", 4, "already exists")
     local.fails("holdfast new-client t audit:read", 2, "would shut out client-shop")
     local.script(steps + steps)
     local.script(local.steps("holdfast new-client t audit:read"))

@@ -16,7 +16,6 @@ STAND_INS = {
         command=${2//\\/etc\\/holdfast/$SITE/etc}
         sh -c "${command//\\/var\\/tmp/$SITE}" || exit
         ! grep -qsf dropped <<<"$2" || exit 255""",
-    "scp": 'cp "${@:1:$#-1}" "$SITE/etc"',
     "chown": "",
     "runuser": 'exec "${@:4}"',
     "systemctl": """name=${!#}; name=${name#*@}; cd "$SITE"
@@ -162,6 +161,7 @@ def test_restore_with_broken_connections(remote):
     remote.must("echo t-3 >unreachable; echo 'restore --replace.*t-2' >dropped")
     remote.fails("holdfast restore r", 7, "member2: the restore has failed")
     remote.must("test -e t-2/old.1/log && rm dropped")
+    remote.fails("holdfast doctor r", 13, "the restore of r is not finished")
     remote.must("holdfast restore r/member2", "...Still to restore: member3")
     remote.append()
     remote.must("rm unreachable")

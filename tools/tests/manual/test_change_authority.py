@@ -24,7 +24,7 @@ def test_rounds(shell):
             before = remote.contents("t/*/*")
             remote.fails(ROUNDS[number], 6, "does not use the files of its folder yet")
             assert remote.contents("t/*/*") == before
-            remote.must("holdfast doctor t", "...a change of the authorities is under way...")
+            remote.must("holdfast doctor t", f"...under way...--change-authority {number + 1}...")
         remote.script(remote.steps(command))
         remote.until("! holdfast doctor t | grep 'uses other certificates'")
         # A restart makes new connections.
