@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <filesystem>
 #include <tuple>
 #include <vector>
@@ -91,16 +92,31 @@ StoreResult<void> move_all(const std::vector<std::string>& names,
   return {};
 }
 
+// Returns the highest N of the folders old.N, or 0.  The operator may have deleted lower ones.
+std::uint64_t last_old_number(const fs::path& directory) {
+  std::uint64_t last = 0;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    std::uint32_t number = 0;
+    if (name.starts_with("old."))
+      std::from_chars(name.data() + 4, name.data() + name.size(), number);
+    if (name == "old." + std::to_string(number)) last = std::max<std::uint64_t>(last, number);
+  }
+  return last;
+}
+
 // Returns the folder that has the earlier contents now, or "" if there were none.  An attempt that
 // was broken off has left a folder without these names, which is used again.
 StoreResult<std::string> set_aside(const fs::path& directory) {
   const auto names = contents_of(directory);
   if (!names) return tl::unexpected(names.error());
   if (names->empty()) return "";
-  fs::path old;
+  const std::uint64_t last = last_old_number(directory);
+  fs::path old = directory / ("old." + std::to_string(last));
   const auto has = [&](const std::string& name) { return is_there(old / name); };
-  for (int number = 1; old.empty() || has("identity") || std::ranges::any_of(*names, has); ++number)
-    old = directory / ("old." + std::to_string(number));
+  if (last == 0 || has("identity") || std::ranges::any_of(*names, has))
+    old = directory / ("old." + std::to_string(last + 1));
   return make_folder(old).and_then([&] { return move_all(*names, directory, old); }).map([&] {
     return old.string();
   });

@@ -129,7 +129,7 @@ def begin(site):
     # So that gRPC, too, starts under the unit's restrictions.
     admin = site.hosts["admin"]
     site.follow(admin.must("holdfast new-cluster --name orders --tls --grpc-port 7301 db1 db2 db3"))
-    site.is_well()
+    site.wait(lambda: site.db1.run("holdfast roles show")[0] == 0, "a member coordinates")
     site.follow(admin.must("holdfast new-client orders shop:append"))
     check("agree" in site.type("holdfast doctor"), "the folder and the machines agree")
     pid = site.db1.must(f"systemctl show --value --property=MainPID {UNIT}").strip()
