@@ -349,6 +349,28 @@ TEST(ClientVersions, OnlyVersionSixCarriesLinksAndBeforeWrite) {
   EXPECT_FALSE(decode_response(kProgressFrame).has_value());
 }
 
+TEST(ClientVersions, OnlyVersionSixCarriesRevocationsReadersAndFiles) {
+  const RoleTable roles{{"read", {"audit"}}};
+  const RetentionReport report{.access = {.roles = roles, .revoked = {{"key", "shop"}}}};
+  EXPECT_EQ(std::get<RetentionReport>(read_back(Response{1, report}).body), report);
+  EXPECT_EQ(encode(Response{1, report}, kAgesVersion),
+            encode(Response{1, RetentionReport{.access = {.roles = roles}}}));
+  Branch branch{.gone = {{"db4:7001", Duration::seconds(5)}}};
+  EXPECT_EQ(encode(Response{1, branch}, kAgesVersion), encode(Response{1, Branch{}}));
+  branch.readers = {{"audit", "app:4000", Position{7}, Duration::seconds(1)}};
+  branch.reader_count = 1;
+  branch.files = {{{"log.level", 3}}, {"log.level"}, "key", 4, 5};
+  EXPECT_EQ(std::get<Branch>(read_back(Response{1, branch}).body), branch);
+  const Request forwarded{.body = StatusRequest{},
+                          .peer = std::make_shared<const Peer>(Peer{.key = "key"})};
+  EXPECT_EQ(read_back(forwarded).client_key, "key");
+  EXPECT_EQ(encode(forwarded, kAgesVersion), encode(Request{.body = StatusRequest{}}));
+  for (const Request& request :
+       {Request{.body = RetentionRequest{.purpose = RetentionRequest::Purpose::kRevoke}},
+        Request{.body = ListenersRequest{ListenersRequest::Detail::kFiles}}})
+    EXPECT_TRUE(too_new_for(kAgesVersion, request).has_value());
+}
+
 TEST(ClientVersions, OnlyVersionFiveCarriesAgesAndAfter) {
   const MemberStatus status{
       .member = {1}, .age = Duration::seconds(6), .out_of_touch = true, .unheard = {{2}, {3}}};
