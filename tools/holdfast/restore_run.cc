@@ -151,7 +151,12 @@ class RestoreRun {
     const MachineSteps steps = machine.steps_with_key();
     std::string on_machine;
     return in_shell(steps.show_configuration(), "reaching the machine", &on_machine)
-        .and_then([&] { return keep_edits(machine, on_machine); })
+        .and_then([&] {
+          const bool is_expected =
+              plan_.replaced == 0 ||
+              real::values_by_key(on_machine)["cluster.id"] == std::to_string(plan_.replaced);
+          return keep_edits(machine, is_expected ? on_machine : "");
+        })
         .and_then([&] {
           return in_shell(steps.replace_directory(
                               is_founder(machine) ? plan_.backup : "", plan_.replaced, holdfast_),

@@ -46,7 +46,7 @@ std::string problem_of(const Picture& picture) {
   if (window.to && beyond(*window.to)) return no_event("--to", *window.to);
   if (picture.fits()) return {};
   return fmt::format(
-      "the picture would have {} lines, and a page holds {}; show a part of the run, "
+      "the picture would have {} lines, and a page holds {}; show a part of the run with `replay`, "
       "such as {}, or stop earlier with --until EVENT",
       grouped(picture.rows_seen),
       grouped(Picture::kRowsMax),

@@ -28,7 +28,7 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
     if (at.depth() == 1 || !is_holder) at.disable_recursion_pending();
     if (at.depth() != 1 || at->path().extension() != ".toml") continue;
     // A copy from a Mac leaves a file ._NAME beside each file.
-    if (at->path().filename().string().starts_with('.')) continue;
+    if (at->path().filename().string().starts_with("._")) continue;
     auto config = real::load_config(at->path());
     if (!config) return bad_usage(config.error().front().to_text());
     if (std::ranges::count(holders, name, &Holder::name) != 0)

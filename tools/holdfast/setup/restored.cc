@@ -244,6 +244,14 @@ class Preparation {
     auto copied = copy_credentials(folder_, "authorities", files);
     for (const Holder& holder : folder_.holders) {
       if (!copied || is_left_out(holder, seats_)) continue;
+      if (const auto own = holder.certificate();
+          holder.is_machine() && own && backup_.head.access.revoked.contains(own->key)) {
+        return bad_usage(
+            fmt::format("{0} is revoked, and could not take part; delete that folder, or run "
+                        "`holdfast renew-certificates {1} {0} --new-key`",
+                        for_shell(holder.name),
+                        for_shell(folder_.path)));
+      }
       const auto file = restored_configuration(holder, seats_, new_id);
       if (!file) return tl::unexpected(file.error());
       files.push_back(*file);

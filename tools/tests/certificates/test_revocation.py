@@ -128,7 +128,10 @@ def test_a_restore_keeps_revocations_that_its_backup_lacks(local):
     local.must("holdfast revoke t/client-one && holdfast backup --output b")
     local.fails("holdfast backup --format 1 --output c", 2, "cannot hold revocations")
     local.must("holdfast revoke t/client-two")
-    local.must("holdfast prepare-restore t --input b --output r && holdfast restore r")
+    local.must("holdfast new-listener t 127.0.0.1 && holdfast revoke t/listener1")
+    prepare = "holdfast prepare-restore t --input b --output r"
+    local.fails(prepare, 2, "listener1 is revoked")
+    local.must(f"rm -r t/listener1 && {prepare} && holdfast restore r")
     for name in ("one", "two"):
         local.fails(f"holdfast read --config r/client-{name} --deadline 1s", 7, "revoked")
 

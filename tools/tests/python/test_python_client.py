@@ -194,6 +194,8 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
     assert list(client.read(second, second, stale=True)) == entries[1:2]
     assert list(client.read(since_ms=entries[1].time_ms)) == entries[1:]
     assert next(client.tail(since_ms=entries[1].time_ms)) == entries[1]
+    with pytest.warns(RuntimeWarning, match="beyond the end of the log"):
+        client.tail(third + 1000).close()
     for call, kind in ((lambda: client.append(bytes(2 << 20)), "too_large"),
                        (lambda: list(client.read(end=third + 1000)), "past_end"),
                        (lambda: client.submit(b"echo"), "bad_request"),
