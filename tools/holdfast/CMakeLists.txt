@@ -2,7 +2,7 @@
 holdfast_layer(commands PARSED tool
   HEADERS setup/authority.h setup/files.h setup/layout.h setup/names.h
           setup/additions.h setup/cluster_folder.h setup/config_text.h setup/renewal.h setup/restored.h setup/steps.h
-          setup/authority_change.h backup_limit.h restore_run.h setup/shell.h
+          setup/authority_change.h backup_limit.h restore_run.h setup/shell.h setup/table.h
           reused_keys.h readers.h revoke.h
           backup.h call.h catchup.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h input/line_reader.h

@@ -11,6 +11,7 @@
 #include "protocol/client/survey.h"
 #include "protocol/text/terminal_text.h"
 
+#include "tools/holdfast/setup/table.h"
 #include "tools/holdfast/status.h"
 
 namespace holdfast::tools {
@@ -92,16 +93,7 @@ std::string readers_text(const SeenReaders& seen) {
                     seen.is_beyond_end(one) ? "beyond the end" : std::to_string(seen.behind(one)),
                     real::seconds_text(one.reader.idle.ns() / 1'000'000'000) + " ago"});
   }
-  std::array<std::size_t, 5> widths{};
-  for (const auto& row : rows)
-    for (std::size_t column = 0; column < widths.size(); ++column)
-      widths[column] = std::max(widths[column], row[column].size());
-  std::string text;
-  for (const auto& row : rows) {
-    for (std::size_t column = 0; column < widths.size(); ++column)
-      text += fmt::format("{:<{}}  ", row[column], widths[column]);
-    text += row.back() + "\n";
-  }
+  std::string text = aligned_rows(rows);
   if (seen.count > seen.all.size())
     text += fmt::format("{} more readers are less far behind than these at their machines.\n",
                         seen.count - seen.all.size());

@@ -16,6 +16,7 @@
 #include "tools/holdfast/setup/authority.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/steps.h"
+#include "tools/holdfast/setup/table.h"
 
 namespace holdfast::tools {
 namespace {
@@ -261,18 +262,7 @@ std::string address_table(const Layout& layout) {
     rows.push_back(
         {std::to_string(i + 1), at.address, at.client, at.http, at.grpc.empty() ? "off" : at.grpc});
   }
-  std::array<std::size_t, 4> widths{};
-  for (const auto& row : rows) {
-    for (std::size_t column = 0; column < widths.size(); ++column)
-      widths[column] = std::max(widths[column], row[column].size());
-  }
-  std::string text;
-  for (const auto& row : rows) {
-    for (std::size_t column = 0; column < widths.size(); ++column)
-      text += fmt::format("{:<{}}  ", row[column], widths[column]);
-    text += row.back() + "\n";
-  }
-  return text;
+  return aligned_rows(rows);
 }
 
 std::string founding_steps(const NewClusterArguments& arguments,

@@ -165,12 +165,13 @@ std::string MachineSteps::replace_directory(const std::string& backup,
                        backup.empty() ? "" : " --input " + input);
   };
   if (is_local_) {
-    return fmt::format("{0}{1} || [ ! -e {2}/lock ] || fuser -s -k -TERM {2}/lock\n{3} {4}",
-                       guard,
-                       is_of_this_cluster(),
-                       data_,
-                       for_shell(holdfast),
-                       restore(for_shell(backup)));
+    return fmt::format(
+        "{0}{1} || [ ! -e {2}/lock ] || fuser -s -k -TERM {2}/lock 2>/dev/null\n{3} {4}",
+        guard,
+        is_of_this_cluster(),
+        data_,
+        for_shell(holdfast),
+        restore(for_shell(backup)));
   }
   const std::string there = fmt::format(
       "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
