@@ -375,6 +375,12 @@ Survey survey(ClusterClient& client, Duration patience) {
   if (finds_only_another_cluster(found) || (!newest && is_other_cluster(newest.error()))) {
     found.health_summary.next_step =
         "A cluster with another id answers. " + std::string(kClusterHasChanged);
+  } else if (std::ranges::any_of(found.rows, [](const Survey::Row& row) {
+               return !row.status && is_other_cluster(row.status.error());
+             })) {
+    found.health_summary.next_step +=
+        " A cluster with another id answers at a member's address: if a restore is under way, "
+        "finish that instead.";
   }
   if (is_renumbered(client, found)) {
     found.health_summary.next_step =

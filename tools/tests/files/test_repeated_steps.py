@@ -158,6 +158,7 @@ def test_restore_with_broken_connections(remote):
     remote.must("printf 't-2\\nt-3\\n' >unreachable")
     remote.fails("holdfast restore r", 7, "member3: reaching the machine has failed")
     remote.must("test -e t-1/old.1/log && test ! -e t-2/old.1")
+    remote.until("holdfast status --json --config t/client | grep 'if a restore is under way'")
     remote.must("echo t-3 >unreachable; echo 'restore --replace.*t-2' >dropped")
     remote.fails("holdfast restore r", 7, "member2: the restore has failed")
     remote.must("test -e t-2/old.1/log && rm dropped")
@@ -221,6 +222,17 @@ def test_additions(operator):
             operator.append()
     operator.has_all((1, 2, 3, 4))
     operator.must("holdfast read --config t/client-audit", operator.log)
+
+
+def test_replace_that_is_killed_while_it_waits(shell):
+    operator = Operator(shell, "127.0.0.1")
+    operator.running()
+    start = operator.steps("holdfast new-member t 127.0.0.1")[0]
+    replace = f"holdfast member replace 3 {operator.address(4)} {WAIT}"
+    shell.run(f"timeout -s KILL 0.5 {replace}")
+    operator.must(f"{replace} >said 2>&1 & again=$!; sleep 0.3")
+    operator.script([start])
+    print(operator.must("wait $again && cat said", "...members: 1, 2, 4"))
 
 
 def test_new_client_changes_no_other_name(shell):
