@@ -230,7 +230,16 @@ SetupResult<void> put_in_force(const std::vector<Change>& changes, std::vector<F
 SetupResult<std::vector<Change>> changes_of(const ClusterFolder& folder, int round) {
   std::vector<Change> changes;
   for (const std::string kind : kKinds) {
+    const auto key_file = [&](const std::string& which) {
+      return folder.authority_file(which).replace_extension(".key");
+    };
+    const auto key = read_setup_file(key_file(kind));
+    // This is so from the middle of round 3 until its end.
+    const bool has_new_key =
+        key && *key == read_setup_file(key_file(kind + ClusterFolder::kNew)).value_or("");
     if (!folder.is_changing_authority(kind)) {
+      if (std::error_code ignored; has_new_key)
+        fs::remove(key_file(kind + ClusterFolder::kNew), ignored);
       if (round != 1) continue;
       if (auto made = create_authority(folder, kind); !made) return tl::unexpected(made.error());
     }
@@ -238,10 +247,7 @@ SetupResult<std::vector<Change>> changes_of(const ClusterFolder& folder, int rou
     if (!next) return tl::unexpected(next.error());
     auto old = folder.authority(kind);
     // Round 3 was killed between the key and the certificate of this authority.
-    const auto key_of = [&](const std::string& which) {
-      return read_setup_file(folder.authority_file(which).replace_extension(".key")).value_or("");
-    };
-    if (!old && key_of(kind) == key_of(kind + ClusterFolder::kNew)) old = next;
+    if (!old && has_new_key) old = next;
     if (!old) return tl::unexpected(old.error());
     changes.push_back({folder, kind, *old, *next});
   }

@@ -60,7 +60,12 @@ int write_draft(const File& file, std::vector<Replacement>& drafts) {
     old.st_gid = ::getegid();
     old.st_mode = file.is_secret ? 0600 : 0644;
   }
-  std::string draft = target.string() + ".XXXXXX";
+  // A command that was killed may have left drafts, also of keys.
+  const std::string prefix = "." + target.filename().string() + ".part-";
+  for (fs::directory_iterator at(target.parent_path(), error), end; !error && at != end;
+       at.increment(error))
+    if (at->path().filename().string().starts_with(prefix)) ::unlink(at->path().c_str());
+  std::string draft = target.parent_path() / (prefix + "XXXXXX");
   const int out = ::mkostemp(draft.data(), O_CLOEXEC);
   if (out < 0) return errno;
   drafts.push_back({draft, target});

@@ -16,6 +16,17 @@ from signed import Signed, Signer, pem
 Done = subprocess.CompletedProcess[str]
 
 
+def error_after_handshake(connection: ssl.SSLSocket) -> str:
+    """What a port for members or clients says to the connection's certificate, if anything."""
+    # An alert comes at once; otherwise the member waits for a hello, and then gives up.
+    socket.socket.shutdown(connection, socket.SHUT_WR)
+    try:
+        connection.recv(1)
+    except ssl.SSLError as error:
+        return str(error)
+    return ""
+
+
 class Secured(Cluster):
     """Each bearer has the files .pem and .key, .members.pem and .clients.pem."""
 
@@ -105,13 +116,7 @@ class Secured(Cluster):
     def admits(self, port: int, name: str) -> bool:
         """Whether a port for members or clients accepts the certificate of that bearer."""
         with self.connect(port, name) as connection:
-            # An alert comes at once; otherwise the member waits for a hello, and then gives up.
-            socket.socket.shutdown(connection, socket.SHUT_WR)
-            try:
-                connection.recv(1)
-            except ssl.SSLError as error:
-                return "ALERT" not in str(error)
-            return True
+            return "ALERT" not in error_after_handshake(connection)
 
     def shows(self, port: int, certificate: Signed) -> bool:
         with self.connect(port, "client") as connection:

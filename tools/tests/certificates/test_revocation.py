@@ -8,6 +8,7 @@ import grpc
 import pytest
 
 from files_test import WAIT
+from secured import error_after_handshake
 from test_repeated_steps import Operator
 
 TAIL, CHECK, WATCH = ("/holdfast.v1.Log/Tail", "/grpc.health.v1.Health/Check",
@@ -36,12 +37,7 @@ def is_admitted(operator, holder, port):
     context.load_cert_chain(certificate, key)
     with context.wrap_socket(socket.create_connection(("127.0.0.1", port), 30),
                              server_hostname="127.0.0.1") as connection:
-        socket.socket.shutdown(connection, socket.SHUT_WR)
-        try:
-            connection.recv(1)
-        except ssl.SSLError as error:
-            return "REVOKED" not in str(error)
-        return True
+        return "REVOKED" not in error_after_handshake(connection)
 
 
 def test_removed_member(local):

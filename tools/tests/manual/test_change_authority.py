@@ -52,5 +52,9 @@ def test_round_3_after_a_kill(shell):
     shell.must(f"{ROUNDS[0]} && {ROUNDS[1]} && cp -r t/authorities before && {ROUNDS[2]}")
     done = shell.must("cat t/*/*.pem t/*/*.key")
     shell.must("cp before/* t/authorities && cp before/members-new.key t/authorities/members.key")
+    shell.must("touch t/authorities/.members.key.part-killed")
     shell.must(ROUNDS[2])
     assert shell.must("cat t/*/*.pem t/*/*.key") == done
+    # It was killed before it had removed the last file.
+    shell.must(f"cp before/clients-new.key t/authorities && {ROUNDS[2]}")
+    shell.must("ls -A t/authorities | xargs", "clients.key clients.pem members.key members.pem")
