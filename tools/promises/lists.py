@@ -33,6 +33,19 @@ def write(path: pathlib.Path, version: str, note: str, offer: Offer) -> None:
     path.write_text(HEAD.format(version=version) + "\n".join(lines) + "\n", encoding="utf-8")
 
 
+def write_new(path: pathlib.Path, note: str, offer: Offer, earlier: list[pathlib.Path]) -> int:
+    """Writes the lines that the same list of no `earlier` folder has, and returns their number.
+
+    If there are none, there is no file."""
+    known = {line for folder in earlier if (folder / path.name).exists()
+             for line in read(folder / path.name).items()}
+    if new := {thing: how for thing, how in offer.items() if (thing, how) not in known}:
+        write(path, path.parent.name, note, new)
+    else:
+        path.unlink(missing_ok=True)
+    return len(new)
+
+
 def _forms(how: str) -> set[str]:
     """Of "integer | null", integer: whether null is seen depends on the moment."""
     return set(how.split(" | ")) - {"null"}

@@ -7,7 +7,7 @@ import pathlib
 import tempfile
 import unittest
 
-from lists import Offer, broken, read, require_kept, write
+from lists import Offer, broken, read, require_kept, write, write_new
 
 THEN: Offer = {
     "log read": "", "log read --json": "takes no value", "log status .end": "integer | null",
@@ -70,6 +70,41 @@ class Lists(unittest.TestCase):
             with self.assertRaises(SystemExit):
                 require_kept({"commands": offers[left]}, releases)
             self.assertIn(message, printed.getvalue())
+
+
+class OnlyWhatIsNew(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.printed = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.gather("0.1", THEN)
+
+    def gather(self, version: str, offer: Offer) -> pathlib.Path:
+        file = self.root / version / "commands.txt"
+        file.parent.mkdir(exist_ok=True)
+        earlier = [folder for folder in self.root.iterdir() if folder.name < version]
+        write_new(file, "A note.", offer, earlier)
+        return file
+
+    def test_lines_of_any_earlier_release_are_left_out(self) -> None:
+        self.gather("0.2", THEN | {"log write": ""})
+        new = {"log tail": "", "log status .end": "integer"}
+        self.assertEqual(read(self.gather("0.3", THEN | {"log write": ""} | new)), new)
+
+    def test_an_empty_list_has_no_file(self) -> None:
+        self.assertTrue(self.gather("0.2", THEN | {"log write": ""}).exists())
+        self.assertFalse(self.gather("0.2", THEN).exists())
+
+    def test_old_and_new_promises_are_checked(self) -> None:
+        now = THEN | {"log write": "", "log write --to": "takes a value and must be given"}
+        self.gather("0.2", now)
+        releases = sorted(self.root.iterdir())
+        require_kept({"commands": now}, releases)
+        changed = [{thing: now[thing] for thing in now if thing != gone} for gone in now]
+        changed += [now | {f"{command} --at": "takes a value and must be given"}
+                    for command in ("log read", "log write")]
+        for offer in changed:
+            with self.subTest(offer), self.assertRaises(SystemExit):
+                require_kept({"commands": offer}, releases)
 
 
 if __name__ == "__main__":
