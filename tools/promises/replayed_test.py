@@ -15,6 +15,13 @@ import lists
 
 # docs/test/simulator.md, "Exit codes"
 PASSED, LIVENESS, SAFETY, NOT_DETERMINISTIC = 0, 11, 12, 13
+# For each file that lives.tar.xz may have: the commands that read it, and their exit codes.
+_READERS: dict[str, dict[str, tuple[int, ...]]] = {
+    "recording": {"replay": (PASSED, NOT_DETERMINISTIC)},
+    "flight": {"flight": (PASSED,)},
+    "trace": {"flight": (PASSED,), "judge": (PASSED,)},
+    "shards": {"merge": (SAFETY,)},
+}
 
 
 def understand(program: pathlib.Path, codes: tuple[int, ...], *arguments: object) -> None:
@@ -31,12 +38,9 @@ def play(program: pathlib.Path, release: pathlib.Path, folder: pathlib.Path) -> 
         understand(program, (PASSED, LIVENESS, SAFETY), "replay", file)
     with tarfile.open(release / "lives.tar.xz") as lives:
         lives.extractall(folder)
-    understand(program, (PASSED, NOT_DETERMINISTIC), "replay", folder / "recording")
-    understand(program, (PASSED,), "flight", folder / "flight")
-    understand(program, (PASSED,), "flight", folder / "trace")
-    understand(program, (PASSED,), "judge", folder / "trace")
-    if (folder / "shards").exists():
-        understand(program, (SAFETY,), "merge", folder / "shards")
+    for file in folder.iterdir():
+        for command, codes in _READERS[file.name].items():
+            understand(program, codes, command, file)
     return len(files) + len(list(folder.iterdir()))
 
 

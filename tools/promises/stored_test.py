@@ -11,6 +11,7 @@ calls open_service().
 """
 
 import contextlib
+import functools
 import json
 import pathlib
 import re
@@ -29,7 +30,7 @@ from replayed_test import LIVENESS, PASSED, SAFETY, understand
 
 import ports
 from cluster import MEMBERS, Cluster, free_ports
-from cluster_testing import ALL, DONE, FOREIGN, PATIENCE, REFUSED, Authority, check
+from cluster_testing import ALL, DAMAGED, DONE, FOREIGN, PATIENCE, REFUSED, Authority, check
 from cluster_testing import votes, wait_until
 
 FIRST = "0.1.0"
@@ -108,6 +109,10 @@ def check_roles(cluster: Cluster, folder: pathlib.Path) -> None:
 
 def has_roles(folder: pathlib.Path) -> bool:
     return (folder / "roles.json").exists()
+
+
+def has_format_4(folder: pathlib.Path) -> bool:
+    return (folder / "revoked.json").exists()
 
 
 def live(cluster: Cluster, programs: dict[int, pathlib.Path], entries: Entries,
@@ -290,6 +295,59 @@ def open_release(version: str, folder: pathlib.Path, new: pathlib.Path,
         check_service_marks(folder / "service", new)
 
 
+def check_revocation(cluster: Cluster, folder: pathlib.Path) -> None:
+    stored = json.loads((folder / "revoked.json").read_text())["revoked"]
+    check(json.loads(call(cluster, "revoke", "--json"))["revoked"] == stored,
+          "the revocation is kept", cluster)
+
+
+def check_damage(cluster: Cluster) -> None:
+    """Member 1 has stopped for damage.  Member 2 has rebuilt its store, and has lost positions."""
+    cluster.start(1)
+    cluster.start(2)
+    try:
+        wait_until(lambda: 1 in cluster.ended(), "member 1 stops", cluster)
+        check(cluster.stop(1) == DAMAGED, "because of its damage", cluster)
+        wait_until(lambda: all(cluster.statuses().get(2, {}).get(field)
+                               for field in ("lost", "damage_found_ms")),
+                   "member 2 knows its finding and its lost positions", cluster)
+        cluster.stop(2)
+        # While the others are down, only the stored state lets a member keep its vote.
+        cluster.start(1, "--repair")
+        wait_until(lambda: votes(cluster, [1]), "member 1 keeps its vote", cluster)
+    finally:
+        cluster.stop_all()
+
+
+def open_format_4(folder: pathlib.Path, programs: pathlib.Path, old: pathlib.Path | None) -> None:
+    """Three members with a revocation, and nothing that earlier releases have stored alike."""
+    entries = rows_of((folder / "read.json").read_text())
+    take_stored_ports(folder / "clean")
+    restore_directories(folder / "restored", folder / "backup.holdfast", programs)
+    for kind in ("clean", "crashed", "damaged", "restored"):
+        cluster = Cluster(programs, folder / kind)
+        add_certificates(cluster.folder)
+        if kind == "damaged":
+            check_damage(cluster)
+        with started(cluster):
+            check_revocation(cluster, folder)
+            wait_until(functools.partial(has_lost_nothing, cluster), "nothing is lost", cluster)
+        if old:
+            open_directories(cluster, ALL, entries, old, has_runs=True)
+        else:
+            live(cluster, dict.fromkeys(ALL, programs), entries, "by the new release")
+    merged = holdfast(programs, "rescue", "merge", folder / "damaged.rescue", "--json",
+                      "--output", folder / "rescued.holdfast")
+    report = json.loads(merged.stdout)
+    check(report["uncertain"] and 0 < report["entries"] < len(entries),
+          "a rescue file has the intact entries, and names the others", result=merged)
+    check_service_marks(folder / "service", programs)
+
+
+def has_lost_nothing(cluster: Cluster) -> bool:
+    return [row["lost"] for row in cluster.statuses().values()] == [0] * MEMBERS
+
+
 def check_service_marks(folder: pathlib.Path, programs: pathlib.Path) -> None:
     """A service's directories and backup are intact, and holdfastd refuses to run them."""
     stored = Cluster(programs, folder / "cluster")
@@ -307,9 +365,13 @@ def open_service(release: pathlib.Path, programs: pathlib.Path) -> None:
     with unpacked(release) as root:
         folder = root / "service"
         stored = Cluster(programs, folder / "cluster")
-        move_to_free_ports(stored.folder)
-        restored = restore_directories(folder / "restored", folder / "backup.holdfast", programs)
-        for cluster in (stored, restored):
+        if has_format_4(root):
+            take_stored_ports(stored.folder)
+        else:
+            move_to_free_ports(stored.folder)
+        restored = [restore_directories(folder / f"from-{copy.stem}", copy, programs)
+                    for copy in folder.glob("*.holdfast")]
+        for cluster in (stored, *restored):
             with started(cluster):
                 # The snapshot has this session, so the seat is not taken again.
                 check(call(cluster, "submit", "--key", "9:1", "take K1") ==
@@ -345,7 +407,10 @@ def main() -> None:
             continue
         beside_new = old if old and release in releases_up_to(old) else None
         with unpacked(release) as folder:
-            open_release(release.name, folder, new, beside_new)
+            if has_format_4(folder):
+                open_format_4(folder, new, beside_new)
+            else:
+                open_release(release.name, folder, new, beside_new)
         print(f"what {release.name} stored is read, written and restored"
               f"{', and goes back and forth between both releases' if beside_new else ''}")
 
