@@ -2,7 +2,11 @@ holdfast_schedule_tests()
 
 # All that earlier releases offered is still there (docs/reference/compatibility.md).  Debian's python3, because that is
 # whose protobuf is there.
-foreach(topic changed commands configuration exit_codes format3 running simulator sources)
+set(topics changed commands configuration exit_codes format3 format4 python running simulator sources)
+if(HOLDFAST_HAS_PROGRAM)
+  list(APPEND topics exec)
+endif()
+foreach(topic ${topics})
   add_test(NAME promises_${topic}
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/promises_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${topic})
   set_tests_properties(promises_${topic} PROPERTIES LABELS real TIMEOUT 600)

@@ -6,6 +6,7 @@ import shlex
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 
 import beside  # noqa: F401  finds cluster
 from lists import Offer
@@ -110,6 +111,18 @@ class Table:
             except subprocess.TimeoutExpired:
                 return "does not end", ""
         return f"exit {done.returncode}", (done.stdout or b"").decode(errors="replace")
+
+    @contextlib.contextmanager
+    def started(self, line: str) -> Iterator[Iterator[str]]:
+        """Runs a command line until the block ends, and yields the lines that it prints."""
+        program, *arguments = shlex.split(line)
+        with subprocess.Popen([str(self.programs / program), *arguments], cwd=self.folder,
+                              stdout=subprocess.PIPE, text=True) as process:
+            assert process.stdout is not None
+            try:
+                yield process.stdout
+            finally:
+                process.kill()
 
     def add(self, thing: str, code: str) -> None:
         """What is typed twice may end otherwise the second time."""

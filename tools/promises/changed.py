@@ -170,6 +170,6 @@ def ask(programs: pathlib.Path) -> dict[str, Offer]:
         seen.type(_FOUNDING, "anywhere")
         made = cluster.folder / "made"
         files = {f"holdfast new-cluster writes {file.relative_to(made)}": ""
-                 for file in made.rglob("*") if file.is_file()}
+                 for file in made.rglob("[!.]*") if file.is_file()}
     return {"changed_exit_codes": seen.table.codes, "changed_files": files,
             "changed_http": seen.http, "changed_json": seen.json, "changed_metrics": seen.metrics}

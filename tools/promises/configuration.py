@@ -16,10 +16,11 @@ NOTE = """Keys, each with values that a member starts with if the file is plain 
 Defaults are in cpp/configuration.txt, because only a program that links the library sees them."""
 
 # Every value is tried with every key: what a key takes says what type it has.
-_NUMBERS = ("1", "2", "3", "64", "255", "256", "4096", "65536", str(1 << 20), str((1 << 63) - 1))
+_NUMBERS = ("1", "2", "3", "4", "64", "255", "256", "4096", "65536", str(1 << 20), str((1 << 63) - 1))
 _TIMES = ('"1us"', '"20ms"', '"250ms"', '"2s"', '"5m"', '"1h"')
 _SIZES = ('"0B"', '"512B"', '"64KiB"', '"4MiB"', '"64MiB"', '"1GiB"')
-_WORDS = ('"manual"', '"auto"', '"text"', '"json"', '"info"', '"warning"', '"error"',
+_WORDS = ("true", "false", '"stop"', '"repair"', '"pass"', '"refuse"',
+          '"manual"', '"auto"', '"text"', '"json"', '"info"', '"warning"', '"error"',
           '"allow"', '"prefer"', '"require"')
 _LISTS = ("[]", "[2]", "[3, 1, 2]", '["*"]', '["ops", "billing"]')
 _ADDRESSES = ('"127.0.0.1:1"', '"[::1]:65535"', '"host.example:7001"')
@@ -27,6 +28,7 @@ _ADDRESSES = ('"127.0.0.1:1"', '"[::1]:65535"', '"host.example:7001"')
 _FURTHER = {
     "cluster.seeds": ('[{ address = "a.example:7001", client_address = "a.example:7101" }]',),
     "member.address": ('"${HOSTNAME}:7001"',),
+    "member.http_origins": ('["https://ops.example.net"]',),
     "member.upstreams": ('["127.0.0.1:7002", "host.example:7001"]',),
     "store.reserve": ('"1.5GiB"', '"1.5 GiB"', '"10GB"', '"500kB"'),
     "tunables.scrub_interval": ('"0s"', '"1.5h"', '"1h30m"', '"6 minutes"', '"5d"', '"0.5w"'),
@@ -50,7 +52,7 @@ def _plain(folder: pathlib.Path) -> Tables:
             "member": {"id": "1", "data_directory": '"data"'},
             "tls": {"certificate": f'"{certificate}"', "key": f'"{key}"',
                     "authority": f'"{authority.certificate}"'},
-            "log": {}, "store": {}, "tunables": {}, "listen": {}, "roles": {},
+            "log": {}, "store": {}, "tunables": {}, "listen": {}, "roles": {}, "service": {},
             "[members]": {"id": "1", "address": '"127.0.0.1:7001"',
                           "client_address": '"127.0.0.1:7101"'}}
 

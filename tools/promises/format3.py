@@ -8,7 +8,7 @@ import tempfile
 import beside  # noqa: F401  finds cluster
 from changed import Observer, configure
 from lists import Offer
-from running import found_in_format_3, started
+from running import found_in_format, started
 
 from cluster import Cluster, free_ports
 from ports import free_block
@@ -73,7 +73,7 @@ def ask(programs: pathlib.Path) -> dict[str, Offer]:
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as folder:
         cluster = Cluster(programs, pathlib.Path(folder, "cluster"))
         configure(cluster, free_ports(3))
-        found_in_format_3(cluster)
+        found_in_format(3, cluster)
         seen = Observer(cluster)
         seen.table.words = {"MEMBER": f"127.0.0.1:{cluster.ports_of(2)[1]}"}
         with started(cluster):
@@ -88,6 +88,6 @@ def ask(programs: pathlib.Path) -> dict[str, Offer]:
         seen.type(_FOLDER, "in the folder of a cluster", "--deadline 100ms")
         files = {f"written {file.relative_to(cluster.folder)}": ""
                  for name in ("made", "restored")
-                 for file in (cluster.folder / name).rglob("*") if file.is_file()}
+                 for file in (cluster.folder / name).rglob("[!.]*") if file.is_file()}
     return {"format3_exit_codes": seen.table.codes, "format3_files": files,
             "format3_json": seen.json}

@@ -3,7 +3,8 @@
 
 BIN has the programs of the release: build/release/bin.  The lists go into the folder of their
 version, beside this file; from then on the tests promises_* compare every build with them.  The
-topic `libraries` builds the programs in cpp/ of that folder, so write those first.
+lists have only the lines that no earlier folder has.  The topic `libraries` builds the programs in
+cpp/ of that folder, so write those first.
 """
 
 import argparse
@@ -19,6 +20,9 @@ from beside import ROOT
 from topics import NOTES, TOPICS, Build
 
 ALL = [*TOPICS, "libraries"]
+# These lists are about the programs in a release's own cpp/, so an equal line of an earlier release
+# is another promise.  The flags in library_commands are the same for all programs of one kind.
+OF_OWN_PROGRAMS = ("library_exit_codes", "library_files", "library_reports", "service_")
 
 
 def version_of(programs: pathlib.Path) -> str:
@@ -32,7 +36,8 @@ def of_libraries(release: pathlib.Path, build: pathlib.Path,
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
         prefix = installed or libraries.install(build, pathlib.Path(name, "installed"))
         programs = libraries.build(release, prefix.resolve(), pathlib.Path(name, "programs"))
-        return libraries.ask(programs, prefix) | service.ask(programs, build / "bin")
+        return (libraries.ask(release, programs, prefix)
+                | service.ask(release, programs, build / "bin"))
 
 
 def main() -> None:
@@ -48,17 +53,18 @@ def main() -> None:
     if unknown := [topic for topic in arguments.topics if topic not in ALL]:
         parser.error(f"there is no topic {unknown[0]}; there are {', '.join(ALL)}")
     programs = arguments.bin.resolve()
-    version = version_of(programs)
-    folder = pathlib.Path(__file__).resolve().parent / version
+    folder = pathlib.Path(__file__).resolve().parent / version_of(programs)
     folder.mkdir(exist_ok=True)
+    earlier = lists.releases()[:lists.releases().index(folder)]
     for topic in arguments.topics or ALL:
         if topic == "libraries":
             offers = of_libraries(folder, programs.parent, arguments.installed)
         else:
             offers = TOPICS[topic](Build(programs, arguments.sources.resolve()), None)
         for name, offer in offers.items():
-            lists.write(folder / f"{name}.txt", version, NOTES[name], offer)
-            print(f"{folder.name}/{name}.txt: {len(offer)} things")
+            count = lists.write_new(folder / f"{name}.txt", NOTES[name], offer,
+                                    [] if name.startswith(OF_OWN_PROGRAMS) else earlier)
+            print(f"{folder.name}/{name}.txt: {count} of {len(offer)} things are new")
 
 
 if __name__ == "__main__":

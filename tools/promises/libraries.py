@@ -71,7 +71,7 @@ _POSIX = [
     *(f"run served --with {bug} --seed 1 --seeds 1 --no-shrink --out {bug}"
       for bug in ("aborts", "forks")),
 ]
-# The command lines of each program.
+# The command lines of each program up to 0.3.0.  Later releases have cpp/command_lines.txt.
 _LINES = {"machine": _MACHINE, "protocol": _PROTOCOL, "frameworks": [""],
           "simulation": _SIMULATION, "calls": _CALLS, "posix": _POSIX}
 # The programs whose manual and whose `list --json` are compared.
@@ -134,7 +134,7 @@ def _commands(programs: pathlib.Path) -> Offer:
     return offer | {f"ctest {test}": "" for test in tests}
 
 
-def _reports(folder: pathlib.Path, line: str, offer: Offer) -> None:
+def add_reports(folder: pathlib.Path, line: str, offer: Offer) -> None:
     """Of the files that the line has just written."""
     for flag, file in re.findall(r"(--json|--junit) (\S+)", line):
         name, text = f"{' '.join(line.split()[:2])} {flag}", (folder / file).read_text()
@@ -144,9 +144,16 @@ def _reports(folder: pathlib.Path, line: str, offer: Offer) -> None:
             shape_of_xml(name, text, offer)
 
 
-def ask(programs: pathlib.Path, installed: pathlib.Path) -> dict[str, Offer]:
+def _command_lines(release: pathlib.Path, programs: pathlib.Path) -> list[str]:
+    if (file := release / "cpp" / "command_lines.txt").exists():
+        return file.read_text().splitlines()
+    return [f"{program} {words}".strip()
+            for program in _present(programs, _LINES) for words in _LINES[program]]
+
+
+def ask(release: pathlib.Path, programs: pathlib.Path, installed: pathlib.Path) -> dict[str, Offer]:
     """By the name of the list; nothing for a release without such programs."""
-    if not _present(programs, _LINES):
+    if not (lines := _command_lines(release, programs)):
         return {}
     files = {f"installed {file.relative_to(installed)}": ""
              for pattern in _PUBLIC for file in installed.glob(pattern)}
@@ -154,11 +161,9 @@ def ask(programs: pathlib.Path, installed: pathlib.Path) -> dict[str, Offer]:
     with tempfile.TemporaryDirectory(prefix="holdfast-promises-") as name:
         folder = pathlib.Path(name)
         table = Table(programs, folder)
-        for program in _present(programs, _LINES):
-            for words in _LINES[program]:
-                line = f"{program} {words}".strip()
-                table.run(line, "anywhere")
-                _reports(folder, line, reports)
+        for line in lines:
+            table.run(line, "anywhere")
+            add_reports(folder, line, reports)
         for program in _present(programs, _DESCRIBED):
             shape_of(f"{program} list --json", run(programs / program, "list", "--json"), reports)
         # Which seed fails is no promise.

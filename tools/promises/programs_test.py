@@ -13,16 +13,20 @@ import lists
 import service
 import stored_test
 from libraries import run
-from running import found_in_format_3, started
+from running import found_in_format, started
 
 from cluster import MEMBERS, Cluster, free_ports
 from cluster_testing import check
 
 FIRST = "0.1.0"
+_BEFORE_FORMAT_4 = (FIRST, "0.2.0", "0.3.0")
 
 
 def use_client(cluster: Cluster, client: pathlib.Path, version: str) -> None:
-    cluster.initialise()
+    if version in _BEFORE_FORMAT_4:
+        cluster.initialise()
+    else:
+        found_in_format(4, cluster)
     with started(cluster):
         text = cluster.client_config.read_text()
         addresses = re.findall(r'^client_address = "(.*)"$', text, re.M)
@@ -31,20 +35,22 @@ def use_client(cluster: Cluster, client: pathlib.Path, version: str) -> None:
         check(run(client, *arguments) == f"as in {version}\n", "the client says so", cluster)
 
 
-def use_member(cluster: Cluster, member: pathlib.Path, version: str) -> pathlib.Path:
-    """A program that is the only member of a log.  Its configuration."""
+def use_member(cluster: Cluster, member: pathlib.Path, release: pathlib.Path) -> None:
+    """A program that is the only member of a log, and that prints the defaults."""
     text = cluster.config(1).read_text()
     config = cluster.folder / "alone.toml"
     config.write_text("[[members]]".join(text.split("[[members]]")[:2]).replace("data1", "alone"))
     done = cluster.call("init", config=config)
     check(done.returncode == 0, "a log of one member", result=done)
-    check(run(member, config) == f"as in {version}\n", "the member says so")
-    return config
+    check(run(member, config) == f"as in {release.name}\n", "the member says so")
+    defaults = run(member, "--options", config)
+    then = (release / "cpp" / "configuration.txt").read_text()
+    check(defaults == then, f"the defaults are as they were:\n{defaults}instead of\n{then}")
 
 
 def use_service(cluster: Cluster, client: pathlib.Path, version: str) -> None:
     cluster.configure(free_ports(3 * MEMBERS))
-    found_in_format_3(cluster)
+    found_in_format(3, cluster)
     with started(cluster):
         check(run(client, cluster.client_config) == f"as in {version}\n",
               "the service's client says so", cluster)
@@ -56,18 +62,18 @@ def check_release(release: pathlib.Path, build: pathlib.Path, installed: pathlib
         programs = libraries.build(release, installed, pathlib.Path(name, "programs"), compiler)
         cluster = Cluster(build / "bin", pathlib.Path(name, "cluster"))
         cluster.configure(free_ports(3 * MEMBERS))
-        use_client(cluster, programs / "client", release.name)
-        config = use_member(cluster, programs / "member", release.name)
-        defaults = run(programs / "member", "--options", config)
-        then = (release / "cpp" / "configuration.txt").read_text()
-        check(defaults == then, f"the defaults are as they were:\n{defaults}instead of\n{then}")
+        if (programs / "client").exists():
+            use_client(cluster, programs / "client", release.name)
+        if (programs / "member").exists():
+            use_member(cluster, programs / "member", release)
         if (programs / "service").exists():
             served = service.as_holdfastd(programs, build / "bin", pathlib.Path(name, "bin"))
             use_service(Cluster(served, pathlib.Path(name, "service")), programs / "service_client",
                         release.name)
             stored_test.open_service(release, served)
         libraries.replay(programs, release / "cpp" / "written")
-        if offers := libraries.ask(programs, installed) | service.ask(programs, build / "bin"):
+        offers = libraries.ask(release, programs, installed)
+        if offers := offers | service.ask(release, programs, build / "bin"):
             lists.require_kept(offers, [release])
     print(f"the programs of {release.name} compile and work")
 

@@ -37,10 +37,10 @@ def started(cluster: Cluster) -> Iterator[None]:
         cluster.stop_all()
 
 
-def found_in_format_3(cluster: Cluster) -> None:
+def found_in_format(number: int, cluster: Cluster) -> None:
     for member in ALL:
         file = cluster.config(member)
-        file.write_text(file.read_text().replace("[member]\n", "[member]\nformat = 3\n"))
+        file.write_text(file.read_text().replace("[member]\n", f"[member]\nformat = {number}\n"))
     cluster.initialise()
 
 

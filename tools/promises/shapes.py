@@ -6,6 +6,8 @@ from typing import Any
 from lists import Offer
 
 _TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", type(None): "null"}
+# Whether these arrays have elements depends on when a member last stored what it knows of others.
+_MAY_BE_EMPTY = (".list.known", ".metadata.marks", ".metadata.watermarks")
 
 
 class _Shape:
@@ -27,7 +29,7 @@ class _Shape:
                 self.walk(inner, f"{field}.{'*' if name in self.counts else key}")
         elif isinstance(value, list):
             self.add(field, "array")
-            for inner in value:
+            for inner in [] if field.endswith(_MAY_BE_EMPTY) else value:
                 self.walk(inner, f"{field}[]")
         else:
             self.add(field, f'"{value}"' if name == "schema" else _TYPES[type(value)])

@@ -8,8 +8,11 @@ import behaviour
 import changed
 import commands
 import configuration
+import executables
 import format3
+import format4
 import libraries
+import python_client
 import running
 import service
 import simulator
@@ -25,10 +28,16 @@ NOTES = {
     "changed_metrics": changed.NOTE,
     "commands": commands.NOTE,
     "configuration": configuration.NOTE,
+    "exec_commands": executables.NOTE,
+    "exec_exit_codes": executables.NOTE,
+    "exec_reports": executables.NOTE,
     "exit_codes": behaviour.NOTE,
     "format3_exit_codes": format3.NOTE,
     "format3_files": format3.NOTE,
     "format3_json": format3.NOTE,
+    "format4_exit_codes": format4.NOTE,
+    "format4_files": format4.NOTE,
+    "format4_json": format4.NOTE,
     "http": running.NOTE,
     "json": running.NOTE,
     "library_commands": libraries.COMMANDS_NOTE,
@@ -39,6 +48,7 @@ NOTES = {
     "metrics": running.NOTE,
     "numbers": sources.CODES_NOTE,
     "protocols": sources.PROTO_NOTE,
+    "python": python_client.NOTE,
     "service_exit_codes": service.NOTE,
     "service_json": service.NOTE,
     "service_metrics": service.NOTE,
@@ -67,8 +77,11 @@ TOPICS: dict[str, Ask] = {
     "commands": lambda build, _: {"commands": commands.ask(build.programs, build.root)},
     "configuration": lambda build, then: {"configuration": configuration.ask(
         build.programs, then["configuration"] if then else None)},
+    "exec": lambda build, _: executables.ask(build.programs),
     "exit_codes": lambda build, _: {"exit_codes": behaviour.ask(build.programs)},
     "format3": lambda build, _: format3.ask(build.programs),
+    "format4": lambda build, _: format4.ask(build.programs),
+    "python": lambda build, _: {"python": python_client.ask(build.root)},
     "running": lambda build, _: running.ask(build.programs),
     "simulator": lambda build, _: simulator.ask(build.programs),
     "sources": _sources,
