@@ -16,7 +16,8 @@ NOTE = """Keys, each with values that a member starts with if the file is plain 
 Defaults are in cpp/configuration.txt, because only a program that links the library sees them."""
 
 # Every value is tried with every key: what a key takes says what type it has.
-_NUMBERS = ("1", "2", "3", "4", "64", "255", "256", "4096", "65536", str(1 << 20), str((1 << 63) - 1))
+_NUMBERS = ("1", "2", "3", "4", "64", "255", "256", "4096", "65536", str(1 << 20),
+            str((1 << 63) - 1))
 _TIMES = ('"1us"', '"20ms"', '"250ms"', '"2s"', '"5m"', '"1h"')
 _SIZES = ('"0B"', '"512B"', '"64KiB"', '"4MiB"', '"64MiB"', '"1GiB"')
 _WORDS = ("true", "false", '"stop"', '"repair"', '"pass"', '"refuse"',
