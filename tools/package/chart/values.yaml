@@ -10,13 +10,13 @@ clusterDomain: cluster.local
 tls:
   enabled: true
   secretName: ""
-  reload: true
+  reload: false
 roles: {}
 grpc: false
 service:
-  compare: true
+  compare: false
 store:
-  onDamage: repair
+  onDamage: stop
 extraConfig: ""
 
 minReadySeconds: 30

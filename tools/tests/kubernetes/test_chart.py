@@ -18,7 +18,8 @@ pytestmark = pytest.mark.night("chart")
 REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
 ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
 NEWER_KEYS = {"service": {"compare": True}, "store": {"on_damage": "repair"}}
-NO_NEWER_KEYS = {"service": {"compare": False}, "store": {"onDamage": "stop"}}
+NEWER_VALUES = {"service": {"compare": True}, "store": {"onDamage": "repair"}}
+RELOAD = {"tls": {"reload": True}}
 # YAML, TOML or a shell would read each of these as something other than text.
 TEXTS = ("on", "n", "null", "2026", "1e3", "a: b", "a #b", "[a]", "*a", "a\"b'c\\", "$(id) $$ `id`",
          "a\nkind: Secret", "a\n---\nkind: Secret", "a\u2028b: c")
@@ -263,7 +264,7 @@ def test_arguments_reach_the_program_unchanged(render):
 
 
 def test_newer_keys_are_only_in_the_newer_file(render):
-    objects = render()
+    objects = render(NEWER_VALUES)
     for kind in ("member", "listener"):
         plain = file_of(objects, f"{kind}.toml")
         assert plain.keys() == {"cluster", "members", "tls", "member", "listen"}
@@ -271,7 +272,8 @@ def test_newer_keys_are_only_in_the_newer_file(render):
 
 
 def test_the_member_knows_every_key(render, programs, tmp_path):
-    objects = render({"tls": {"enabled": False}, "grpc": True, "extraConfig": "[store]"})
+    objects = render({"tls": {"enabled": False}, "grpc": True, "extraConfig": "[store]"},
+                     NEWER_VALUES)
     text = objects["ConfigMap/a"]["data"]["member-newer.toml"]
     (tmp_path / "a.toml").write_text(text.replace("/var/lib/holdfast", str(tmp_path)).replace(
         "default.svc.cluster.local", "localhost"))
@@ -285,23 +287,22 @@ def test_newer_keys_join_the_tables_of_extra_config(render):
                  "[service]\ncompare = false", "[service]\n#compare = false\n[settings]\ncompare=1",
                  '[settings]\na = """\n[service]\n"""\nb = \'\'\'\n[service]\n\'\'\'',
                  '[settings]\na = "\'\'\'" # """\n[service]\n# """ \'\'\''):
-        objects = render({"extraConfig": text})
+        objects = render({"extraConfig": text}, NEWER_VALUES)
         plain = file_of(objects, "member.toml")
         assert file_of(objects, "member-newer.toml") == plain | {
             table: keys | plain.get(table, {}) for table, keys in NEWER_KEYS.items()}, text
 
 
-def test_each_task_of_the_script_can_be_turned_off(render):
+def test_each_task_of_the_script_must_be_turned_on(render):
     def checksum(objects):
         return pods_of(objects)["members"]["metadata"]["annotations"]["checksum/config"]
 
-    no_reload = {"tls": {"reload": False}}
-    assert "/etc/holdfast-tls" in command_of(render(NO_NEWER_KEYS))
-    assert "/etc/holdfast-tls" not in command_of(render(no_reload))
-    objects = render(ALL_PODS, no_reload, NO_NEWER_KEYS)
+    assert "/etc/holdfast-tls" in command_of(render(RELOAD))
+    assert "/etc/holdfast-tls" not in command_of(render(NEWER_VALUES))
+    objects = render(ALL_PODS)
     assert command_of(objects) == ["holdfastd", "--config", "/etc/holdfast/holdfast.toml"]
     assert file_of(objects, "member-newer.toml") == file_of(objects, "member.toml")
-    assert checksum(objects) != checksum(render(ALL_PODS))
+    assert checksum(objects) != checksum(render(ALL_PODS, NEWER_VALUES))
 
 
 def test_empty_tables_mean_the_defaults(render):
@@ -360,7 +361,7 @@ def test_values_of_0_3_0_keep_their_meaning(render, tmp_path):
                    {"program": "ledger", "extraConfig": '[store]\nreserve = "1GiB"'}):
         old, new = (render(ALL_PODS, values, chart=chart) for chart in (released, CHART))
         assert render(ALL_PODS, values, chart=reused) == new
-        assert new.keys() == old.keys()
+        assert new.keys() == old.keys() and command_of(new) == command_of(old)
         for name in ("StatefulSet/a", "StatefulSet/a-listener"):
             for field in old[name]["spec"].keys() | new[name]["spec"].keys():
                 assert field == "template" or old[name]["spec"][field] == new[name]["spec"][field]

@@ -74,11 +74,10 @@ data_directory = "/var/lib/holdfast/data"
 {{/* The same file with the newer keys.  start.sh chooses between the two. */}}
 {{- define "holdfast.newerConfig" -}}
 {{- $text := include "holdfast.machineConfig" . }}
-{{- if ne (toJson (.root.Values.service).compare) "false" }}
+{{- if (.root.Values.service).compare }}
 {{- $text = include "holdfast.withKey" (dict "text" $text "table" "service" "key" "compare" "value" "true") }}
 {{- end }}
-{{- /* Kubernetes restarts a member that has stopped, so an operator would hardly notice. */}}
-{{- if ne (toString (.root.Values.store).onDamage) "stop" }}
+{{- if eq (toString (.root.Values.store).onDamage) "repair" }}
 {{- $text = include "holdfast.withKey" (dict "text" $text "table" "store" "key" "on_damage" "value" `"repair"`) }}
 {{- end }}
 {{- $text }}

@@ -7,7 +7,7 @@
 {{- $set := dict "root" $ "component" $component "name" $name "pods" $pods }}
 {{- $labels := include "holdfast.labels" $set }}
 {{- $config := include "holdfast.newerConfig" $set }}
-{{- $reloads := and $.Values.tls.enabled (ne (toJson $.Values.tls.reload) "false") }}
+{{- $reloads := and $.Values.tls.enabled $.Values.tls.reload }}
 ---
 apiVersion: v1
 kind: Service
