@@ -142,7 +142,7 @@ tl::expected<const Subject*, std::string> subject_in(const sim::Plan& file, Subj
   const Subject* const subject = find_subject(subjects, name);
   if (subject != nullptr || subjects.empty() || !subjects.front()->has_user_code()) return subject;
   return Error("this program has no simulation '" + name +
-               "'; use the program that wrote the file");
+               "'; use the program that wrote the file, or `holdfast-sim exec " + name + ".toml`");
 }
 
 // Release 0.2.0 wrote a request to a user's protocol as "NAME at=1s node=1".

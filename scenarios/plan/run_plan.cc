@@ -28,7 +28,8 @@ std::string validate_for_log(const RunPlan& plan) {
     }
     if (operation.kind == OperationKind::kAsk || operation.kind == OperationKind::kStrike) {
       return "this program has no simulation '" + plan.scenario +
-             "'; use the program that wrote the file";
+             "'; use the program that wrote the file, or `holdfast-sim exec " + plan.scenario +
+             ".toml`";
     }
   }
   return "";

@@ -198,9 +198,11 @@ std::string timeline_section(const std::string& timeline,
                              const scenarios::Subject& subject) {
   if (timeline.empty()) return "";
   const std::size_t used = std::min(count_lines(rest) + 1, kShortReportLines - kTimelineLinesMin);
-  const std::size_t room = kShortReportLines - used;
+  const std::size_t hint_at = timeline.rfind("\n" + std::string(kHintMark));
+  const std::string hint = hint_at == std::string::npos ? "" : timeline.substr(hint_at + 1);
+  const std::size_t room = kShortReportLines - used - count_lines(hint);
   const std::string lines = subject.runs_log() ? shorten_timeline(timeline, violation, room)
-                                               : lines_near_marks(timeline, room);
+                                               : lines_near_marks(timeline, room) + hint;
   const bool is_whole = count_lines(lines) == count_lines(timeline);
   return fmt::format(
       "timeline (* marks the failure{}){}\n{}",

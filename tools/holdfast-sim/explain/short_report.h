@@ -5,12 +5,16 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "scenarios/plan/subject.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/explain/shrink.h"
 
 namespace holdfast::tools {
+
+// Begins a last line of a timeline that has advice, which short reports keep.
+inline constexpr std::string_view kHintMark = "    hint: ";
 
 // The length of short_report(), unless the description of the violation alone takes most of it.
 inline constexpr std::size_t kShortReportLines = 25;

@@ -227,6 +227,15 @@ std::vector<std::string> calls_without_success(const Summary& totals) {
   }
   for (const scenarios::ObservationCount& count : totals.observations) {
     if (!count.is_required || count.times != 0 || totals.seeds < kSeedsMin) continue;
+    // Only the simulator's own observations have spaces in their names.
+    if (count.name.find(' ') != std::string::npos) {
+      messages.push_back(
+          fmt::format("'{}' never held in {} seeds, so they tested too little; see why with "
+                      "`replay SEED --trace`",
+                      count.name,
+                      totals.seeds));
+      continue;
+    }
     messages.push_back(fmt::format(
         "no node reported {} in {} seeds, so they tested too little; see what happens with "
         "`replay SEED --trace`, and check that `timeout` is the longest timeout of your code",

@@ -96,7 +96,7 @@ void fill_disk(const ServerTest& test, ProgramContext& context) {
     for (const Words& words : test.first) {
       if (context.self().value > test.program.nodes) break;
       const int status = context.run(command_of(test, words, values_of(context))).status;
-      if (status != 0 && !context.disk_has_failed()) context.emit(kWrongExit, {status});
+      if (status != 0 && !context.disk_has_failed()) context.emit(kWrongExit, {status, 1});
       if (status != 0) ::_exit(status);
     }
     require(::syncfs(root) == 0 && ::creat(kFilledMark, 0644) >= 0);
@@ -185,9 +185,11 @@ std::string judge_exit(testing::JudgeMemory&, const testing::Observation& observ
   const auto status = static_cast<int>(observation.values.at(0));
   if (status == 128 + SIGPIPE)
     return "SIGPIPE has killed a program: it wrote to a closed connection";
-  return fmt::format(
-      "a command has ended with the status {}, but is in `first`, or has that status in `wrong`",
-      status);
+  const bool is_first = observation.values.size() > 1;
+  return fmt::format("a command{} has ended with the status {}{}",
+                     is_first ? " of `first`" : "",
+                     status,
+                     is_first ? "" : ", which is in its `wrong`");
 }
 
 }  // namespace

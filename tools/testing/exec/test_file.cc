@@ -44,12 +44,20 @@ std::string search_path(const std::string& name) {
   return "";
 }
 
-// A script in front of a system's program, such as a shim of pyenv, needs files that are not shown.
+// A version manager, such as pyenv, has scripts in a folder `shims`.  These need files that are not
+// shown, so the system's program takes their place.
 std::string search_program(const std::string& name) {
   const std::string found = search_path(name);
-  const bool is_wrapped =
-      posix::ElfFile(found).bytes().starts_with("#!") && fs::exists("/usr/bin/" + name);
-  return is_wrapped ? "/usr/bin/" + name : found;
+  const bool is_shim =
+      fs::path(found).parent_path().filename() == "shims" && fs::exists("/usr/bin/" + name);
+  return is_shim ? "/usr/bin/" + name : found;
+}
+
+std::string problem_of_script(const std::string& path) {
+  const posix::ElfFile file(path);
+  const std::string_view line = file.bytes().substr(0, file.bytes().find('\n'));
+  if (!line.starts_with("#!") || !line.ends_with('\r')) return "";
+  return path + " has the line ends of Windows, so Linux cannot start it; save it with LF";
 }
 
 // Returns the number whose name is `name`, or 0.
@@ -154,6 +162,7 @@ class TestReader final : public real::ConfigReader {
     if (file.parts().empty() && !file.bytes().starts_with("#!"))
       return fmt::format("{} is neither a program for x86-64 nor a script that begins with #!",
                          real_path);
+    if (std::string problem = problem_of_script(real_path); !problem.empty()) return problem;
     word = posix::normal_path("/", is_searched ? real_path : word);
     test_.program.shown[word] = real_path;
     const std::string folder = fs::path(word).parent_path();
@@ -208,7 +217,10 @@ class TestReader final : public real::ConfigReader {
     testing::Program& program = test_.program;
     program.has_journal = true;
     program.clients = count(root(), "clients", 6, 1);
-    program.calls_max = count(root(), "calls_max", 10'000, 30);
+    program.calls_max = root()["calls_max"].value_or(30);
+    if (root().contains("calls_max") &&
+        (!root()["calls_max"].is_integer() || program.calls_max < 10 || program.calls_max > 10'000))
+      fail(*root().get("calls_max"), "calls_max", "must be a number from 10 to 10000");
     program.wipes = count(root(), "wipes", 100, 0);
     program.timeout = parsed(root(),
                              "timeout",
@@ -270,7 +282,8 @@ class TestReader final : public real::ConfigReader {
     const std::string type = R"("register", "list", "set", or a command such as ["./check.py"])";
     if (!root()["check"].is_array()) {
       test_.check_name = text(root(), "check", type, Need::kOptional).value_or("");
-      if (std::ranges::count(Names{"", "register", "list", "set"}, test_.check_name) == 0)
+      if (root()["check"].is_string() &&
+          std::ranges::count(Names{"register", "list", "set"}, test_.check_name) == 0)
         fail(*root().get("check"), "check", "must be " + type);
       return;
     }
@@ -280,8 +293,11 @@ class TestReader final : public real::ConfigReader {
       words.push_back(!words.empty() ? word
                       : is_searched  ? search_path(word)
                                      : fs::absolute(folder_ / word).string());
-      return words.size() > 1 || ::access(words[0].c_str(), X_OK) == 0
-                 ? ""
+      const std::string path = words.size() == 1 ? words[0] : (folder_ / word).string();
+      if (std::error_code ignored; fs::is_regular_file(path, ignored)) test_.inputs.insert(path);
+      if (words.size() > 1) return std::string();
+      return ::access(path.c_str(), X_OK) == 0
+                 ? problem_of_script(path)
                  : "'" + word + "' is missing or not executable; correct its path";
     });
     if (root()["check"].as_array()->empty()) fail(*root().get("check"), "check", "must be " + type);
@@ -351,10 +367,12 @@ class TestReader final : public real::ConfigReader {
       kind.wrong = statuses(*call, "wrong");
       kind.is_killed = flag(*call, "killed");
       kind.is_serial = flag(*call, "serial");
-      const bool has_input = fmt::format("{}", kind.commands).find("{input}") != std::string::npos;
+      const bool has_input =
+          std::regex_search(fmt::format("{}", kind.commands), std::regex(R"([^$]\{input\})"));
       if (role == "write" && !has_input && !kind.commands.empty())
-        fail(
-            *call->get("run"), full("run"), "lacks {input}, the value that a write stores; add it");
+        fail(*call->get("run"),
+             full("run"),
+             "lacks {input}, the value that a write stores; add it, without a $ before it");
     }
   }
 

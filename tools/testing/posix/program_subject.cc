@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <deque>
+#include <filesystem>
 #include <numeric>
 #include <stdexcept>
 
@@ -15,6 +16,7 @@
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"
+#include "tools/holdfast-sim/explain/short_report.h"
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/posix/kernel/files/real_files.h"
 #include "tools/testing/posix/kernel/tcp.h"
@@ -36,6 +38,8 @@ namespace user = testing::user;
 // A run gets this multiple of Program::timeout to recover after its faults have ended.  The
 // modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
 constexpr int kSettleTimeouts = 600;
+// A server has stayed up if it has run for the last so many timeouts of a run.
+constexpr int kStayingTimeouts = 10;
 
 testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
@@ -160,6 +164,24 @@ std::string hashes_of(const std::set<std::string>& paths) {
   return text;
 }
 
+// Covers the contents of the files that a test names, but not their places, which differ between
+// the machines that share a sweep.
+std::uint64_t digest_of_files(std::set<std::string> paths, const testing::Program& program) {
+  for (const auto& [path, real_path] : program.shown) {
+    paths.insert(real_path);
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator at(real_path, error), end;
+         !error && at != end;
+         at.increment(error))
+      paths.insert(at->path());
+  }
+  std::uint64_t sum = 0;
+  for (const std::string& path : paths)
+    if (std::error_code ignored; std::filesystem::is_regular_file(path, ignored))
+      sum += hash_bytes(ElfFile(path).bytes());
+  return sum;
+}
+
 class ProgramSubject final : public tools::ProtocolSubject {
  public:
   struct Parts {
@@ -172,7 +194,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
   ProgramSubject(const testing::Protocol& protocol, const Parts& parts)
       : ProtocolSubject(protocol),
         description_(protocol),
-        parts_(parts) {
+        parts_(parts),
+        digest_of_files_(runs_executables() ? digest_of_files(parts.inputs, parts.program) : 0) {
     for (const auto& [name, statement] :
          {std::pair(kNoCrash, "no process aborts, uses a bad address or hangs"),
           std::pair(kNoEscape, "processes make only modelled system calls")}) {
@@ -184,6 +207,10 @@ class ProgramSubject final : public tools::ProtocolSubject {
   }
 
   Kind kind() const override { return Kind::kProgram; }
+
+  std::uint64_t code_digest() const override {
+    return (ProtocolSubject::code_digest() + digest_of_files_) | 1;
+  }
 
   scenarios::RunPlan draw(const scenarios::Scenario& scenario,
                           std::uint64_t seed,
@@ -212,9 +239,9 @@ class ProgramSubject final : public tools::ProtocolSubject {
     result.story = tools::with_source_lines(result.story);
     if (plan.world.disk.directories != sim::DirectoryModel::kJournaled &&
         result.story.find(" not synced") != std::string::npos)
-      result.story +=
-          "    This disk promises only what POSIX does.  To play seeds on one like ext4, "
-          "use `run --set disk.directories=journaled`.\n";
+      result.story += std::string(tools::kHintMark) +
+                      "This disk promises only what POSIX does.  To play seeds on one like ext4, "
+                      "use `run --set disk.directories=journaled`.\n";
     // The timeline of a run without progress shows where that began, and not how it is now.
     if (result.exit_code == exit_code(properties::FailureClass::kLiveness))
       for (const auto& [id, lines] : effects_.last_output)
@@ -222,10 +249,25 @@ class ProgramSubject final : public tools::ProtocolSubject {
           result.note +=
               fmt::format("node {} last {:.200}\n", id.value, tools::printable_line(line));
     result.real_files = hashes_of(effects_.real_files);
+    if (runs_executables()) count_servers(result);
     return result;
   }
 
  private:
+  bool runs_executables() const { return !parts_.inputs.empty(); }
+
+  // Requires of each server that it stays up in some run.  One that ends at every start would leave
+  // the others to pass the test.
+  void count_servers(scenarios::RunResult& result) const {
+    for (int id = 1; id <= parts_.program.nodes; ++id) {
+      const auto boot = effects_.up_since.find(NodeId{static_cast<std::uint8_t>(id)});
+      const bool is_up =
+          boot != effects_.up_since.end() &&
+          boot->second + *description_.timeout * kStayingTimeouts <= Instant() + result.simulated;
+      result.observations.push_back({fmt::format("node {} stays up", id), is_up, is_up, true});
+    }
+  }
+
   user::RunSummary play(const scenarios::RunPlan& plan,
                         user::Telling telling,
                         const scenarios::RunHooks& hooks) const override {
@@ -235,13 +277,14 @@ class ProgramSubject final : public tools::ProtocolSubject {
     const OneProcessor pinned(processor);
     effects_ = {.real_files = parts_.inputs};
     protocol.make = [&](testing::NodeContext& context) {
+      effects_.up_since[context.self()] = recorder.now();
       const BootSettings settings{
           .machine_key = mix(plan.world.seed, context.self().value),
           .boot_key = context.ports().random.draw(RandomStream::kBootNonce),
           .wall_offset_ns =
               (recorder.now() + parts_.program.date - context.ports().clock.now()).ns(),
           .is_traced = telling == user::Telling::kStory || hooks.watcher != nullptr,
-          .only_launches = !parts_.inputs.empty()};
+          .only_launches = runs_executables()};
       const Message boot{Message::Kind::kBoot,
                          {parts_.index, context.self().value, processor},
                          fmt::format(" {} ", fmt::join(plan.switches, " ")),
@@ -258,6 +301,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
 
   const testing::Protocol& description_;
   const Parts parts_;
+  const std::uint64_t digest_of_files_;
   // Of the run that was played last.
   mutable SideEffects effects_;
 };

@@ -104,8 +104,10 @@ void RemoteProcess::step(Message input) {
   channel_.send(input);
   while (std::optional<Message> output = channel_.receive()) {
     if (output->kind == kIdle) return clock.set_alarm(Instant::at(output->numbers[0]));
-    if (output->kind == kExit)
+    if (output->kind == kExit) {
+      effects_.up_since.erase(context_.self());
       return context_.stop(fmt::format("with exit status {}", output->numbers[0]));
+    }
     perform(std::move(*output));
   }
   throw ProcessFailure(

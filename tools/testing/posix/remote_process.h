@@ -25,6 +25,8 @@ struct SideEffects {
   std::set<std::string> real_files;
   // For each machine, the last notes on what its programs have printed, and how they have ended.
   std::map<NodeId, std::deque<std::string>> last_output;
+  // The time of each machine's last boot, unless its process has ended by itself since.
+  std::map<NodeId, Instant> up_since = {};
 };
 
 // Returns the name of the request that sends a signal, such as "sigterm".

@@ -162,7 +162,7 @@ std::string ProtocolSubject::validate(const RunPlan& plan) const {
         protocol_.nodes);
   }
   if (plan.world.profile != sim::Profile::kDefault) {
-    return "a protocol has only the default profile; choose its faults with Protocol::without";
+    return "only holdfast's own log has other profiles; leave out --profile";
   }
   if (!(plan.cluster == scenarios::ClusterOptions())) {
     return "a protocol has no settings of the log; the command `list` shows those that it has";

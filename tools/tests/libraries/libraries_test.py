@@ -156,6 +156,7 @@ def refusals(folder):
             r"misdeeds\.cc:\d+", DEED=deed)
     run("run --seeds 3", folder, 0, r"refused memfd_create +\d+ times, in 3 seeds",
         DEED="memfd_create", FAILS="memfd_create")
+    run("run --seeds 3", folder, 0, r"refused fork +\d+ times", DEED="threaded_fork", FAILS="fork")
     run("run --seeds 3", folder, 0, r"refused setsockopt\(SO_ZEROCOPY\) +\d+ times",
         DEED="zero_copy")
     run("replay 1 --trace", folder, 0, "sync_file_range +/made: this makes nothing durable",

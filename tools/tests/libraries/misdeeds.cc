@@ -165,6 +165,7 @@ const Deeds kOthers{
     {"bind", listen_twice},
     {"zero_copy", []() -> long {
        return ::setsockopt(::socket(AF_INET, SOCK_STREAM, 0), SOL_SOCKET, SO_ZEROCOPY, room, 4); }},
+    {"threaded_fork", []() -> long { std::thread([] {}).join(); return ::fork(); }},
     {"range_sync", []() -> long { return ::sync_file_range(::creat("made", 0600), 0, 0, 0); }},
     {"spin", wait_in_a_loop},
     {"rdrand", sleep_by_rdrand},

@@ -1,5 +1,6 @@
 """`holdfast-sim exec` with small programs that every machine has."""
 
+import os
 import re
 import shutil
 import socket
@@ -29,6 +30,9 @@ def with_call(command, more=""):
     (with_call('["./t.toml"]'), "is missing or not executable"),
     (with_call('["true", "{inptu}"]'), r"\{inptu\} is no placeholder here; use \{id\}"),
     (with_call('["true"]', 'role = "write"'), r"lacks \{input\}"),
+    (with_call('["true", "${input}"]', 'role = "write"'), r"lacks \{input\}"),
+    ('check = ""\n' + with_call('["true"]'), 'must be "register"'),
+    ("calls_max = 0\n" + with_call('["true"]'), "t.toml:1: calls_max: .* from 10 to"),
     (with_call('["true"]', "wrong = [0]"), "exit statuses from 1 to 255"),
     ('check = "lists"\n' + with_call('["true"]'), 'must be "register"'),
     ('check = "list"\n' + with_call('["true"]'), "set the `role` of a call"),
@@ -61,6 +65,25 @@ def test_fork_is_named_and_can_fail(simulator):
 def test_a_server_that_never_answers_is_explained(simulator, server, words):
     text = f'[nodes]\nrun = {server}\n[calls.act]\nrun = ["redis-cli", "-h", "node1", "ping"]'
     assert re.search(words, play(simulator, text, exit_code=11))
+
+
+def test_a_server_that_never_stays_up_fails_the_test(simulator):
+    text = ('calls_max = 10\n[nodes]\ncount = 2\n'
+            'run = ["sh", "-c", "test {id} = 1 && exec sleep 1d"]\n[calls.act]\nrun = ["true"]')
+    told = play(simulator, text, "run", "--seed", 1, "--seeds", 20, exit_code=15)
+    assert re.findall("'node (.) stays up' never held", told) == ["2"]
+
+
+def test_a_script_on_the_path_is_used_unless_it_is_a_shim(simulator, tmp_path, monkeypatch):
+    for folder, code in (("shims", 0), ("own", 12)):
+        script = tmp_path / folder / "true"
+        script.parent.mkdir()
+        script.write_text("#!/bin/sh\nexit 9\n")
+        script.chmod(0o755)
+        monkeypatch.setenv("PATH", f"{script.parent}:{os.environ['PATH']}")
+        play(simulator, with_call('["true"]', "wrong = [9]"), exit_code=code)
+    script.write_bytes(b"#!/bin/sh\r\n")
+    assert "line ends of Windows" in play(simulator, with_call('["true"]'), exit_code=2)
 
 
 def test_a_flood_of_lines_is_counted_and_takes_little_time(simulator, tmp_path):
@@ -130,6 +153,7 @@ for call in map(json.loads, sys.stdin):
     play(simulator, 'check = ["./check.py", "!"]\n' + calls)
     told = play(simulator, 'check = ["./check.py", "?"]\n' + calls, exit_code=12)
     assert re.search(r"call (\d+) has another output(.*\n)*.*\* .* answered .* call \1:", told)
+    assert "has no `check`" in play(simulator, calls)
     assert "has failed itself" in play(simulator, 'check = ["./check.py"]\n' + calls, exit_code=10)
 
 
@@ -150,5 +174,7 @@ def test_a_failure_has_all_reports_and_knows_its_files(simulator, tmp_path):
                                                exit_code=12)
     with (tmp_path / "own").open("ab") as own:
         own.write(b"more")
+    assert "another sweep" in play(simulator, text, "sweep", "--shard", "0/1", "--seeds", 2,
+                                   "--out", "shards", exit_code=2)
     assert "./own has changed since" in play(simulator, text, *replay, exit_code=12)
     assert "t.toml has changed since" in play(simulator, text + "\n", *replay, exit_code=12)

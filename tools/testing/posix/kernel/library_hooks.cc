@@ -5,7 +5,10 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <sched.h>
+#include <signal.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "protocol/env/check.h"
 
@@ -75,6 +78,16 @@ int hook_getaddrinfo(const char* host, const char* port, const addrinfo* hints, 
   if (narrowed.ai_family == AF_UNSPEC) narrowed.ai_family = AF_INET;
   const bool is_local = host != nullptr && std::string_view(host) == "localhost";
   return next(is_local ? "127.0.0.1" : host, port, &narrowed, found);
+}
+
+// The C library's fork() holds the locks of malloc during its system call, and the simulator needs
+// malloc to refuse that call.
+pid_t hook_fork() __asm__("fork");
+
+pid_t hook_fork() {
+  static const auto next = reinterpret_cast<decltype(&hook_fork)>(library_function("fork"));
+  return is_user_code_running() ? static_cast<pid_t>(::syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0))
+                                : next();
 }
 
 // std::random_device would use the instruction rdrand or rdseed, which the simulator cannot catch.
