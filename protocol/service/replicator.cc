@@ -236,7 +236,18 @@ bool Replicator::is_skipped(const ServiceRecord& command, Position origin) {
     return (origin == skip.position || (skipped_ && origin > skip.position)) &&
            snapshot_.vote.at < skip.position && hash_bytes(command.bytes) == skip.hash;
   };
-  if (std::ranges::none_of(settings_.skips, covers)) return false;
+  if (std::ranges::none_of(settings_.skips, covers)) {
+    if (std::ranges::count(settings_.skips, origin, &CommandSkip::position) != 0 &&
+        snapshot_.vote.at < origin) {
+      say(Level::kWarning,
+          "configuration_warning",
+          {{"why",
+            "--skip has the wrong hash, so the command " + quoted_bytes(command.bytes) +
+                " is applied; its flag is --skip " +
+                CommandSkip{origin, hash_bytes(command.bytes)}.text()}});
+    }
+    return false;
+  }
   if (!std::exchange(skipped_, origin)) {
     host_.note("skips the command at position " + std::to_string(origin.value));
     say(Level::kWarning,
@@ -370,19 +381,30 @@ void Replicator::search(const Follower::Batch& batch) {
   searched_ = batch.next;
 }
 
-// A machine that lags cannot know whether the log has a later version, so a barrier comes first.
+// A machine that lags cannot know whether the log has a later version.  So it fails only when it
+// has read up to a barrier.
 void Replicator::fail_if_too_old() {
-  while (is_searching_ && has_passed_over_ && context_.version < info_.oldest &&
-         searched_ >= host_.node().image().first_missing(Position{})) {
-    const auto upto = host_.log().reader().barrier(settings_.retry_interval);
-    if (upto && *upto < searched_) {
+  while (is_searching_ && has_passed_over_ && context_.version < info_.oldest) {
+    if (barrier_ && *barrier_ < searched_) {
       fail("the log has version " + std::to_string(context_.version) +
                " of the service, and this program supports versions from " +
                std::to_string(info_.oldest) + " on",
            "start a program that supports both versions, and run `holdfast upgrade --finish`");
     }
+    if (searched_ < host_.node().image().first_missing(Position{})) return;
+    if (const auto upto = host_.log().reader().barrier(settings_.retry_interval); upto && !barrier_)
+      barrier_ = *upto;
     host_.scheduler().sleep_for(settings_.check_interval);
   }
+}
+
+// Returns true if the restored state saves the values that the snapshot has.  A class without
+// `info` may change save() during an upgrade, so it is not asked.
+bool Replicator::saves_as(const ServiceRecord& end) {
+  return !has_info_ || end.state == 0 ||
+         end.state == *work(ServiceCall::kSave, [](ServiceWorkspace& workspace) {
+           return workspace.state.save(nullptr);
+         });
 }
 
 void Replicator::restore(const ServiceRecord& end) {
@@ -397,10 +419,12 @@ void Replicator::restore(const ServiceRecord& end) {
           return "with the snapshot at position " + std::to_string(mark.value) + ", " + why;
         });
   });
+  const bool is_same = saves_as(end);
   adopt_snapshot();
   answers_.restore(end);
   differs_.reset();
   skipped_.reset();
+  if (!is_same) note_difference({end.mark, end.mark}, "the snapshot that it has restored");
   is_searching_ = has_passed_over_ = false;
   ready_after_ = std::max(ready_after_, follower_.position().previous());
   applied_ = snapshot_.mark;

@@ -273,6 +273,7 @@ class Replicator final : public StateMachine {
   void begin_search(Position from);
   void search(const Follower::Batch& batch);
   void fail_if_too_old();
+  bool saves_as(const ServiceRecord& end);
   void restore(const ServiceRecord& end);
   bool await_applied(Position position, Instant deadline);
 
@@ -396,6 +397,8 @@ class Replicator final : public StateMachine {
   Position searched_;
   // True if the search has passed over a version that the program no longer supports.
   bool has_passed_over_ = false;
+  // The end of the log at some time after that.
+  std::optional<Position> barrier_;
   // The position of the service's very first entry, if a restore has moved it.
   Position first_;
   // Includes every plain entry that this machine has read, and that is not truncated.

@@ -68,10 +68,15 @@ ServiceReports::Result ServiceReports::count(const Voters& voters,
     if (report == nullptr) continue;
     ServiceVote vote = report->*which;
     if (mine.state == 0 || vote.state == 0) vote.state = mine.state;
+    // A report from another position says nothing: its standing may change before this one.
+    is_awaited |= vote.at != mine.at;
+    if (vote.at != mine.at) continue;
+    // The command that a member has skipped may lie above the check.
+    if (which == &ServiceReport::check && report->standing == ServiceReport::Standing::kSkipped)
+      continue;
     const bool has_vote = report->standing == own.standing;
-    if (has_vote && vote.at == mine.at) votes.push_back(vote);
-    is_awaited |= has_vote && vote.at != mine.at;
-    has_dissent |= !has_vote || (vote.at == mine.at && vote != mine);
+    if (has_vote) votes.push_back(vote);
+    has_dissent |= !has_vote || vote != mine;
   }
   const auto prevails = [&](const ServiceVote& vote) {
     const auto equal = static_cast<std::size_t>(std::ranges::count(votes, vote));

@@ -11,6 +11,8 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/text/terminal_text.h"
+
 namespace holdfast::real {
 namespace {
 
@@ -66,7 +68,8 @@ std::string in_quotes(std::string_view value) {
       out.push_back(c);
     }
   }
-  return out.append("\"");
+  // That leaves bytes that are no UTF-8, and the control characters above ASCII.
+  return protocol_link::terminal_text(out) + '"';
 }
 
 }  // namespace

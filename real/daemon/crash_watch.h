@@ -16,8 +16,8 @@ namespace holdfast::real {
 // Make it after the process's other handlers for crashes, and only one at a time.
 class CrashWatch {
  public:
-  // If `thread` crashes, `loop` calls `tell` with the name of the signal.  `loop` must outlive this
-  // object.
+  // If `thread` crashes, `loop` calls `tell` with the name of the signal, or with "exit" after
+  // exit().  `loop` must outlive this object.
   CrashWatch(protocol_link::Loop& loop,
              pthread_t thread,
              std::function<void(const std::string& signal)> tell);

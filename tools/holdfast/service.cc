@@ -84,16 +84,18 @@ ServiceUpgrade plan_service_upgrade(real::Client& client, const real::Survey& fo
   }
   plan.possible = highest;
   for (const auto& [machine, service] : machines) {
-    const std::uint32_t newest = service && !service->is_suspended ? service->newest : 0;
+    const bool is_sound = service && !service->is_suspended && !service->differs;
+    const std::uint32_t newest = is_sound ? service->newest : 0;
     if (highest <= plan.present || newest == highest) continue;
     plan.possible = std::max(plan.present, std::min(plan.possible, newest));
-    plan.obstacles.push_back(real::terminal_text(fmt::format(
-        "{}: {}, so the service cannot use version {}",
-        machine,
-        !service                ? "does not answer, or runs no service"
-        : service->is_suspended ? "is suspended"
-                                : fmt::format("its program has versions up to {}", newest),
-        highest)));
+    plan.obstacles.push_back(real::terminal_text(
+        fmt::format("{}: {}, so the service cannot use version {}",
+                    machine,
+                    !service                ? "does not answer, or runs no service"
+                    : service->is_suspended ? "is suspended"
+                    : service->differs      ? "differs from other members in its answers"
+                                       : fmt::format("its program has versions up to {}", newest),
+                    highest)));
   }
   return plan;
 }

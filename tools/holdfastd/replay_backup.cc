@@ -16,6 +16,7 @@ namespace {
 using protocol_service::ServiceRecord;
 using protocol_service::Spool;
 using Kind = ServiceRecord::Kind;
+using Skips = std::vector<protocol_service::CommandSkip>;
 
 std::string position_text(Position position) {
   return "position " + std::to_string(position.value);
@@ -24,9 +25,11 @@ std::string position_text(Position position) {
 // Reads the backup once for each snapshot that it needs, and once more for the commands after it.
 class BackupReplay {
  public:
-  BackupReplay(const std::string& file, const ServiceType& type, std::FILE* out)
+  BackupReplay(const std::string& file, const ServiceType& type, const Skips& skips, std::FILE* out)
       : file_(file),
         info_(type.info),
+        has_info_(type.has_info),
+        skips_(skips),
         out_(out),
         state_(type, {}) {}
 
@@ -66,6 +69,10 @@ class BackupReplay {
     if (record.is_first) is_searching_ = false;
     const bool is_command = record.kind == Kind::kCommand || record.kind == Kind::kTick;
     is_searching_ |= (is_command || record.kind == Kind::kMark) && context_.version < info_.oldest;
+    // Only the next snapshot says which state follows a skipped command.
+    is_searching_ |=
+        is_command &&
+        std::ranges::count(skips_, origin, &protocol_service::CommandSkip::position) != 0;
     if (record.kind == Kind::kMark) {
       mark_ = entry.position;
       at_mark_ = answers_.pass_mark(origin);
@@ -129,6 +136,9 @@ class BackupReplay {
     state_.enter(context_ = {version, end.resumed_ms});
     protocol_service::SpoolSource source(pieces_);
     value_of(state_.restore(source));
+    if (has_info_ && end.state != 0 && !failure_ && value_of(state_.save(nullptr)) != end.state)
+      fail("after restore(), save() writes other values than the snapshot at " +
+           position_text(end.mark) + " has");
     answers_.restore(end);
     has_identity_ = end.version != 0;
     is_searching_ = false;
@@ -159,6 +169,8 @@ class BackupReplay {
 
   const std::string& file_;
   const ServiceInfo info_;
+  const bool has_info_;
+  const Skips& skips_;
   std::FILE* const out_;
   protocol_service::ServiceState state_;
   protocol_service::ServiceContext context_;
@@ -180,8 +192,9 @@ class BackupReplay {
 
 tl::expected<std::string, ReplayFailure> replay_backup(const std::string& file,
                                                        const ServiceType& type,
+                                                       const Skips& skips,
                                                        std::FILE* out) {
-  return BackupReplay(file, type, out).replay_all();
+  return BackupReplay(file, type, skips, out).replay_all();
 }
 
 }  // namespace holdfast::tools

@@ -5,10 +5,11 @@
 
 #include <cstdio>
 #include <string>
+#include <vector>
 
 #include <tl/expected.hpp>
 
-#include "protocol/service/service_class.h"
+#include "protocol/service/replicator.h"
 
 #include "real/config/exit_code.h"
 
@@ -20,8 +21,10 @@ struct ReplayFailure {
 };
 
 // Prints a line for each command to `out`.  Returns a sentence that says how much was compared.
-tl::expected<std::string, ReplayFailure> replay_backup(const std::string& file,
-                                                       const ServiceType& type,
-                                                       std::FILE* out);
+tl::expected<std::string, ReplayFailure> replay_backup(
+    const std::string& file,
+    const ServiceType& type,
+    const std::vector<protocol_service::CommandSkip>& skips,
+    std::FILE* out);
 
 }  // namespace holdfast::tools

@@ -243,9 +243,13 @@ def _unknown_if(may_have_written: bool, key: Key, after: int) -> Iterator[None]:
             f"key={key} and after={after}. The last error: {error}", key, after, False) from None
 
 
-def _query(call: Call, request: Any, broken: int = 0) -> Any:
-    """A question may hold up or crash a service, so a machine that may have begun it keeps it."""
+def _query(call: Call, request: Any, is_proven: bool = False) -> Any:
+    """A question may hold up or crash a service, so a machine that may have begun it keeps it.
+
+    That does not hold for a question that `is_proven`, because a service has answered it before.
+    """
     may_have_begun = False
+    broken = 0
 
     def on_silence() -> None:
         nonlocal may_have_begun
@@ -263,12 +267,12 @@ def _query(call: Call, request: Any, broken: int = 0) -> Any:
             kind, text = failed.failure.kind, failed.failure.text
             broken += kind == "broken"
             # A member that stops also ends the queries that it has begun.
-            if may_have_begun and kind in (*UNSURE, "stopping"):
+            if may_have_begun and not is_proven and kind in (*UNSURE, "stopping"):
                 call.leave()
                 raise Unavailable(f"a machine had the query, and has not answered ({text}); the "
                                   "query is not sent to another member. Allow more time, or ask "
                                   "for less") from None
-            if broken >= _BROKEN_MAX:
+            if broken >= _BROKEN_MAX and not is_proven:
                 call.leave()
                 raise Unavailable("two connections ended during the query, which may have stopped "
                                   "members; the query is not sent to another member. Look at the "
@@ -279,11 +283,10 @@ def _query(call: Call, request: Any, broken: int = 0) -> Any:
 def _watch(call: Call, query: Any) -> Generator[Answer, None, None]:
     call.renew()
     previous: Any = None
-    broken = 0
     while True:
-        # Each machine first gets a query.  Its answer proves that the question has not crashed the
-        # last machine, which a stream that has nothing new to send cannot show.
-        first = _query(call, query, broken)
+        # Each machine first gets a query.  Its answer ends an outage, which a stream that has
+        # nothing new to send cannot show.
+        first = _query(call, query, is_proven=previous is not None)
         if previous is None or first.answer != previous.answer:
             yield Answer(first.position, first.answer)
         previous = first
@@ -295,7 +298,6 @@ def _watch(call: Call, query: Any) -> Generator[Answer, None, None]:
                     yield Answer(previous.position, previous.answer)
             raise Failed("stopping", "the machine has ended the stream")
         except Failed as failed:
-            broken = int(failed.failure.kind == "broken")
             call.prepare_retry(failed)
 
 

@@ -28,6 +28,20 @@ Texts judges_of(const testing::Definition& definition) {
   return names;
 }
 
+std::string pauses_of(const checker::Setup& setup) {
+  const std::size_t paused_max = setup.resumes().size();
+  if (paused_max == 0) return "a client never pauses, so some orders of requests are missing";
+  const auto& amounts = setup.bounds.budget.operations;
+  std::size_t clients = amounts[checker::kRetry];
+  for (std::size_t place = 0; place < setup.calls.size(); ++place)
+    clients += amounts[checker::kFirstCall + place];
+  if (clients <= paused_max) return "anything may happen between two requests of a client";
+  return fmt::format(
+      "at most {} clients of a member pause between two requests, so some orders of requests may "
+      "be missing",
+      paused_max);
+}
+
 Texts coverage_of(const checker::Setup& setup) {
   const explore::Budget& budget = setup.bounds.budget;
   std::string start = fmt::format("the log has {} member{}, up and at rest; member 1 coordinates",
@@ -38,11 +52,7 @@ Texts coverage_of(const checker::Setup& setup) {
   Texts all{start};
   all.emplace_back(
       "calls for the coordinator go to any member that has been coordinator since its boot");
-  if (setup.definition->service) {
-    all.emplace_back(setup.slow_clients
-                         ? "anything may happen between two requests of a client"
-                         : "a client never pauses, so some orders of requests are missing");
-  }
+  if (setup.definition->service) all.push_back(pauses_of(setup));
   all.emplace_back(setup.bounds.links == explore::Links::kConnections
                        ? "frames keep their order on each connection, which may stall forever"
                        : "any frame may overtake any other, or be lost");

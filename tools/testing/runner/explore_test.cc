@@ -566,12 +566,13 @@ TEST_F(ExploreOwn, ReportsAViolationThatIsOverWhenTheSearchBegins) {
   }
 }
 
-TEST_F(ExploreOwn, MoreClientsThanItCanResumeDoNotPass) {
+TEST_F(ExploreOwn, SaysThatNotAllClientsCanPause) {
   const auto simulation = commands_with([](const Commands&) { return true; });
-  const std::string line = "--members 1 --after w,b,snapshot,barrier --budget a=3";
-  EXPECT_EQ(explore(simulation, line), 14) << said_;
-  EXPECT_THAT(said_, HasSubstr("has 3 clients between two requests"));
-  EXPECT_EQ(explore(simulation, line + " --clients eager"), 0) << said_;
+  const std::string line = "--members 1 --after w,b,snapshot,barrier --budget a=";
+  EXPECT_EQ(explore(simulation, line + "3"), 0) << said_;
+  EXPECT_THAT(said_, HasSubstr("at most 2 clients of a member pause"));
+  EXPECT_EQ(explore(simulation, line + "2"), 0) << said_;
+  EXPECT_THAT(said_, HasSubstr("anything may happen between two requests"));
 }
 
 TEST_F(ExploreOwn, BeginsClientsOfOneKindInEveryOrderIfAsked) {

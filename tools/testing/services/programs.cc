@@ -59,7 +59,7 @@ class Programs::Program final : public ServiceObject {
     // What a machine applies without the poison never counts if another machine has applied that.
     if (all_.lacks_poison(Position{command.position}, marks_)) return Tagged{0, marks_}.encode();
     ++commands_;
-    if (id_ == all_.flawed_ &&
+    if (id_ == all_.flawed_ && all_.flaw_ != Flaw::kRestore &&
         (commands_ == all_.flawed_from_ || std::exchange(all_.is_flaw_due_, false))) {
       marks_ |= kIsFlawed;
       if (all_.flaw_ == Flaw::kAnswers) machine_.wrong_at = Position{command.position};
@@ -86,8 +86,11 @@ class Programs::Program final : public ServiceObject {
     judge_call("restore()");
     in.read(commands_, marks_, checked_);
     machine_.wrong_at.reset();
-    if ((marks_ & kIsFlawed) == 0) return;
-    all_.object_(kNoticed, id_, "a snapshot has the state that only one member had");
+    if ((marks_ & kIsFlawed) != 0)
+      all_.object_(kNoticed, id_, "a snapshot has the state that only one member had");
+    machine_.has_restored_wrongly = id_ == all_.flawed_ && all_.flaw_ == Flaw::kRestore &&
+                                    std::exchange(all_.is_flaw_due_, false);
+    if (machine_.has_restored_wrongly) marks_ |= kIsFlawed;
   }
 
   void tick(Leader& leader) override {
@@ -142,6 +145,7 @@ std::unique_ptr<StateMachine> Programs::make(NodeId id, Host& host) {
   machine.running = has_earlier ? machine.installed : Release::kLater;
   machine.is_stranger = std::exchange(machine.starts_as_stranger, false);
   machine.wrong_at.reset();
+  machine.has_restored_wrongly = false;
   ServiceType type = type_of(service_, machine.running);
   type.make = [this, id] { return std::make_unique<Program>(*this, id); };
   if (machine.is_stranger) type.info.name = kStrangerName;
@@ -160,6 +164,8 @@ void Programs::read_log(NodeId id, Host& host) {
       const ServiceRecord record = protocol_service::decode_service_record(*entry.bytes);
       if (record.kind == ServiceRecord::Kind::kForeign) continue;
       has_identity_ |= record.version != 0;
+      if (record.kind == ServiceRecord::Kind::kEnd && record.state != 0)
+        hashed_snapshots_.insert(record.mark);
       if (record.kind == ServiceRecord::Kind::kCheck && record.mark != Position{})
         recorded_at_.emplace(record.mark, entry.position);
       if (!needs_format_4(record) || host.node().members().format() >= kFormat4) continue;
@@ -235,7 +241,13 @@ bool Programs::may_accept(NodeId id) const {
 }
 
 void Programs::judge_status(NodeId id, const protocol_client::ServiceStatus& status) const {
-  const std::optional<Position> wrong_at = machines_.at(id).wrong_at;
+  const Machine& machine = machines_.at(id);
+  if (status.differs && mishap_ != Mishap::kFlaw && survivor_ == NodeId{})
+    object_(kNotSuspended, id, "all programs are correct, but this machine says that they differ");
+  if (machine.has_restored_wrongly && status.is_ready &&
+      type_of(service_, machine.running).has_info && hashed_snapshots_.contains(status.snapshot))
+    object_(kNoticed, id, "this machine is ready, although restore() has changed its state");
+  const std::optional<Position> wrong_at = machine.wrong_at;
   const auto check = wrong_at ? recorded_at_.upper_bound(*wrong_at) : recorded_at_.end();
   if (check == recorded_at_.end() || !status.is_ready || status.next <= check->second) return;
   object_(kNoticed,

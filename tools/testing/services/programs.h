@@ -40,7 +40,7 @@ inline constexpr std::string_view kSlowProbe = "slow";
 
 class Programs {
  public:
-  enum class Flaw : std::uint8_t { kNone, kState, kAnswers };
+  enum class Flaw : std::uint8_t { kNone, kState, kAnswers, kRestore };
 
   using Objection = std::function<void(std::string_view property, NodeId, std::string text)>;
 
@@ -65,7 +65,7 @@ class Programs {
   bool allow_replacement();
 
   // Gives the machine a flaw from its command with this number on: once, or at every start until
-  // the faults end.  The number 0 means the next command.
+  // the faults end.  The number 0 means the next command, or for kRestore the next restore.
   bool plant_flaw(NodeId id, Flaw flaw, std::uint64_t number);
   // `survivor` applies the poison, unless it is 0.
   bool plant_poison(NodeId survivor);
@@ -106,6 +106,7 @@ class Programs {
     bool starts_as_stranger = false;
     bool is_stranger = false;
     bool is_slow = false;
+    bool has_restored_wrongly = false;
     std::vector<protocol_service::CommandSkip> skips = {};
     // The position of the first wrong answer of the running process.
     std::optional<Position> wrong_at = {};
@@ -137,6 +138,8 @@ class Programs {
   Position read_upto_;
   bool has_identity_ = false;
   std::map<Position, Position> recorded_at_;
+  // The marks of the snapshots whose ends have a hash of the state.
+  std::set<Position> hashed_snapshots_;
 };
 
 }  // namespace holdfast::testing

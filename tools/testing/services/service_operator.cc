@@ -72,6 +72,11 @@ void ServiceOperator::perform(const Operation& operation) {
 }
 
 void ServiceOperator::plant_flaw(const Operation& operation) const {
+  if (operation.arg % 5 == 0) {
+    if (!run_.programs.plant_flaw(operation.node, Programs::Flaw::kRestore, 0)) return;
+    run_.records.count("divergence", Outcome::kOk);
+    return restart(operation.node, "with a build that restores a snapshot wrongly");
+  }
   const auto flaw = operation.arg % 4 == 0 ? Programs::Flaw::kState : Programs::Flaw::kAnswers;
   const bool is_in_build = operation.arg % 2 == 1;
   const std::uint64_t number =

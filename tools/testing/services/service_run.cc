@@ -712,8 +712,11 @@ std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& ser
         "apply() answers damaged commands, and does not throw",
         "one bad command stops every member");
   }
-  for (const auto& [name, statement, impact] : kLibraryProperties)
-    add(name, statement, impact);
+  // A test may have given one of these names to a condition of its own.  Both then share it.
+  for (const auto& [name, statement, impact] : kLibraryProperties) {
+    if (std::ranges::count(service.conditions, name, &ServiceDefinition::Condition::name) == 0)
+      add(name, statement, impact);
+  }
   add_goal(kRecovers,
            "when the faults have ended, every member and listener answers",
            "clients get no answer until an operator steps in");

@@ -187,7 +187,8 @@ scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
   const bool has_version_1 =
       service.type.info.oldest == 1 && (!service.earlier || service.earlier->info.oldest == 1);
   if (has_version_1 && sometimes("format", 25, 1, 1) != 0) plan.cluster.first_format = kFormat3;
-  if (plan.cluster.first_format >= kFormat4)
+  // A class without `info` may be older than raised positions, and expect small ones.
+  if (plan.cluster.first_format >= kFormat4 && service.type.has_info)
     settings.restored_entries = sometimes("restored", 12, 1, 1);
   redraw(plan, plan);
   return plan;

@@ -382,6 +382,30 @@ def test_watch_goes_on_at_other_members(machines):
         assert answers[-1] == (position, f"bank -{count}\nshop {count}\n".encode())
 
 
+def test_watch_outlasts_members_that_end_one_after_the_other(machines, tmp_path):
+    machines.found()
+    release = tmp_path / "release"
+    release.touch()
+    watch = machines.client(silence=LONG).watch(f"wait {release}".encode())
+    next(watch)
+    for file in tmp_path.glob("release*"):
+        file.unlink()
+    call = machines.in_background(next, watch)
+    machines.kill_all()
+    machines.up(1, 2, 3)
+
+    def begun():
+        return [member for member, process in machines.processes.items()
+                if (tmp_path / f"release.{process.pid}").exists()]
+
+    for _ in range(3):
+        wait_until(lambda: begun() or call.done(), "the watch asks again", machines)
+        assert not call.done(), call.exception()
+        member = begun()[0]
+        machines.kill(member)
+        machines.up(member)
+
+
 def test_client_follows_replaced_members(machines):
     machines.found_log()
     # Both clients know only member 1, and nothing but the list of members names machine 4.

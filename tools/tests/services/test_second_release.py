@@ -121,10 +121,11 @@ def test_a_class_and_files_of_the_earlier_release_are_only_warned(new):
     assert "different services: Tickets at 1; Warden at 2 3" in words_of(warden.run("status"))
 
 
-@pytest.mark.parametrize("command", ["throw", "abort", "deep"])
+@pytest.mark.parametrize("command", ["throw", "abort", "deep", "exit"])
 def test_a_command_that_stops_every_member_is_skipped(new, command):
     warden = new().found()
     warden.run("submit", "put k a")
+    warden.run("retention", "hold", "audit", "--from", 0)
     warden.run("submit", command, code=UNKNOWN, deadline="1s")
     # A member stops only if it learns that the command is chosen, so the others go on first.
     flags = {}
@@ -139,6 +140,10 @@ def test_a_command_that_stops_every_member_is_skipped(new, command):
 
     warden.wait(all_are_back, "all members have skipped the command")
     assert warden.run("query", "k") == "a"
+    warden.run("backup", "--output", "b")
+    subprocess.run([warden.program, "--replay", "b", "--skip", flags[1]], cwd=warden.folder,
+                   check=True)
+    warden.run("retention", "release", "audit")
     assert "--skip refuses it" in warden.run("submit", command, code=REFUSED)
     warden.wait(lambda: all("no longer needs" in warden.status(member)["waits_for"]
                             for member in MEMBERS), "the flag can go")
@@ -269,6 +274,49 @@ def test_versions(new):
     assert warden.run("submit", "delete j other") == "conflict 2"
 
 
+def test_a_program_without_the_version_stops_under_load(new):
+    warden = new().found("release=1")
+    load = subprocess.Popen(warden.line("bench", "--submit", "put k a", "--time", "60s",
+                                        "--config", "w/client"), cwd=warden.folder)
+    try:
+        warden.lead(2)
+        warden.wait(lambda: warden.run("query", "k") == "a", "the load runs")
+        warden.restart(1, "release=3")
+        assert warden.exit_code(1) == SERVICE_FAILED and load.poll() is None
+    finally:
+        load.kill()
+        load.wait()
+
+
+def test_the_finish_waits_while_no_quorum_agrees(new):
+    warden = new().found("release=1")
+    for member in MEMBERS:
+        warden.restart(member, "release=2", f"mistake={member}")
+        warden.await_ready(member)
+    warden.run("submit", "mistake")
+    warden.await_service(1, "differs")
+    for flag in ("--check", "--finish"):
+        assert "differs from other members" in warden.run("upgrade", flag, code=REFUSED)
+    assert warden.status(1)["service"]["version"] == 1
+
+
+def test_a_restore_that_changes_the_state_is_noticed(new):
+    warden = new().found("release=1")
+    warden.run("submit", "put k a")
+    warden.await_check()
+    warden.run("service", "snapshot")
+    warden.run("backup", "--output", "b")
+    for mistake, code in (("", 0), ("forgets", SERVICE_FAILED)):
+        done = subprocess.run([warden.program, "--replay", "b", "--", "release=2",
+                               f"mistake={mistake}"], cwd=warden.folder, check=False)
+        assert done.returncode == code
+    warden.wait(lambda: warden.status(1)["begin"] > 0, "the log is truncated")
+    warden.restart(1, "release=2", "mistake=forgets")
+    warden.await_service(1, "suspended")
+    warden.restart(1, "release=2")
+    warden.await_ready(1)
+
+
 def test_a_watch_follows_changes_through_failures(new):
     warden = new().found()
     line = warden.line("query", "--watch", "k", "--config", "w/client", "--deadline=60s")
@@ -307,12 +355,13 @@ def test_settings_metrics_log_lines_and_callers(new):
     names = {warden.run("submit", "caller", *warden.at(member)) for member in MEMBERS}
     assert len(names) == 1 and "client" in names.pop()
 
-    warden.run("submit", "say hello\x1b[2J")
+    warden.run("submit", "say hello\x1b[2J\udcff")
     assert "hello" in warden.event(2, "service_says") and "\x1b" not in warden.log(2)
     warden.run("submit", "put k a")
     warden.restart(2, "mistake=new")
     warden.wait(lambda: re.search(r'warden_keys{.*kind="a \\"quoted\\" one".*} 1',
                                   warden.page(2, "/metrics")), "the metric is there")
+    assert r"warden_keys Keys\\nin \\all" in warden.page(2, "/metrics")
     assert re.search(r"holdfast_service_metrics_left_out\S* 1", warden.page(2, "/metrics"))
     assert "service_says" not in warden.log(2)
 

@@ -3,13 +3,17 @@
 // `mistake` is one of the words below.
 //
 //   put KEY VALUE        answers with its position
-//   delete KEY VALUE     from version 2 on, or with the mistake `fix`, only if the key has that
-//   value clear                exists only with the mistake `new` lock KEY             with the
-//   mistake `clock`, it fails if the command is over 2 s old open, renew          a session of 3 s
+//   delete KEY VALUE     from version 2 on, or with the mistake `fix`, only if the value fits
+//   clear                exists only with the mistake `new`
+//   lock KEY             with the mistake `clock`, it fails if the command is over 2 s old
+//   mistake              answers with the machine's mistake
+//   open, renew          a session of 3 s
 //   caller, say TEXT     answers with the client's name; writes a line to the log
-//   throw, abort, deep   stop the machine, unless it has the mistake `survives`
+//   throw, abort         stop the machine, unless it has the mistake `survives`
+//   deep, exit           stop the machine
 //
-// A query is a key, which crashes if it is `crash` and exists.
+// A query is a key, which crashes if it is `crash` and exists.  The mistake `forgets` loses the key
+// `k` in restore().
 
 #include <algorithm>
 #include <chrono>
@@ -60,6 +64,8 @@ class Warden {
     if ((verb == "throw" || verb == "abort") && mistake_ == "survives") values_[verb] = "applied";
     if (verb == "throw" && mistake_ != "survives") throw std::runtime_error("a cut character");
     if (verb == "abort" && mistake_ != "survives") std::abort();
+    if (verb == "mistake") return mistake_;
+    if (verb == "exit") std::exit(0);
     if (verb == "deep") return std::to_string(descend(command.position << 40));
     return "nothing";
   }
@@ -75,7 +81,7 @@ class Warden {
   }
 
   void report(holdfast::ServiceMetrics& metrics) const {
-    metrics.gauge("warden_keys", "Keys\nin all", values_.size(), {{"kind", "a \"quoted\" one"}});
+    metrics.gauge("warden_keys", "Keys\nin \\all", values_.size(), {{"kind", "a \"quoted\" one"}});
     metrics.gauge("not a name", "", 1);
   }
 
@@ -87,6 +93,7 @@ class Warden {
   void restore(holdfast::Source& in) {
     in.read(values_, renewed_ms_);
     if (in.version() >= 2) in.read(conflicts_);
+    if (mistake_ == "forgets") values_.erase("k");
   }
 
  private:

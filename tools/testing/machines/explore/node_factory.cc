@@ -331,17 +331,9 @@ class NodeFactory::Member final : public explore::Actor,
   // fiber's local variables cannot be hashed, so the state's hash includes the fiber's history
   // instead (trails.h).
   void pause(std::uint64_t number) {
-    if (!setup_.slow_clients) return;
+    if (paused_.size() == resumes_.size()) return;
     Event turn(node_.scheduler());
     paused_[number] = &turn;
-    if (paused_.size() > resumes_.size()) {
-      unmodelled(fmt::format(
-          "has {} clients between two requests, which with {} kinds of calls is more than {}; "
-          "search in parts, or give --clients eager, which leaves out some orders of requests",
-          paused_.size(),
-          setup_.calls.size(),
-          kCallKindsMax));
-    }
     const StackNote note(node_.scheduler(), "client", [&](StateHash& hash) { hash.add(number); });
     const NotedWait wait(node_.scheduler(), "for its turn");
     turn.wait();
