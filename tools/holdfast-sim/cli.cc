@@ -4,7 +4,6 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "sim/plan/text.h"
 
@@ -51,7 +50,7 @@ struct ListCommand {
   scenarios::Subjects subjects;
   bool json = false;
   bool names = false;
-  bool all = false;
+  bool is_brief = false;
 };
 
 void add_list(CommandLine& line, ListCommand& command) {
@@ -60,12 +59,11 @@ void add_list(CommandLine& line, ListCommand& command) {
   command.subjects = line.subjects;
   CLI::Option* json = list.add_flag("--json", command.json, "print JSON");
   list.add_flag("--names", command.names, "the names of the scenarios only")->excludes(json);
-  list.add_flag("--all", command.all, "print everything on a terminal too, not only the scenarios");
+  list.add_flag("--brief", command.is_brief, "only the scenarios, with their summaries");
 }
 
 int list_command(const ListCommand& command) {
-  const bool is_brief = !command.all && ::isatty(STDOUT_FILENO) == 1;
-  const auto text = is_brief ? list_briefly : list_text;
+  const auto text = command.is_brief ? scenarios_text : list_text;
   const auto list = command.names ? list_names : command.json ? list_json : text;
   fmt::print("{}", list(command.subjects));
   return kExitPassed;

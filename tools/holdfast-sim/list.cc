@@ -38,14 +38,6 @@ std::string entry(std::string_view name, std::string_view text) {
   return fmt::format("  {:<25} {}", name, wrapped(text, kIndent));
 }
 
-std::string scenarios_text(scenarios::Subjects subjects) {
-  std::string text = "scenarios (the first is the default)\n";
-  for (const scenarios::Subject* const subject : subjects)
-    for (const scenarios::Scenario& scenario : subject->scenarios())
-      text += entry(scenario.name, scenario.summary);
-  return text;
-}
-
 std::string fault_text(const sim::FaultInfo& fault) {
   return fmt::format("[{}] {}", name_of(fault.fault_class), fault.description);
 }
@@ -108,9 +100,12 @@ std::string list_names(scenarios::Subjects subjects) {
   return text;
 }
 
-std::string list_briefly(scenarios::Subjects subjects) {
-  return scenarios_text(subjects) +
-         "\n`list --all` or `list | less` also shows the properties, faults, settings and more.\n";
+std::string scenarios_text(scenarios::Subjects subjects) {
+  std::string text = "scenarios (the first is the default)\n";
+  for (const scenarios::Subject* const subject : subjects)
+    for (const scenarios::Scenario& scenario : subject->scenarios())
+      text += entry(scenario.name, scenario.summary);
+  return text;
 }
 
 std::string list_text(scenarios::Subjects subjects) {

@@ -14,8 +14,8 @@ namespace holdfast::tools {
 // Returns the output of the command `list`: all scenarios, properties, kinds of faults, coverage
 // points and settings.  If the subject is the log itself, the output also has the log's guarantees.
 std::string list_text(scenarios::Subjects subjects);
-// Returns only the scenarios, and says how to see the rest, which is too long for a terminal.
-std::string list_briefly(scenarios::Subjects subjects);
+// Returns only the part of list_text() about the scenarios.
+std::string scenarios_text(scenarios::Subjects subjects);
 // Returns the names of the scenarios, one per line.
 std::string list_names(scenarios::Subjects subjects);
 

@@ -1,24 +1,9 @@
 """The help, the list and the summary, which a newcomer reads first."""
 
-import os
-import pty
 import re
 import subprocess
 
 import pytest
-
-
-def on_terminal(*command):
-    printed = b""
-    ours, theirs = pty.openpty()
-    with subprocess.Popen(command, stdout=theirs), open(ours, "rb", buffering=0) as terminal:
-        os.close(theirs)
-        try:
-            while part := terminal.read(1 << 16):
-                printed += part
-        except OSError:  # Linux reports the end of a terminal's output as an error.
-            pass
-    return printed.decode().replace("\r\n", "\n")
 
 
 @pytest.mark.parametrize("program, first", [("holdfast", "new-cluster"), ("holdfast-sim", "run")])
@@ -37,11 +22,9 @@ def test_holdfast_alone_shows_the_help_and_fails(programs):
     assert alone.stderr == subprocess.check_output([programs / "holdfast", "--help"], text=True)
 
 
-def test_list_is_short_only_on_a_terminal(simulator):
-    whole = simulator("list").stdout
-    scenarios, hint = on_terminal(simulator.program, "list").split("\n\n")
-    assert whole.startswith(f"{scenarios}\n\nproperties\n") and "list --all" in hint
-    assert on_terminal(simulator.program, "list", "--all") == whole
+def test_the_brief_list_has_only_the_scenarios(simulator):
+    brief = simulator("list", "--brief").stdout
+    assert simulator("list").stdout.startswith(f"{brief}\nproperties\n")
 
 
 def test_the_summary_begins_with_the_result_and_ends_with_the_fingerprint(simulator):
