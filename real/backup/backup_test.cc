@@ -100,6 +100,13 @@ TEST_F(BackupTest, WhatIsNotFinishedIsNotThere) {
   EXPECT_FALSE(fs::exists(file_ + ".part"));
 }
 
+TEST_F(BackupTest, TwoWritersDoNotShareAFile) {
+  const auto first = BackupWriter::create(file_, kHead);
+  EXPECT_THAT(BackupWriter::create(file_, kHead).error(), HasSubstr("another command writes it"));
+  ASSERT_TRUE((*first)->finish().has_value());
+  EXPECT_TRUE(survey_backup(file_).has_value());
+}
+
 TEST_F(BackupTest, AFileIsNotReplaced) {
   overwrite("precious");
   EXPECT_THAT(BackupWriter::create(file_, kHead).error(), HasSubstr("name a new file"));

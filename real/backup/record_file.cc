@@ -5,8 +5,11 @@
 #include <system_error>
 #include <utility>
 
+#include <fcntl.h>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "real/backup/backup.pb.h"
@@ -40,6 +43,29 @@ std::string sized(const backup::Record& record) {
   return out;
 }
 
+// Opens FILE.part empty.  It stays locked until it is closed, so that a second command with the
+// same output cannot write into it.  A command that was killed leaves no lock.
+BackupResult<std::FILE*> open_part(const std::string& file) {
+  const std::string part = file + ".part";
+  std::error_code error;
+  if (fs::exists(file, error)) return tl::unexpected(file + ": already exists; name a new file");
+  const int out = ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  if (out < 0) return tl::unexpected(part + ": cannot be created: " + system_text(errno));
+  const bool is_locked = ::flock(out, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  // The other command may have renamed or removed the file just before it gave up the lock.
+  struct stat opened = {};
+  const bool is_taken =
+      is_locked || fs::exists(file, error) || (::fstat(out, &opened) == 0 && opened.st_nlink == 0);
+  if (!is_taken && ::ftruncate(out, 0) == 0) {
+    if (std::FILE* const stream = ::fdopen(out, "wb")) return stream;
+  }
+  const int code = errno;
+  ::close(out);
+  return tl::unexpected(
+      is_taken ? file + ": another command writes it; wait for that one, or name a new file"
+               : part + ": cannot be created: " + system_text(code));
+}
+
 }  // namespace
 
 // --- writing
@@ -52,14 +78,9 @@ RecordFileWriter::RecordFileWriter(std::string file, std::FILE* out)
 BackupResult<std::unique_ptr<RecordFileWriter>> RecordFileWriter::create(
     const std::string& file, std::string_view magic, const backup::Record& head) {
   if (file.empty()) return tl::unexpected<std::string>("the name of the file is empty");
-  std::error_code error;
-  if (fs::exists(file, error)) {
-    return tl::unexpected(file + ": already exists; name a new file");
-  }
-  std::FILE* out = std::fopen((file + ".part").c_str(), "wb");
-  if (out == nullptr)
-    return tl::unexpected(file + ".part: cannot be created: " + system_text(errno));
-  std::unique_ptr<RecordFileWriter> writer(new RecordFileWriter(file, out));
+  const auto out = open_part(file);
+  if (!out) return tl::unexpected(out.error());
+  std::unique_ptr<RecordFileWriter> writer(new RecordFileWriter(file, *out));
   if (auto put = writer->put(std::string(magic) + sized(head)); !put) {
     return tl::unexpected(put.error());
   }
@@ -77,8 +98,8 @@ BackupResult<std::unique_ptr<RecordFileWriter>> RecordFileWriter::create(
 
 RecordFileWriter::~RecordFileWriter() {
   if (out_ == nullptr || is_stream()) return;
-  std::fclose(out_);
   ::unlink(part().c_str());
+  std::fclose(out_);
 }
 
 BackupResult<void> RecordFileWriter::put(const std::string& bytes) {
@@ -106,13 +127,12 @@ BackupResult<void> RecordFileWriter::finish() {
   if (std::fflush(out) != 0 || ::fsync(::fileno(out)) != 0) {
     error = {errno, std::generic_category()};
   }
-  if (std::fclose(out) != 0 && !error) error = {errno, std::generic_category()};
   if (!error) fs::rename(part(), file_, error);
+  if (error) ::unlink(part().c_str());
+  if (std::fclose(out) != 0 && !error) error = {errno, std::generic_category()};
   const std::string folder = fs::absolute(file_).parent_path().string();
   if (!error) error = {machine_files().sync_directory(folder), std::generic_category()};
   if (!error) return {};
-  std::error_code ignored;
-  fs::remove(part(), ignored);
   return tl::unexpected(file_ + ": cannot be written: " + error.message());
 }
 

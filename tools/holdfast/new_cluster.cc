@@ -4,6 +4,10 @@
 #include <memory>
 #include <string>
 
+#include <fmt/format.h>
+
+#include "real/wire/monotonic.h"
+
 #include "tools/holdfast/backup.h"
 #include "tools/holdfast/backup_limit.h"
 #include "tools/holdfast/call.h"
@@ -57,6 +61,16 @@ int prepare_restore(const ClusterFolder& folder,
       }));
 }
 
+void warn_of_clock(const ClusterFolder& folder) {
+  constexpr std::uint64_t kHourMs = 3'600'000;
+  const std::uint64_t now = real::wall_clock_ms();
+  if (!folder.model().config.tls || folder.clock_ms == 0 || now < folder.clock_ms + kHourMs) return;
+  warn(fmt::format(
+      "this machine's clock is {} h ahead of the members', which may refuse its certificates as "
+      "not yet valid; correct the clocks, and repeat the command before you run its steps",
+      (now - folder.clock_ms) / kHourMs));
+}
+
 using FolderCommand = std::function<int(const ClusterFolder&)>;
 
 CLI::App* add_folder_command(CLI::App& app,
@@ -74,7 +88,10 @@ CLI::App* add_folder_command(CLI::App& app,
   command->callback([=] {
     const auto patience = patience_or_complain(*common);
     if (!patience) return done(static_cast<int>(real::ExitCode::kUsage));
+    // Two commands at once would give out one number twice, or mix their keys and certificates.
+    const FolderLock lock(common->config, FolderLock::kWait);
     const auto folder = ClusterFolder::open(common->config, *patience);
+    if (folder) warn_of_clock(*folder);
     done(folder ? run(*folder) : complain(folder.error().text, folder.error().code));
   });
   return command;

@@ -225,12 +225,15 @@ class RestoreRun {
                         ExitCode::kNoAnswer);
       real::sleep_until(real::monotonic_now() + kLookPause);
     }
-    // The backup of an older release makes a log in that release's format.
+    // An old backup makes a log in its own format.  Format 4 closes the way back to release 0.3.0,
+    // so it needs the word of the folder's files.
+    const bool wants_newest = config.node.first_format >= kFormat4;
     if (const auto list = client.members(arguments_.patience);
-        !list || list->format < kNewestFormat) {
+        !list || list->format < (wants_newest ? kFormat4 : kFormat3)) {
       const auto finished =
-          in_shell(fmt::format("{} upgrade --finish --deadline 10m --config {} >/dev/null",
+          in_shell(fmt::format("{} upgrade --finish {}--deadline 10m --config {} >/dev/null",
                                for_shell(holdfast_),
+                               wants_newest ? "" : "--format 3 ",
                                for_shell(config.file)),
                    "the last step");
       if (!finished) return complain(finished.error().text, finished.error().code);

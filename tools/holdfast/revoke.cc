@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -40,8 +41,13 @@ struct RevokeArguments : CommonArguments {
   bool undo = false;
 };
 
-// Prints an error, and returns nullopt, if `given` names no certificate.
-std::optional<real::Peer> certificate_or_complain(const std::string& given) {
+// The folders of machines among the arguments, by their addresses for clients.
+using Machines = std::map<std::string, std::string>;
+
+// Prints an error, and returns nullopt, if `given` names no certificate of `cluster`.
+std::optional<real::Peer> certificate_or_complain(const std::string& given,
+                                                  const real::Config& cluster,
+                                                  Machines& machines) {
   std::string key = given;
   std::ranges::transform(
       key, key.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -51,6 +57,15 @@ std::optional<real::Peer> certificate_or_complain(const std::string& given) {
       std::filesystem::is_directory(given, ignored) || given.ends_with(".toml")) {
     const auto config = load_or_complain(given);
     if (!config) return std::nullopt;
+    if (config->cluster != cluster.cluster) {
+      complain(fmt::format("{} is of another cluster than {}; give --config of its own cluster, "
+                           "or name its PEM file to revoke the key in this one",
+                           given,
+                           cluster.file),
+               ExitCode::kUsage);
+      return std::nullopt;
+    }
+    if (config->self) machines[config->self->reached.client_address.text()] = given;
     if (config->tls) file = config->tls->files.certificate;
   }
   const auto text = read_setup_file(file);
@@ -69,7 +84,8 @@ std::optional<real::Peer> certificate_or_complain(const std::string& given) {
 }
 
 // Returns a member that runs with one of these keys.  The coordinator checks only its own.
-std::optional<NodeId> member_with(const KeyNames& keys, Call call) {
+// Warns if one of `machines` has the address of a member that does not tell its key.
+std::optional<NodeId> member_with(const KeyNames& keys, const Machines& machines, Call call) {
   learn_members(call);
   real::Client client(call.client);
   for (const real::ClientOptions::Member& member : call.client.members) {
@@ -78,6 +94,15 @@ std::optional<NodeId> member_with(const KeyNames& keys, Call call) {
                                        std::min(call.patience, kInspectionTime));
     if (member.id != NodeId{} && branch && branch->files && keys.contains(branch->files->key))
       return member.id;
+    if (const auto named = machines.find(member.address.text());
+        member.id != NodeId{} && !branch && named != machines.end()) {
+      warn(
+          fmt::format("{0} is at the address of member {1}, which does not answer, and cannot "
+                      "return with that key; if you meant another machine, run `holdfast revoke "
+                      "--undo {0}`",
+                      named->second,
+                      member.id.value));
+    }
   }
   return std::nullopt;
 }
@@ -102,14 +127,16 @@ int revoke(const RevokeArguments& arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   real::RetentionRequest request;
+  Machines machines;
   for (const std::string& given : arguments.certificates) {
-    const auto certificate = certificate_or_complain(given);
+    const auto certificate = certificate_or_complain(given, call->config, machines);
     if (!certificate) return static_cast<int>(ExitCode::kUsage);
     request.purpose = arguments.undo ? Purpose::kAdmit : Purpose::kRevoke;
     request.keys[certificate->key] = certificate->name;
   }
-  if (const auto member =
-          request.purpose == Purpose::kRevoke ? member_with(request.keys, *call) : std::nullopt) {
+  if (const auto member = request.purpose == Purpose::kRevoke
+                              ? member_with(request.keys, machines, *call)
+                              : std::nullopt) {
     return complain(
         fmt::format("nothing was revoked: member {} runs with that key; first remove or replace "
                     "the member, or give it a new key with `holdfast renew-certificates --new-key`",

@@ -55,6 +55,7 @@ class Comparison {
     find_machines_without_folder();
     compare_lists();
     for (const Holder& holder : folder_.holders) {
+      note_replaced_keys(holder);
       if (folder_.is_revoked(holder)) {
         note_revoked(holder);
         continue;
@@ -145,6 +146,14 @@ class Comparison {
           "the files of " + names + " list other members than the log",
           "Update them, and give the clients theirs:",
           with_config("member config --write" + files));
+  }
+
+  void note_replaced_keys(const Holder& holder) {
+    if (const auto keys = folder_.keys_to_revoke(holder); folder_.access && !keys.empty())
+      add("certificate",
+          holder.name + " has a new key, but an old one still works",
+          "When the new key is in use, revoke the old one:",
+          with_config(fmt::format("revoke {}", fmt::join(keys, " "))));
   }
 
   void note_revoked(const Holder& holder) {
@@ -260,6 +269,8 @@ class Comparison {
     if (folder_.is_changing_authority("members") || folder_.is_changing_authority("clients")) {
       const auto next = folder_.authority(std::string("members") + ClusterFolder::kNew);
       const auto& tls = folder_.model().config.tls;
+      const bool has_round_1 =
+          !next || (tls && next->is_in(read_setup_file(tls->files.authority).value_or("")));
       const bool has_round_2 =
           !next || (tls && next->has_signed(read_setup_file(tls->files.certificate).value_or("")));
       add("certificate",
@@ -267,7 +278,7 @@ class Comparison {
           fmt::format("When all machines and clients have the folder's files, run `holdfast "
                       "renew-certificates {} --change-authority {}`.",
                       path_,
-                      has_round_2 ? 3 : 2));
+                      1 + has_round_1 + has_round_2));
     }
     if (folder_.has_log_roles() && folder_.model().config.roles)
       add("roles",

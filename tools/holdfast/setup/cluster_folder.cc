@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 #include <tuple>
 #include <utility>
 
@@ -102,6 +103,7 @@ void ask_about_log(ClusterFolder& folder, Duration patience) {
     const auto status = client.status(member.id, patience);
     if (!status) continue;
     folder.runs_service |= status->service.has_value();
+    folder.clock_ms = std::max(folder.clock_ms, status->clock_ms);
     if (status->role != real::MemberRole::kCoordinator) continue;
     if (const auto report = client.show_retention(member.client_address, patience))
       folder.access = report->access;
@@ -137,6 +139,10 @@ unsigned Holder::number_as(const std::string& kind) const {
 bool Holder::has_mark(const char* mark) const {
   std::error_code ignored;
   return fs::exists(fs::path(config.file).replace_filename(mark), ignored);
+}
+
+fs::path Holder::file_of_replaced_keys() const {
+  return fs::path(config.file).replace_filename(".replaced-keys");
 }
 
 MachineSteps Holder::steps() const {
@@ -196,12 +202,18 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
 }
 
 SetupResult<void> ClusterFolder::check_is_current() const {
-  if (!other_cluster_at) return {};
+  if (!other_cluster_at || awaits_restore()) return {};
   return tl::unexpected(SetupError{
       path.string() + ": another cluster answers at " + other_cluster_at->text() +
           ", so nothing was changed; name the folder of that cluster, which after a restore is the "
           "one that `holdfast prepare-restore` wrote",
       real::ExitCode::kRefused});
+}
+
+bool ClusterFolder::awaits_restore() const {
+  std::error_code ignored;
+  return fs::exists(path / kRestorePlanFile, ignored) &&
+         std::ranges::none_of(holders, [](const Holder& one) { return one.has_mark(kPrepared); });
 }
 
 const Holder& ClusterFolder::model() const {
@@ -221,6 +233,17 @@ SetupResult<const Holder*> ClusterFolder::find(const std::string& name) const {
     names += " " + holder.name;
   }
   return bad_usage(path.string() + " has no folder '" + name + "'; it has" + names);
+}
+
+std::vector<std::string> ClusterFolder::keys_to_revoke(const Holder& holder) const {
+  std::istringstream lines(read_setup_file(holder.file_of_replaced_keys()).value_or(""));
+  const auto own = holder.certificate();
+  std::vector<std::string> keys;
+  for (std::string key; lines >> key;) {
+    const bool is_done = access && access->revoked.contains(key);
+    if (real::is_key_fingerprint(key) && !is_done && !(own && own->key == key)) keys.push_back(key);
+  }
+  return keys;
 }
 
 bool ClusterFolder::is_revoked(const Holder& holder) const {

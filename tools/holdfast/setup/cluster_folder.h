@@ -32,6 +32,9 @@ struct Holder {
   // `mark` is kToPrepare or kPrepared.
   bool has_mark(const char* mark) const;
 
+  // This file has a line for each key that --new-key has replaced.
+  std::filesystem::path file_of_replaced_keys() const;
+
   // Requires: is_machine().
   MachineSteps steps() const;
   MachineSteps steps_with_key() const;
@@ -42,6 +45,9 @@ struct Holder {
   // Returns the number at the end of `name` if `kind` comes before it, else 0.
   unsigned number_as(const std::string& kind) const;
 };
+
+// `prepare-restore` leaves this file in the folder that it writes.
+inline constexpr const char* kRestorePlanFile = ".restore";
 
 struct ClusterFolder {
   std::filesystem::path path;
@@ -54,6 +60,8 @@ struct ClusterFolder {
   std::optional<Access> access = {};
   std::uint32_t format = kFormat2;
   bool runs_service = false;
+  // The latest time on a member's clock, in Unix milliseconds, or 0.
+  std::uint64_t clock_ms = 0;
   // An address at which another cluster answers, unless a quorum of this one answers too.
   std::optional<real::Address> other_cluster_at = {};
   // How long a machine may take to answer.
@@ -68,6 +76,9 @@ struct ClusterFolder {
   // Fails if another cluster has taken the place of this one, as after a restore.
   SetupResult<void> check_is_current() const;
 
+  // Returns true if `prepare-restore` wrote this folder, and `restore` has not used it yet.
+  bool awaits_restore() const;
+
   // Returns the machine whose settings new machines get: the first present member, if one is known.
   const Holder& model() const;
 
@@ -80,6 +91,9 @@ struct ClusterFolder {
   bool has_log_roles() const { return access && !access->roles.empty(); }
 
   bool is_revoked(const Holder& holder) const;
+
+  // Returns the keys that --new-key has replaced, unless they are known to be revoked.
+  std::vector<std::string> keys_to_revoke(const Holder& holder) const;
 
   // Asks a machine what it uses.  It fails with kBadRequest at release 0.3.0 or older.
   real::ClientResult<real::MachineFiles> files_at(const Holder& machine) const;

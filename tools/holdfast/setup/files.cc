@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -38,9 +39,12 @@ int write_new(const fs::path& path, const File& file) {
   std::error_code error;
   fs::create_directories(path.parent_path(), error);
   if (error) return error.value();
-  const int out =
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file.is_secret ? 0600 : 0644);
-  return out < 0 ? errno : write_and_close(out, file.text);
+  const int out = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (out < 0) return errno;
+  // The umask narrows only the folders.  A file keeps its mode when it is copied to its machine,
+  // where it belongs to root, and the member must read it.
+  if (!file.is_secret) (void)::fchmod(out, 0644);
+  return write_and_close(out, file.text);
 }
 
 struct Replacement {
@@ -82,6 +86,15 @@ tl::unexpected<SetupError> bad_usage(std::string text) {
   return tl::unexpected(SetupError{std::move(text)});
 }
 
+FolderLock::FolderLock(const fs::path& folder, Manner manner)
+    : file_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)),
+      is_busy_(::flock(file_, LOCK_EX | (manner == kTry ? LOCK_NB : 0)) != 0 &&
+               errno == EWOULDBLOCK) {}
+
+FolderLock::~FolderLock() {
+  if (file_ >= 0) ::close(file_);
+}
+
 SetupResult<std::string> read_setup_file(const fs::path& path) {
   auto text = real::read_whole_file(path, kSetupFileBytesMax);
   if (!text) return bad_usage(path.string() + ": cannot be read: " + text.error());
@@ -95,18 +108,21 @@ SetupResult<void> create_folder(const fs::path& folder, const std::vector<File>&
 SetupResult<void> create_folder(const fs::path& folder, const FillFolder& fill) {
   const fs::path target = folder.has_filename() ? folder : folder.parent_path();
   std::error_code error;
-  if (fs::exists(fs::symlink_status(target, error))) {
-    return tl::unexpected(
-        SetupError{folder.string() + ": already exists, and may hold the keys of a cluster",
-                   ExitCode::kForeign});
-  }
-  // A command that was killed may have left this folder.
+  const auto exists = [&] { return fs::exists(fs::symlink_status(target, error)); };
+  const auto refuse = [&](const char* why) {
+    return tl::unexpected(SetupError{folder.string() + why, ExitCode::kForeign});
+  };
+  if (exists()) return refuse(": already exists, and may hold the keys of a cluster");
   const fs::path draft = target.parent_path() / ("." + target.filename().string() + ".part");
-  fs::remove_all(draft, error);
-  if (!fs::create_directory(draft, error)) {
+  if (fs::create_directory(draft, error); error) {
     return tl::unexpected(SetupError{folder.string() + ": cannot be created: " + error.message(),
                                      ExitCode::kStorage});
   }
+  const FolderLock lock(draft, FolderLock::kTry);
+  if (lock.is_busy() || exists()) return refuse(": another command writes this folder");
+  // A command that was killed may have left files there.
+  for (const fs::path& left : std::vector<fs::path>(fs::directory_iterator(draft, error), {}))
+    fs::remove_all(left, error);
   auto made = fill(draft).and_then([&](const std::vector<File>& files) -> SetupResult<void> {
     for (const File& file : files) {
       if (const int problem = write_new(draft / file.path, file))

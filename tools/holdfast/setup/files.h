@@ -34,6 +34,24 @@ struct File {
   bool is_secret = false;
 };
 
+// Keeps other commands from changing a folder, where the file system has locks.
+class FolderLock {
+ public:
+  enum Manner { kWait, kTry };
+
+  FolderLock(const std::filesystem::path& folder, Manner manner);
+  FolderLock(const FolderLock&) = delete;
+  FolderLock& operator=(const FolderLock&) = delete;
+  ~FolderLock();
+
+  // Returns true if kTry has found that another command has the lock.
+  bool is_busy() const { return is_busy_; }
+
+ private:
+  const int file_;
+  const bool is_busy_;
+};
+
 // Reads a configuration or a PEM file.
 SetupResult<std::string> read_setup_file(const std::filesystem::path& path);
 

@@ -139,11 +139,24 @@ class Renewal {
     const auto made =
         authority.sign(old && !old->name.empty() ? old->name : usual_name(holder), host, *key);
     if (!made) return bad_usage(paths.key + ": " + made.error() + "; add --new-key");
+    if (arguments_.new_key) note_old_keys(holder);
     // The key comes first, so that the old certificate still names the old key after a kill.
     if (arguments_.new_key) files_.push_back({paths.key, made->key, true});
     files_.push_back({paths.certificate, made->certificate});
-    if (arguments_.new_key && old && !folder_.is_revoked(holder)) old_keys_ += " " + old->key;
     return {};
+  }
+
+  // The folder keeps the old keys, because the command may be repeated before they are revoked.
+  void note_old_keys(const Holder& holder) {
+    std::vector<std::string> keys = folder_.keys_to_revoke(holder);
+    if (const auto old = holder.certificate(); old && !folder_.is_revoked(holder))
+      keys.push_back(old->key);
+    std::string lines;
+    for (const std::string& key : keys) {
+      lines += key + "\n";
+      old_keys_ += " " + key;
+    }
+    files_.push_back({holder.file_of_replaced_keys(), lines});
   }
 
   std::string steps() const {

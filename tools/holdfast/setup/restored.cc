@@ -145,7 +145,6 @@ std::string restore_steps(const ClusterFolder& folder,
       for_shell(root));
 }
 
-constexpr const char* kPlanFile = ".restore";
 constexpr const char* kCopyFile = "restored.backup";
 
 // Writes the folder of the restored cluster.
@@ -196,10 +195,16 @@ class Preparation {
           "acknowledged since\nthe backup, or acknowledges during the restore, stays only in the "
           "folders old.N.\n";
     }
+    if (folder_.access && folder_.access->roles != backup_.head.access.roles) {
+      notes_ += fmt::format(
+          "Warning: the old cluster has other roles than the backup{}.\nNote down `holdfast roles "
+          "show` now, and set those roles again afterwards.\n",
+          backup_.head.access.roles.empty() ? ", whose log lets every client do everything" : "");
+    }
     if (!folder_.access && folder_.model().config.tls)
       notes_ +=
-          "Note: the old cluster does not answer. If you have revoked a certificate since the "
-          "backup,\nrevoke it again afterwards.\n";
+          "Note: the old cluster does not answer. If you have changed roles or revoked a "
+          "certificate\nsince the backup, do so again afterwards.\n";
   }
 
   SetupResult<Position> raised_begin() const {
@@ -240,7 +245,7 @@ class Preparation {
     // would mix two logs.
     const std::uint64_t new_id = backup_.other_cluster(std::random_device()());
     const std::uint64_t replaced = folder_.other_cluster_at ? 0 : folder_.model().config.cluster;
-    std::vector<File> files{{kPlanFile, fmt::format("{}\n{}", replaced, path_.string())}};
+    std::vector<File> files{{kRestorePlanFile, fmt::format("{}\n{}", replaced, path_.string())}};
     auto copied = copy_credentials(folder_, "authorities", files);
     for (const Holder& holder : folder_.holders) {
       if (!copied || is_left_out(holder, seats_)) continue;
@@ -273,7 +278,7 @@ class Preparation {
 }  // namespace
 
 SetupResult<RestorePlan> RestorePlan::read(const fs::path& folder) {
-  const std::string text = read_setup_file(folder / kPlanFile).value_or("");
+  const std::string text = read_setup_file(folder / kRestorePlanFile).value_or("");
   const std::size_t line_end = text.find('\n');
   RestorePlan plan;
   if (line_end == std::string::npos ||
@@ -282,7 +287,7 @@ SetupResult<RestorePlan> RestorePlan::read(const fs::path& folder) {
         fmt::format("{} is not from `holdfast prepare-restore`, or lacks its file {}; run that "
                     "command first, and name the folder that it writes",
                     folder.string(),
-                    kPlanFile));
+                    kRestorePlanFile));
   }
   plan.backup = folder / text.substr(line_end + 1);
   return plan;

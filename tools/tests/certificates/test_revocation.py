@@ -148,3 +148,27 @@ def test_reissue(local):
     local.must("holdfast catchup")
     local.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
     local.has_all()
+
+
+def test_a_repeated_new_key_still_revokes_the_first(local):
+    local.must("holdfast new-client t shop && cp -r t/client-shop stolen")
+    for _ in range(2):
+        (revoke,) = local.steps("holdfast renew-certificates t client-shop --new-key")
+    assert "an old one still works" in local.shell.run("holdfast doctor t")[1]
+    local.must(revoke)
+    local.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
+    assert "an old one" not in local.must("holdfast doctor t")
+    local.must("holdfast read --config t/client-shop")
+
+
+def test_the_wrong_folder_is_noticed(local):
+    local.must("holdfast new-cluster --name t --tls --output other db1")
+    local.fails("holdfast revoke other/client", 2, "is of another cluster")
+    local.stop("t-3")
+    local.must(f"holdfast revoke t/member3 {WAIT} 2>&1", "...the address of member 3...Revoked:...")
+
+
+def test_a_restore_warns_that_it_takes_roles_back(local):
+    local.must("holdfast backup --output b")
+    local.script(local.steps("holdfast new-client t shop:append"))
+    local.must("holdfast prepare-restore t --input b --output r", "...has other roles than the...")

@@ -40,6 +40,30 @@ def test_stops_before_a_bad_write(local, flag):
     local.must("holdfast check-backup short", "short: intact, 1 entries...")
 
 
+def test_the_prepared_folder_can_grow_while_the_old_cluster_runs(local):
+    local.running("--tls")
+    local.prepare_restore()
+    local.must("holdfast new-client r shop && holdfast renew-certificates r && holdfast restore r")
+    local.fails("holdfast new-client t shop", 6, "another cluster answers")
+
+
+def test_the_member_can_read_its_files_whatever_the_umask(local):
+    local.must("umask 077")
+    local.running("--tls")
+    local.prepare_restore()
+    local.must("holdfast new-listener t 127.0.0.1")
+    local.must("stat -c %a t r {t,r}/*1/*.key | sort -u", "600\n700\n")
+    local.must("stat -c %a {t,r}/*1/*.{toml,pem} | sort -u", "644\n")
+
+
+def test_commands_that_run_at_once_keep_apart(local):
+    local.running("--tls")
+    local.must("jobs=; for n in 1 2 3 4; do holdfast new-listener t 127.0.0.1 >/dev/null & "
+               "jobs+=\" $!\"; done; wait $jobs; ls -d t/listener4")
+    local.must("mkdir .u.part")
+    local.fails("flock .u.part holdfast new-cluster --name u db1", 4, "another command writes")
+
+
 def test_limits_that_leave_nothing(local):
     local.running()
     local.must(f"holdfast backup --output b {WAIT}")
@@ -64,7 +88,7 @@ def test_backup_of_an_older_format_needs_no_further_step(local):
     local.prepare_restore()
     said = local.must("holdfast restore r")
     assert "format" not in said and "0.1.0" not in said
-    local.must("holdfast upgrade --check", "finished: the members use format 4...")
+    local.must("holdfast upgrade --check --format 3", "finished: the members use format 3...")
     local.has_all()
 
 
