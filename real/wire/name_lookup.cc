@@ -2,7 +2,9 @@
 
 #include <cerrno>
 #include <condition_variable>
+#include <cstddef>
 #include <cstring>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <system_error>
@@ -10,6 +12,7 @@
 #include <utility>
 
 #include <netdb.h>
+#include <netinet/in.h>
 
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
@@ -42,17 +45,76 @@ FoundAddresses resolve(const Address& host, int flags) {
   return found;
 }
 
+FoundAddresses with_port(FoundAddresses found, std::uint16_t port) {
+  static_assert(offsetof(sockaddr_in, sin_port) == offsetof(sockaddr_in6, sin6_port));
+  for (SocketAddress& address : found.all)
+    reinterpret_cast<sockaddr_in&>(address.bytes).sin_port = htons(port);
+  return found;
+}
+
+// A lookup that takes this long may outlast its caller's patience.
+constexpr Duration kSlowLookup = Duration::seconds(1);
+constexpr Duration kSlowAnswerAgeMax = Duration::seconds(60);
+
 }  // namespace
 
 struct NameLookup::Shared {
+  std::uint16_t port = 0;
   std::mutex mutex;
   // The callback is null once it has been called, or the NameLookup has been destroyed.
   Done done;
 
   void finish(FoundAddresses found) {
     const std::lock_guard lock(mutex);
-    if (const Done waiting = std::exchange(done, nullptr)) waiting(std::move(found));
+    if (const Done waiting = std::exchange(done, nullptr))
+      waiting(with_port(std::move(found), port));
   }
+};
+
+// With a dead first name server, each lookup takes 5 s, which is longer than an attempt to connect
+// waits.  So an answer also serves the other lookups of its name that are open, and a slow answer
+// serves the next ones at once.  These still ask, so that a changed address is noticed.
+class NameLookup::Names {
+ public:
+  // The object is never destroyed, because a lookup may end after main().
+  static Names& all() {
+    static auto* const names = new Names;
+    return *names;
+  }
+
+  // Returns the last answer if it was slow.
+  std::optional<FoundAddresses> begin(const std::string& host, std::shared_ptr<Shared> lookup) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(slow_, [now = monotonic_now()](const auto& each) {
+      return now - each.second.first > kSlowAnswerAgeMax;
+    });
+    open_.emplace(host, std::move(lookup));
+    const auto found = slow_.find(host);
+    return found == slow_.end() ? std::nullopt : std::optional(found->second.second);
+  }
+
+  // Returns the lookups that get this answer.  A failure is only for `own`.
+  std::vector<std::shared_ptr<Shared>> end(const std::string& host,
+                                           const std::shared_ptr<Shared>& own,
+                                           const FoundAddresses& found,
+                                           Duration taken) {
+    const std::lock_guard lock(mutex_);
+    if (taken < kSlowLookup) slow_.erase(host);
+    if (taken >= kSlowLookup && found.error.empty()) slow_[host] = {monotonic_now(), found};
+    std::vector<std::shared_ptr<Shared>> served;
+    std::erase_if(open_, [&](const auto& each) {
+      const bool is_served = each.second == own || (each.first == host && found.error.empty());
+      if (is_served) served.push_back(each.second);
+      return is_served;
+    });
+    return served;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::multimap<std::string, std::shared_ptr<Shared>> open_;
+  // Each answer with the time of its arrival.
+  std::map<std::string, std::pair<Instant, FoundAddresses>> slow_;
 };
 
 NameLookup::NameLookup(const Address& host, Done done) : shared_(std::make_shared<Shared>()) {
@@ -65,11 +127,16 @@ NameLookup::NameLookup(const Address& host, Done done) : shared_(std::make_share
     }
   }
   shared_->done = std::move(done);
+  shared_->port = host.port;
+  if (auto known = Names::all().begin(host.host, shared_)) shared_->finish(std::move(*known));
+  const auto end = [host, own = shared_, began = monotonic_now()](const FoundAddresses& found) {
+    for (const auto& lookup : Names::all().end(host.host, own, found, monotonic_now() - began))
+      lookup->finish(found);
+  };
   try {
-    std::thread([host, shared = shared_] { shared->finish(resolve(host, 0)); }).detach();
+    std::thread([host, end] { end(resolve(host, 0)); }).detach();
   } catch (const std::system_error& error) {
-    shared_->finish(
-        {.all = {}, .error = "no thread to look up the name: " + error.code().message()});
+    end({.all = {}, .error = "no thread to look up the name: " + error.code().message()});
   }
 }
 

@@ -33,7 +33,7 @@ class NameLookup {
  public:
   using Done = std::function<void(FoundAddresses)>;
 
-  // Starts the lookup.  `done` is called once: inside the constructor for a numeric address, and
+  // Starts the lookup.  `done` is called once: inside the constructor if the address is known, and
   // otherwise on another thread.
   NameLookup(const Address& host, Done done);
 
@@ -45,6 +45,7 @@ class NameLookup {
 
  private:
   struct Shared;
+  class Names;
 
   std::shared_ptr<Shared> shared_;
 };
