@@ -16,7 +16,7 @@ from day2_test import CONFIG, FOUNDERS, ROOT, UNIT, Page, Site
 
 COMMITS = {"0.1.0": "4e87213", "0.2.0": "05fd93a", "0.3.0": "4c640f9"}
 # The versions that the page names.
-PREVIOUS, NAMED = "0.2.0", "0.3.0"
+PREVIOUS, NAMED = "0.3.0", "0.4.0"
 # Of the packages of this build.  The code keeps the version of a release until the next one, and
 # apt does not replace a package by another of the same version.
 PRESENT = f"{NAMED}+next"
