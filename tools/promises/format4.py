@@ -17,7 +17,7 @@ from running import started
 from shapes import shape_of
 
 from cluster import Cluster
-from cluster_testing import ALL, wait_until
+from cluster_testing import ALL, check, wait_until
 from ports import free_block
 
 NOTE = """Seen at three members that run from the folder of `new-cluster --tls`.  One repairs
@@ -105,6 +105,10 @@ def _is_repaired(seen: Observer) -> bool:
 
 def _with_damage(seen: Observer) -> None:
     cluster = seen.cluster
+    # A short entry may be split between two sectors, where its text would not be found.
+    for command in (("append", _ENTRY * 3), ("read", "--member", 3)):
+        done = cluster.call(*command, "--deadline", "60s")
+        check(done.returncode == 0, "member 3 has the entry", cluster, done)
     cluster.stop(3)
     for file in (cluster.data(3) / "log").iterdir():
         file.write_bytes(file.read_bytes().replace(_ENTRY.encode(), _ENTRY.upper().encode()))
