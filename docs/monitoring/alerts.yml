@@ -144,6 +144,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.cluster }} has entries that no scrub has checked for a week"
           runbook: "operate/maintenance.md, The scrub"
+      - alert: HoldfastLogTimeAhead
+        expr: min by (cluster) (holdfast_log_time_ahead_seconds) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the time of {{ $labels.cluster }} is ahead of the clocks, so no lease ends and no entry ages"
+          runbook: "operate/retention.md, Times"
       - alert: HoldfastMemberLags
         expr: max by (cluster) (holdfast_learned) - on (cluster) group_right () holdfast_learned > 10000
         for: 5m

@@ -26,6 +26,8 @@ struct Groups {
   Ids low;
   Ids coordinators;
   bool refuses = false;
+  // True if damage has destroyed positions of a member.
+  bool has_lost = false;
   // True if a voting member has heard of a coordinator lately, or has just started.
   bool is_in_touch = false;
   // True if each voting member is connected to a quorum.
@@ -56,6 +58,7 @@ Groups groups_of(std::span<const SeenMember> members) {
       groups.are_connected = false;
     groups.is_in_touch |= status->status == Status::kVoting && !status->out_of_touch;
     groups.refuses |= status->refuses_appends;
+    groups.has_lost |= status->lost > 0;
   }
   return groups;
 }
@@ -171,6 +174,11 @@ std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember>
 }
 
 HealthSummary summary_without_coordinator(const Groups& groups) {
+  if (groups.has_lost && !groups.down.empty() && !groups.is_in_touch) {
+    return {Level::kStopped,
+            "Appends do not work: damage has destroyed entries, which the running members lack.",
+            step_for_absent(groups, false)};
+  }
   if (groups.is_in_touch) {
     return {Level::kAtRisk,
             "Appends wait: no member that answers coordinates.",

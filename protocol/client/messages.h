@@ -532,6 +532,8 @@ struct MemberStatus {
   std::uint64_t damage_found_ms = 0;
   // True from a rebuild until nothing is left to fetch or to recover.
   bool is_repairing = false;
+  // By how much the time of the log's last entry is ahead of the member's clock; 0 below 10 s.
+  std::uint64_t log_time_ahead_ms = 0;
 
   bool operator==(const MemberStatus&) const = default;
 };

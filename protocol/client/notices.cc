@@ -49,10 +49,19 @@ void note_hold(const Survey& found, Notices& notices) {
 }
 
 void note_lags(const Survey& found, Notices& notices) {
+  const bool has_coordinator = std::ranges::any_of(found.rows, [](const Survey::Row& row) {
+    return row.status && row.status->role == MemberRole::kCoordinator && !row.status->out_of_touch;
+  });
   for (const Survey::Row& row : found.rows) {
     if (!row.status) continue;
     const bool recovers = row.status->status == Status::kRecovering && row.lag > 0;
     const bool follows = row.status->status == Status::kVoting && row.lag > kFarBehind;
+    if (!follows && has_coordinator && row.status->status == Status::kVoting &&
+        row.status->out_of_touch) {
+      notices.push_back({"members",
+                         "Member " + id_of(row) + " answers, but does not get the latest entries.",
+                         "If this lasts, check its disk, and that its links pass large packets."});
+    }
     if (!recovers && !follows) continue;
     notices.push_back({"members",
                        "Member " + id_of(row) + (recovers ? " recovers, and " : " ") +
@@ -277,6 +286,14 @@ void note_entry_limits(const Survey& found, Notices& notices) {
 
 void note_clocks(const Survey& found, Notices& notices) {
   const Survey::Row* const middle = middle_clock(found);
+  if (const std::uint64_t ahead_ms = middle == nullptr ? 0 : middle->status->log_time_ahead_ms) {
+    notices.push_back({"clock",
+                       "The log's time is " +
+                           seconds_text(static_cast<std::int64_t>(ahead_ms / 1000)) +
+                           " ahead of the members' clocks. Until they reach it, no lease ends, and "
+                           "no entry ages.",
+                       "If the clocks are right now, see docs/operate/retention.md, Times."});
+  }
   for (const Survey::Row& row : found.rows) {
     const std::string difference = row.clock ? difference_of(*row.clock, *middle->clock) : "";
     if (difference.empty()) continue;

@@ -25,7 +25,8 @@ std::uint64_t word(std::optional<Position> p) {
 std::string mismatch(const char* what, std::uint64_t stored, std::uint64_t configured) {
   return std::string("the directory belongs to ") + what + " " + std::to_string(stored) +
          ", but the configuration says " + std::to_string(configured) +
-         ": correct the configuration, or configure the right directory";
+         ": correct the configuration, or configure the right directory; if both are right, "
+         "`holdfast check` says whether the directory is damaged";
 }
 
 // Returns the error for a configuration whose member list was edited.  A member must not start with

@@ -13,6 +13,12 @@
 
 namespace holdfast::protocol_service {
 
+std::uint64_t log_time_ahead_of(const Node& node, std::uint64_t wall_ms) {
+  constexpr std::uint64_t kAheadMinMs = 10'000;
+  const std::uint64_t log_ms = node.image().last_stamp().time_ms;
+  return wall_ms != 0 && log_ms >= wall_ms + kAheadMinMs ? log_ms - wall_ms : 0;
+}
+
 Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
     : node_(node),
       loop_(loop),
@@ -48,6 +54,7 @@ RequestHandler::Host Dispatcher::handler_host() {
           .describe =
               [this](MemberStatus& status) {
                 status.clock_ms = wall_ms();
+                status.log_time_ahead_ms = log_time_ahead_of(node_, status.clock_ms);
                 if (limits_.describe) limits_.describe(status);
               }};
 }

@@ -159,4 +159,7 @@ class Dispatcher {
   const std::shared_ptr<Dispatcher*> self_ = std::make_shared<Dispatcher*>(this);
 };
 
+// Returns the value for MemberStatus::log_time_ahead_ms.
+std::uint64_t log_time_ahead_of(const Node& node, std::uint64_t wall_ms);
+
 }  // namespace holdfast::protocol_service

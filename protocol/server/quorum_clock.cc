@@ -187,6 +187,13 @@ void QuorumClock::warn(ClockReadings::Now now) {
   } else if (now.wall_ms + ClockReadings::kErrorMaxMs < known->earliest_ms) {
     why = "this member's clock is " + seconds_text(known->earliest_ms - now.wall_ms) +
           " behind a quorum's; entries get the quorum's time";
+  } else if (const std::uint64_t ahead_ms = log_time_ahead_of(node_, now.wall_ms); ahead_ms != 0) {
+    next_warning_ = now.steady + OncePerMinute::kMinute;
+    return journal_.say(
+        Level::kWarning,
+        "log_time_ahead",
+        {{"why", "the log's time stands still for another " + seconds_text(ahead_ms)},
+         {"next", "see docs/operate/retention.md, Times"}});
   } else {
     return;
   }

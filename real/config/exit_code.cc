@@ -32,7 +32,8 @@ std::string_view advice_for(StoreError::Kind kind) {
       return "check the kernel log for device errors; replace the disk if it fails, then start the "
              "member again: what it acknowledged is on its disk, or on a quorum of other members";
     case StoreError::Kind::kFull:
-      return "free space on the file system, then start the member again; if it holds nothing but "
+      return "free space (df) or inodes (df -i) on the file system, then start the member again; "
+             "if it holds nothing but "
              "this log, truncate the log, and if `holdfast status` shows all other members VOTING, "
              "start this one with an empty directory";
     case StoreError::Kind::kCorrupt:

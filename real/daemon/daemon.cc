@@ -416,11 +416,9 @@ class Daemon final : public MemberPorts {
       return certificates_.keep("the configuration was refused");
     }
     const std::string pending = keys_for_restart(config_, *config);
-    if (const auto why =
-            pending.empty() ? "" : why_restart_fails(config_, *config, options_.extras);
-        !why.empty()) {
-      return refuse(config_.file + ": the member could not start with this file: " + why);
-    }
+    const std::string no_start = config_.file + ": the member could not start with this file: ";
+    if (const auto why = pending.empty() ? "" : why_foreign(config_, *config); !why.empty())
+      return refuse(no_start + why);
     if (config->roles && (!config_.tls || config_.tls->mode != TlsMode::kRequire))
       return refuse("roles: this member runs without required TLS; restart it");
     if (options_.reread) options_.reread(*config);
@@ -429,6 +427,9 @@ class Daemon final : public MemberPorts {
       journal_.say(Level::kWarning,
                    "configuration_warning",
                    {{"why", config_.file + ": only a restart applies the changes of " + pending}});
+      // A directory or an address may be ready by the restart, so the rest of the file applies.
+      if (const auto why = why_restart_fails(config_, *config, options_.extras); !why.empty())
+        journal_.say(Level::kError, "restart_would_fail", {{"why", no_start + why}});
     }
     const bool is_about_roles = config->roles || server_.has_roles();
     using WithRoles = Certificates::WithRoles;

@@ -103,6 +103,14 @@ void add_network_counters(prometheus::Registry& scrape,
   count("former_incarnation", now.refused_frames.former_incarnation);
 }
 
+// The library does not escape this text, in which Prometheus takes a backslash for an escape.
+std::string help_text(std::string_view given) {
+  std::string text;
+  for (const char c : terminal_text(given))
+    text.append(c == '\\' ? 2 : 1, c);
+  return text;
+}
+
 using AddGauge = std::function<void(const char* name, const char* help, double value)>;
 
 void add_members(const AddGauge& gauge, const MetricsSnapshot& now) {
@@ -149,6 +157,10 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
   gauge("holdfast_damage_found_seconds",
         "When this machine last dealt with damage of its disk, in Unix time; 0: never",
         static_cast<double>(status.damage_found_ms) / 1000);
+  gauge("holdfast_log_time_ahead_seconds",
+        "By how much the time of the last entry is ahead of this machine's clock; 0: less than 10 "
+        "seconds",
+        static_cast<double>(status.log_time_ahead_ms) / 1000);
   gauge("holdfast_restart_after_failure_seconds",
         "When this process started, in Unix time, if the one before it crashed, was killed or "
         "failed; else 0",
@@ -175,7 +187,7 @@ std::size_t add_reported(prometheus::Registry& scrape,
     if (added == kSamplesMax || name.starts_with("holdfast_") || name.starts_with("process_"))
       continue;
     const auto family = [&](auto builder) -> auto& {
-      return builder.Name(name).Help(terminal_text(sample.help)).Labels(labels).Register(scrape);
+      return builder.Name(name).Help(help_text(sample.help)).Labels(labels).Register(scrape);
     };
     prometheus::Labels own;
     for (const auto& [key, value] : sample.labels)

@@ -119,14 +119,6 @@ std::string why_cannot_listen(const Config::Member& running, const Config::Membe
   return "";
 }
 
-// Returns true if `path` belongs to another user than this process's.  Checking such a data
-// directory would create a lock file that the member's user cannot open.
-bool is_of_another_user(const std::string& path) {
-  struct stat found {};
-
-  return ::stat(path.c_str(), &found) == 0 && found.st_uid != ::geteuid();
-}
-
 Said look_at_directory(const Config& config) {
   const std::string& path = config.self->data_directory;
   if (::access(path.c_str(), F_OK) != 0) {
@@ -161,6 +153,12 @@ Said look_at_directory(const Config& config) {
 
 }  // namespace
 
+bool is_of_another_user(const std::string& path) {
+  struct stat found {};
+
+  return ::stat(path.c_str(), &found) == 0 && found.st_uid != ::geteuid();
+}
+
 Said check_before_start(const Config& config) {
   const Said certificates = look_at_certificates(config);
   if (!certificates) return certificates;
@@ -174,10 +172,17 @@ Said check_before_start(const Config& config) {
   return *certificates + "; " + *directory + look_at_addresses(config.self->listens());
 }
 
+std::string why_foreign(const Config& running, const Config& changed) {
+  if (!changed.self) return "it has no [member] table, so it is a client's configuration";
+  Config own = changed;
+  own.self->data_directory = running.self->data_directory;
+  const auto owned = check_owner(with_given_id(own));
+  return owned ? "" : owned.error().text;
+}
+
 std::string why_restart_fails(const Config& running,
                               const Config& changed,
                               const MemberExtras& extras) {
-  if (!changed.self) return "it has no [member] table, so it is a client's configuration";
   const Config own = with_given_id(changed);
   // The certificates are checked here only if the new configuration names other files.  Files at
   // unchanged paths are checked anyway, when the running member reloads them.
@@ -186,9 +191,7 @@ std::string why_restart_fails(const Config& running,
   if (!has_same_files) {
     if (const auto security = load_security(own); !security) return security.error();
   }
-  if (const std::string& path = own.self->data_directory; path == running.self->data_directory) {
-    if (const auto owned = check_owner(own); !owned) return owned.error().text;
-  } else {
+  if (const std::string& path = own.self->data_directory; path != running.self->data_directory) {
     const auto plain = check_no_service(path);
     if (!plain && !extras.runs_service) return plain.error().text;
     if (const Said directory = look_at_directory(own); !directory) return directory.error().text;
@@ -196,8 +199,25 @@ std::string why_restart_fails(const Config& running,
   return why_cannot_listen(running.self->listens(), own.self->listens());
 }
 
+std::string why_log_is_apart(const Config& config) {
+  const std::string log = config.self->data_directory + "/log";
+
+  struct stat parent {};
+
+  struct stat found {};
+
+  if (::stat(config.self->data_directory.c_str(), &parent) != 0 ||
+      ::lstat(log.c_str(), &found) != 0 ||
+      (!S_ISLNK(found.st_mode) && found.st_dev == parent.st_dev))
+    return "";
+  return log +
+         " is a link or a mount point, but free space is measured, and a repair is written, in "
+         "the data directory";
+}
+
 std::vector<std::string> warnings_before_start(const Config& config) {
   std::vector<std::string> all;
+  if (std::string why = why_log_is_apart(config); !why.empty()) all.push_back(std::move(why));
   if (config.tls) {
     if (const auto certificates = Certificates::read(certificate_source(config))) {
       all = (*certificates)->warnings(::time(nullptr));

@@ -22,17 +22,29 @@ struct Obstacle {
   std::string text;
 };
 
+// Returns true if `path` belongs to another user than this process's.  The member's user could not
+// open the files that this process creates in such a data directory.
+bool is_of_another_user(const std::string& path);
+
 // Checks the certificates and the data directory.  Returns a short summary of both, or the first
 // problem.  It is not a problem if the member is running in the directory, so a new configuration
 // can be checked before a restart.  The member's data is not changed.  Requires: config.self is
 // set.
 tl::expected<std::string, Obstacle> check_before_start(const Config& config);
 
-// Returns why the member that runs with `running` in this process could not start again with
-// `changed`, or an empty string.  Requires: running.self is set.
+// Returns why `changed` is no configuration of the member that runs with `running` in this process,
+// or an empty string.  Requires: running.self is set.
+std::string why_foreign(const Config& running, const Config& changed);
+
+// Returns why that member could not start again with `changed` now, or an empty string.  Requires:
+// why_foreign() has no objection.
 std::string why_restart_fails(const Config& running,
                               const Config& changed,
                               const MemberExtras& extras);
+
+// Returns a warning if the folder `log` is no plain folder of the data directory, or an empty
+// string. Requires: config.self is set.
+std::string why_log_is_apart(const Config& config);
 
 // Returns the warnings that the member would log at its start, about its configuration and its
 // certificates.

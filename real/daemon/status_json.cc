@@ -57,6 +57,7 @@ ordered_json status_json(const MemberStatus& status) {
       {"damage_found_ms",
        status.damage_found_ms != 0 ? ordered_json(status.damage_found_ms) : nullptr},
       {"repairing", status.is_repairing},
+      {"log_time_ahead_ms", status.log_time_ahead_ms},
       {"disk", disk_json(status.disk)},
       {"version", version_of(status)},
       {"certificate_expires",

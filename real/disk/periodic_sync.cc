@@ -35,6 +35,7 @@ void PeriodicSync::run(Duration period) {
   std::unique_lock lock(mutex_);
   const std::chrono::nanoseconds pause(period.ns());
   while (!ended_.wait_for(lock, pause, [this] { return is_ending_; })) {
+    is_missing_ = ::access(path_.c_str(), F_OK) != 0 && errno == ENOENT;
     if (has_changed_.exchange(false)) sync();
   }
 }

@@ -381,6 +381,10 @@ class DirectoryStore final : public ReplicaStore {
     }
     if (const int code = synced_.error(); code != 0)
       return fail(code, synced_.path() + ": cannot be synced");
+    // Writes into deleted files would succeed, and be gone at the next start.
+    if (std::error_code error;
+        synced_.is_missing() && !fs::exists(path_ + "/log/CURRENT", error) && !error)
+      return fail(ENOENT, path_ + "/log: was deleted or moved while the member ran");
     auto written = store_->write(batch);
     synced_.note_change();
     return written;

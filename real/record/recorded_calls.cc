@@ -185,7 +185,7 @@ std::uint64_t digest_of_answer(const Response& response) {
     of_node.disk.reset();
     of_node.version.clear();
     of_node.certificate_expires.reset();
-    of_node.clock_ms = 0;
+    of_node.clock_ms = of_node.log_time_ahead_ms = 0;
     of_node.links.clear();
     return hash_bytes(encode(Response{response.id, of_node}));
   }

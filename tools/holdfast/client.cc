@@ -494,7 +494,8 @@ void add_query(CLI::App& app, Output& output, const std::function<void(int)>& do
   command->add_flag("--watch",
                     arguments->watches,
                     "Go on, and print the answer whenever it changes, until Ctrl-C, or until no "
-                    "machine has served the watch for --deadline");
+                    "machine has served the watch for --deadline; with --at, until that machine "
+                    "first fails or refuses");
   command->add_option(
       "--at", arguments->at, "Ask only the member or listener with this client_address, once");
   command->add_flag("--json",

@@ -11,6 +11,7 @@
 
 #include <CLI/CLI.hpp>
 #include <signal.h>
+#include <unistd.h>
 
 #include "protocol/text/terminal_text.h"
 
@@ -177,14 +178,25 @@ struct ServiceFlags {
   }
 };
 
-int replay(const std::string& name, const std::string& backup, const ServiceType& type) {
-  const auto summary = replay_backup(backup, type, stdout);
+int replay(const std::string& name, const ServiceFlags& flags, const ServiceType& type) {
+  const auto summary = replay_backup(flags.backup, type, flags.skips, stdout);
   if (std::fflush(stdout) != 0) {
     complain(name, "--replay: cannot write to standard output");
     return exit_with(ExitCode::kStorage);
   }
   complain(name, summary ? *summary : summary.error().text);
   return exit_with(summary ? ExitCode::kDone : summary.error().code);
+}
+
+// Returns true, with a message, if root would repair another user's directory.
+bool refuses_repair(const std::string& name, const real::Config& config) {
+  const std::string& path = config.self->data_directory;
+  if (::geteuid() != 0 || !real::is_of_another_user(path)) return false;
+  complain(name,
+           "--repair: " + path +
+               " belongs to another user, who could not use what root repairs; put `runuser -u "
+               "USER --` before the command");
+  return true;
 }
 
 // Parses the flags before `--`, and checks the settings after it.
@@ -270,8 +282,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : exit_with(ExitCode::kUsage);
   }
-  if (service != nullptr && flags.replay->count() != 0)
-    return replay(name, flags.backup, service->type());
+  if (service != nullptr && flags.replay->count() != 0) return replay(name, flags, service->type());
   if (service != nullptr && record->count() != 0) {
     complain(name,
              "--record: holdfast-sim cannot replay a member that runs a service; use --trace");
@@ -284,7 +295,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
     return exit_with(ExitCode::kUsage);
   }
   auto config = load_member(name, file);
-  if (!config) return exit_with(ExitCode::kUsage);
+  if (!config || (repairs && refuses_repair(name, *config))) return exit_with(ExitCode::kUsage);
   config->verifies_at_start = verifies;
   config->repairs_at_start = repairs;
   if (service != nullptr) service->configure(*config, std::move(flags.skips));

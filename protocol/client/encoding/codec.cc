@@ -353,6 +353,7 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.lost != 0) status.set_lost(in.lost);
   if (in.damage_found_ms != 0) status.set_damage_found_ms(in.damage_found_ms);
   if (in.is_repairing) status.set_is_repairing(true);
+  if (in.log_time_ahead_ms != 0) status.set_log_time_ahead_ms(in.log_time_ahead_ms);
   if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
@@ -555,6 +556,7 @@ bool parse(const client::MemberStatus& in, Response& out) {
   status.out_of_touch = in.out_of_touch();
   status.lost = in.lost();
   status.damage_found_ms = in.damage_found_ms();
+  status.log_time_ahead_ms = in.log_time_ahead_ms();
   status.is_repairing = in.is_repairing();
   const auto founding = Founding::of_bytes(in.founding());
   if (!founding) return false;
@@ -613,6 +615,7 @@ void leave_out_version_6(const Response& response, client::Response& message) {
     status.clear_lost();
     status.clear_damage_found_ms();
     status.clear_is_repairing();
+    status.clear_log_time_ahead_ms();
     if (status.has_service()) status.mutable_service()->clear_program();
   } else if (message.has_branch()) {
     message.mutable_branch()->clear_gone();

@@ -156,6 +156,13 @@ TEST(HealthSummary, AsksForNewAddressesOnlyIfTheMembersAreNotConnected) {
   }
 }
 
+TEST(HealthSummary, LostPositionsNeedTheMemberThatIsDown) {
+  std::vector<SeenMember> members = cluster("V-V");
+  members[0].status->out_of_touch = members[2].status->out_of_touch = true;
+  members[0].status->lost = 1;
+  EXPECT_THAT(health_summary_of(members).next_step, HasSubstr("Start member 2"));
+}
+
 TEST(HealthSummary, AnotherLogIsUnsafeOnceItHasACoordinator) {
   std::vector<SeenMember> members = cluster("CVV");
   for (SeenMember& member : members) {
@@ -215,6 +222,11 @@ TEST_F(NoticesTest, AMemberThatDoesNotAnswerIsComparedWithNobody) {
   EXPECT_EQ(said(), "");
   found_.rows[0] = {found_.rows[0].member, tl::unexpected(Failed{})};
   EXPECT_EQ(said(), "");
+}
+
+TEST_F(NoticesTest, AMemberThatAnswersButLearnsNothing) {
+  found_.rows[1].status->out_of_touch = true;
+  EXPECT_EQ(said(), "Member 2 answers, but does not get the latest entries.");
 }
 
 TEST_F(NoticesTest, VersionsThatDiffer) {

@@ -95,9 +95,7 @@ void examine_modes(const real::Config& config, Findings& findings) {
 }
 
 Finding examine_start(const real::Config& config) {
-  struct stat found {};
-
-  if (::stat(config.self->data_directory.c_str(), &found) == 0 && found.st_uid != ::geteuid()) {
+  if (real::is_of_another_user(config.self->data_directory)) {
     return {kWarning,
             "start",
             "was not examined, since the directory belongs to another user",
@@ -195,6 +193,13 @@ Finding examine_room(const real::Config& config, const struct statfs& disk) {
       "{} are free, and the log takes {}", real::size_text(free), real::size_text(used));
   const char* const step =
       "Add space or, unless a service owns the log, run `holdfast truncate --to POSITION`.";
+  // A file system that has no fixed number of inodes reports 0 for both.
+  if (constexpr std::uint64_t kInodesMin = 100; disk.f_files != 0 && disk.f_ffree < kInodesMin) {
+    return {kProblem,
+            "room",
+            fmt::format("{}; but only {} inodes are free", text, disk.f_ffree),
+            "Delete files that others have left on this file system."};
+  }
   if (free < config.disk_reserve_bytes)
     return {kProblem, "room", text + "; that is below store.reserve", step};
   if (free < needed + used / 4)
@@ -225,6 +230,8 @@ Findings examine_machine(const real::Config& config) {
   examine_modes(config, findings);
   if (!config.self) return findings;
   findings.push_back(examine_start(config));
+  if (const std::string why = real::why_log_is_apart(config); !why.empty())
+    findings.push_back({kWarning, "start", why, "Link or mount the whole data directory instead."});
   const fs::path directory = config.self->data_directory;
   std::error_code ignored;
   const std::string folder =

@@ -247,6 +247,8 @@ def troubles_of_disks(alerts):
     story.change('holdfast_lost_positions{member="2"}', 12)
     story = alerts.story("old scrub", [("ScrubOld", TWO)], 2 * HOUR, quiet=50 * MINUTE)
     story.change('holdfast_scrub_age_seconds{member="2"}', lambda time, _: 7 * DAY - HOUR + time)
+    story = alerts.story("time in the future", [("LogTimeAhead", {})], 2 * MINUTE)
+    story.change("holdfast_log_time_ahead_seconds", DAY)
 
 
 def troubles_of_clients(alerts):

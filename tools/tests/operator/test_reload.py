@@ -34,19 +34,21 @@ def reload(cluster, text):
     return said()
 
 
-def test_a_file_with_which_the_start_fails_is_refused(member):
+def test_a_file_with_which_the_start_fails_is_reported(member):
     good = member.config(1).read_text()
     for name, content in (("strange", "notes"), ("of_service", "service")):
         (member.folder / name).mkdir()
         (member.folder / name / content).touch()
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-        files = {
+        foreign = {
             'says "cluster': good.replace(f"id = {member.id()}", "id = 5"),
             'says "log 1': good.replace("[cluster]", "[cluster]\nlog = 2"),
             'says "member 1': good.replace("[member]\nid = 1", "[member]\nid = 2"),
             "Editing [[members]]": good.partition("\n[[members]]\nid = 3")[0],
             "no [member] table": member.client_config.read_text(),
+        }
+        files = foreign | {
             "belongs to another member": good.replace("data1", "data2"),
             "cannot be created": good.replace("data1", "none/data1"),
             "holds notes": good.replace("data1", "strange"),
@@ -56,8 +58,10 @@ def test_a_file_with_which_the_start_fails_is_refused(member):
             f"listen at 127.0.0.1:{port}": f'{good}[listen]\nhttp_address = "127.0.0.1:{port}"\n',
         }
         for cause, text in files.items():
-            said = reload(member, text + '\n[log]\nlevel = "error"\n').replace('\\"', '"')
+            level = '\n[log]\nlevel = "error"\n' if cause in foreign else ""
+            said = reload(member, text + level).replace('\\"', '"')
             assert "could not start with this file" in said and cause in said
+            assert ("certificates_read" in said) == (cause not in foreign)
         assert "certificates_read" in reload(member, good), "the log level has not changed"
 
         member.stop(1)
