@@ -26,7 +26,10 @@ constexpr std::array<std::string_view, std::variant_size_v<Message>> kKinds{"pro
                                                                             "canvass",
                                                                             "canvassed",
                                                                             "handover",
-                                                                            "close"};
+                                                                            "close",
+                                                                            "watermark",
+                                                                            "recall",
+                                                                            "recalled"};
 
 constexpr std::array<std::string_view, std::variant_size_v<LineBody>> kLineKinds{
     "next", "fed", "standing", "stands", "end", "ended"};
