@@ -76,8 +76,6 @@ class Judge {
 
   KindSet kinds() const { return kinds_; }
 
-  bool needs_total_order() const { return info_.order == Order::kTotal; }
-
   virtual void on_event(const Event& e) = 0;
 
   // Called when `e` causes a value to be chosen.  The call comes before on_event(e), and does not

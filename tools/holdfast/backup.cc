@@ -49,8 +49,8 @@ using real::Failed;
 
 constexpr const char* kBackupFooter =
     "The backup holds every entry that was acknowledged before the command started, and the\n"
-    "limits and holds of the log.  FILE appears only when it is complete.  With --output -, trust\n"
-    "the stream only after exit code 0.\n"
+    "limits, holds, roles and revocations of the log.  FILE appears only when it is complete.\n"
+    "With --output -, trust the stream only after exit code 0.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, or the file cannot be written, 6\n"
     "refused, 7 no member answered in time.";
 
@@ -508,7 +508,7 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->add_option("--format",
                    backup->format,
                    "1 for a file that releases 0.1.0 and 0.2.0 can restore (default: 2 if the "
-                   "log is in format 3, else 1)")
+                   "log is in format 3 or later, else 1)")
       ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command

@@ -39,8 +39,8 @@ struct ListenerArguments : CommonArguments {
 };
 
 constexpr const char* kListenersFooter =
-    "Shows for each listener how many positions it lacks, and its age: the time since it last had\n"
-    "every entry that a coordinator then called chosen.\n"
+    "The list shows for each listener how many positions it lacks, and its age: the time since it\n"
+    "last had every entry that a coordinator then called chosen.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time, or\n"
     "`reset` has set the upstreams but the listener is not connected to one yet.";
 

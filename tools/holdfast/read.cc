@@ -520,14 +520,12 @@ bool find_wanted(const Reading& arguments,
 }
 
 void add_places(CLI::App& command, Reading& arguments, const char* otherwise) {
-  CLI::Option* const member =
-      command.add_option("--member",
-                         arguments.member,
-                         std::string("The member to read from (default: ") + otherwise + ")");
+  CLI::Option* const member = command.add_option(
+      "--member", arguments.member, std::string("The member to ask (default: ") + otherwise + ")");
   command
       .add_option("--at",
                   arguments.at,
-                  "The client_address of the machine to read from, which need not be a member")
+                  "The client_address of the machine to ask, which need not be a member")
       ->excludes(member);
 }
 

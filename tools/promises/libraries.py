@@ -78,7 +78,7 @@ _LINES = {"machine": _MACHINE, "protocol": _PROTOCOL, "frameworks": [""],
 _DESCRIBED = ("machine", "simulation", "calls", "posix")
 _PUBLIC = ("include/holdfast/*.h", "include/holdfast/testing/*.h", "lib/pkgconfig/*.pc",
            "share/holdfast/*.proto")
-# docs/test/simulator.md, "Exit codes"
+# docs/reference/holdfast-sim.md, "Exit codes"
 _PLAYED = (0, 11, 12)
 
 

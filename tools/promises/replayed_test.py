@@ -13,7 +13,7 @@ import tempfile
 
 import lists
 
-# docs/test/simulator.md, "Exit codes"
+# docs/reference/holdfast-sim.md, "Exit codes"
 PASSED, LIVENESS, SAFETY, NOT_DETERMINISTIC = 0, 11, 12, 13
 # For each file that lives.tar.xz may have: the commands that read it, and their exit codes.
 _READERS: dict[str, dict[str, tuple[int, ...]]] = {

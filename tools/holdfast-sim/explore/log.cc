@@ -140,7 +140,7 @@ class ExplorableLog final : public Explorable {
                       "separate event)"}},
         .help =
             "actions: elect, append, truncate, catchup, read, retry, overreach, trim, change, "
-            "disconnect\n"};
+            "disconnect, damage\n"};
     for (const Configuration& each : scenarios::configurations())
       info.names.push_back({each.name, each.text});
     return info;
