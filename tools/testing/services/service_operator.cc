@@ -52,8 +52,9 @@ void ServiceOperator::perform(const Operation& operation) {
   } else if (call == kFinishCall) {
     start([this](ClientSession& session) { finish(session.calls()); });
   } else if (call == kSnapshotNowCall) {
-    const auto accepted = programs.may_accept(id) ? std::optional(id) : std::nullopt;
-    start([=, this](ClientSession& session) { snapshot(session.calls(), accepted); });
+    start([id, accepts = programs.may_accept(id), this](ClientSession& session) {
+      snapshot(session.calls(), accepts ? std::optional(id) : std::nullopt);
+    });
   } else if (call == kFlawCall) {
     plant_flaw(operation);
   } else if (call == kPoisonCall) {
