@@ -181,6 +181,8 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       const bool is_long = to.value - gaps.front().first.value >
                                lowered(Limit::kLongPositions, Pace::kLongPositions) ||
                            answer_bytes_ >= lowered(Limit::kLongBytes, Pace::kLongBytes);
+      // A pause after the last round would only delay the caller.
+      if (is_long && image.first_missing(Position{}) > to) continue;
       // A recovery ends at a fixed position, and a voter normally gets the new entries as writes.
       const bool misses_new = image.metadata().status == Status::kVoting && image.voting_end() < to;
       const auto pause =
@@ -288,6 +290,9 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     hash.add(asked);
     hash.add(answered);
   };
+  const auto has_all = [&] {
+    return w_.replica.image().missing(range.first, range.last, 1).empty();
+  };
   const auto sink = [&](FetchReply& reply) {
     ++answers;
     answered = w_.scheduler.now();
@@ -296,7 +301,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     const bool learned = take(request, reply);
     if (learned) window_.on_reply(reply);
     progressed = progressed || learned;
-    return w_.replica.image().missing(range.first, range.last, 1).empty();
+    return has_all();
   };
   const FetchKind kind = kind_of_fetch(w_, range, answer_bytes_);
   const Duration timeout = std::max(answer_time_, Links(w_).resend_delay());
@@ -310,8 +315,9 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
         request,
         asked + std::max(timeout + window_.last_round() * 3, kind.timeout_min),
         [chosen](NodeId id) { return id == chosen; },
-        sink);
-    if (progressed) return Fetched::kLearned;
+        sink,
+        true);
+    if (progressed || has_all()) return Fetched::kLearned;
     if (answers == 0) silent_.insert(chosen);
     answers = 0;
     asked = answered = w_.scheduler.now();
@@ -330,7 +336,10 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
         enough = sink(reply) || (kind.is_much && progressed) ||
                  (decide && configuration.quorum().reached(answers + 1));
         return enough;
-      });
+      },
+      true);
+  // Entries that came in another way say nothing about the time of an answer.
+  if (!progressed && !enough && has_all()) return Fetched::kLearned;
   // Empty replies come at once, so they must not shorten the timeout while others are outstanding.
   const bool silence = !progressed && !enough && answers < others;
   note_answer_time(silence ? std::nullopt : std::optional(answered - asked));

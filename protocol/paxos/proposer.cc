@@ -224,7 +224,12 @@ PromiseOutcome Proposer::promise(const PromiseRequest& request,
   const auto decided = [&](const auto& replies) {
     const auto phase = tally(quorum, replies, learned).decided();
     if (phase != Phase::kAccepted || !suffice) return phase;
-    return suffice(accepted_by(replies)) ? phase : std::nullopt;
+    std::vector<NodeId> accepted = accepted_by(replies);
+    if (suffice(accepted)) return phase;
+    // A member that has answered is not asked again, so only the others are worth waiting for.
+    for (const NodeId id : w_.members.now().members)
+      if (!gather.answered(id)) accepted.push_back(id);
+    return suffice(accepted) ? std::nullopt : std::optional(Phase::kTimedOut);
   };
   const bool counts = call(
       request, deadline, gather, [&](const auto& replies) { return decided(replies).has_value(); });
@@ -489,14 +494,16 @@ std::optional<Proposer::Bounds> Proposer::recover_bounds(Instant deadline) {
 void Proposer::fetch(const FetchRequest& request,
                      Instant deadline,
                      const std::function<bool(NodeId)>& wanted,
-                     const std::function<bool(FetchReply&)>& sink) {
+                     const std::function<bool(FetchReply&)>& sink,
+                     bool is_for_gaps) {
   HOLDFAST_REQUIRE(request.from <= request.to, request.from, request.to);
   std::size_t expected = 0;
   for (const NodeId id : w_.members.now().members) {
     if (id != w_.options.self && wanted(id)) ++expected;
   }
   if (expected == 0) return;
-  Event answered(w_.scheduler);
+  Event own(w_.scheduler);
+  Event& answered = is_for_gaps ? w_.replica.progress() : own;
   std::vector<NodeId> heard;
   bool enough = false;
   const auto take = [&](const ReplySender& from, Message& message) {
@@ -524,7 +531,10 @@ void Proposer::fetch(const FetchRequest& request,
       hash.add(member);
   });
   const NotedWait wait(w_.scheduler, "for actions");
-  const auto is_over = [&] { return enough || heard.size() >= expected; };
+  const auto is_over = [&] {
+    return enough || heard.size() >= expected ||
+           (is_for_gaps && w_.replica.image().missing(request.from, request.to, 1).empty());
+  };
   if (answered.await_until(deadline, is_over)) return;
   for (const NodeId id : std::vector(w_.members.now().members)) {
     const auto has_answered = [&] { return is_over() || std::ranges::count(heard, id) != 0; };

@@ -157,11 +157,14 @@ class Proposer {
 
   // Sends `request` once, without resending, to each other member for which `wanted` returns true.
   // Calls `sink` with the first reply of each member.  Returns when `sink` returns true, when all
-  // have replied, or at the deadline, unless a reply may then be arriving.  Call only from a fiber.
+  // have replied, or at the deadline, unless a reply may then be arriving.  With `is_for_gaps` it
+  // also returns once this replica has the whole range, from whatever source.  Call only from a
+  // fiber.
   void fetch(const FetchRequest& request,
              Instant deadline,
              const std::function<bool(NodeId)>& wanted,
-             const std::function<bool(FetchReply&)>& sink);
+             const std::function<bool(FetchReply&)>& sink,
+             bool is_for_gaps = false);
 
  private:
   // Broadcasts and resends `message` until `enough` accepts the replies or the deadline passes.
