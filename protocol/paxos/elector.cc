@@ -87,6 +87,11 @@ void Elector::heard(const KnownCoordinator& belief) {
   silent_ = 0;
   disconnected_ = false;
   has_canvassed_ = false;
+  // Followers send each other nothing, so a member that has come back would stay absent for good.
+  if (belief.node != NodeId{} && absent_.any()) {
+    for (const NodeId id : configuration().members)
+      absent_[id.value] = absent_[id.value] && Links(w_).to(id).is_down;
+  }
   // Another coordinator or candidate is alive, so this member abandons its own election.  It does
   // so only with automatic elections (on()), and not if the application started the election.
   if (on()) coordinator_.forgo();
