@@ -634,6 +634,7 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
   // No response is due between two requests, so a readable channel has been closed by the member.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
+  if (visited_ && *visited_ != at.text()) channels_.erase(std::exchange(*visited_, at.text()));
   const NodeId member = member_at(at);
   const auto call = [&](const Address& address, Instant until) {
     return dialer_->open(address,

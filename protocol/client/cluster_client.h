@@ -199,6 +199,18 @@ class ClusterClient {
   // Closes all connections except the one to `at`.
   void keep_only(const Address& at);
 
+  // Returns what `search` returns.  Each connection that it opens closes the one that it opened
+  // before.  Otherwise readers who wait for a silent machine hold places at all other members, and
+  // many such readers keep the writers out.
+  template <typename Search>
+  auto visit_one_at_a_time(const Search& search) {
+    const bool is_outermost = !visited_;
+    if (is_outermost) visited_.emplace();
+    auto found = search();
+    if (is_outermost) visited_.reset();
+    return found;
+  }
+
   // Asks the coordinator to change the members.  The client waits for the reply for `patience` plus
   // ClientOptions::silence.
   // * If the returned list has a `goal` (the members after the change), the change is under way and
@@ -261,6 +273,8 @@ class ClusterClient {
   const std::unique_ptr<Dialer> dialer_;
   // The open connections, keyed by the text of their address.
   std::map<std::string, std::unique_ptr<Channel>> channels_;
+  // Set during visit_one_at_a_time(): the key of the connection that it has opened last.
+  std::optional<std::string> visited_;
 
   // A connection on which the answer to read_ahead() is due.
   struct Ahead {

@@ -88,7 +88,7 @@ class Walk {
 }  // namespace
 
 ClientResult<Address> choose_reader(ClusterClient& client, Duration patience) {
-  return Walk(client, patience).run();
+  return client.visit_one_at_a_time([&] { return Walk(client, patience).run(); });
 }
 
 ClientResult<NodeId> choose_voter(ClusterClient& client, Duration timeout) {

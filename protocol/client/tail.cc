@@ -15,6 +15,13 @@ ClientResult<Address> TailSource::choose() {
     maybe(client_.members(*at_, timeout_).has_value());
     return *at_;
   }
+  auto chosen = client_.visit_one_at_a_time([this] { return search(); });
+  // The other connections are closed, so that readers do not use up the coordinator's connections.
+  client_.keep_only(chosen.value_or(Address{}));
+  return chosen ? check(*chosen) : chosen;
+}
+
+ClientResult<Address> TailSource::search() {
   const auto list = client_.members(timeout_);
   auto chosen = choose_reader(client_, timeout_);
   // If a cluster with another id now answers at the members' addresses, the call fails.  Otherwise
@@ -24,10 +31,7 @@ ClientResult<Address> TailSource::choose() {
   // If no machine was found, the reader stays with its present one, which may be a non-voting
   // machine that still answers while no member does.
   if (!chosen && at_) chosen = *at_;
-  if (!chosen) return chosen;
-  // The other connections are closed, so that readers do not use up the coordinator's connections.
-  client_.keep_only(*chosen);
-  return check(*chosen);
+  return chosen;
 }
 
 ClientResult<Address> TailSource::check(const Address& at) {

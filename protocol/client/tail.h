@@ -44,6 +44,7 @@ class TailSource {
   const std::string& warning() const { return warning_; }
 
  private:
+  ClientResult<Address> search();
   ClientResult<Address> check(const Address& at);
 
   ClusterClient& client_;

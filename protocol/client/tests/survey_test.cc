@@ -1,5 +1,6 @@
 #include "protocol/client/survey.h"
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -7,6 +8,8 @@
 #include <gmock/gmock.h>
 
 #include "protocol/client/codec.h"
+#include "protocol/client/readers.h"
+#include "protocol/client/tail.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -17,15 +20,22 @@ class SurveyTest : public ::testing::Test {
   using Body = decltype(Response::body);
   using Level = HealthSummary::Level;
 
-  HealthSummary summary() {
+  ClusterClient connect() {
     ClientOptions options;
     for (std::uint8_t id = 1; id <= 3; ++id)
       options.members.push_back({NodeId{id}, {"db", id}});
-    ClusterClient client(options, std::make_unique<FakeDialer>(*this));
+    return {options, std::make_unique<FakeDialer>(*this)};
+  }
+
+  HealthSummary summary() {
+    ClusterClient client = connect();
     return survey_with_holds(client, Duration::seconds(1)).health_summary;
   }
 
   Duration elapsed_;
+  // The connections that are open now, and the most that were open during an attempt to connect.
+  mutable int open_ = 0;
+  int held_max_ = 0;
   // The member whose client port is closed.
   NodeId closed_;
   std::function<Body(MemberStatus)> status_ = [](MemberStatus status) { return status; };
@@ -47,7 +57,9 @@ class SurveyTest : public ::testing::Test {
 
   class FakeChannel final : public Channel {
    public:
-    FakeChannel(const SurveyTest& test, NodeId id) : test_(test), id_(id) {}
+    FakeChannel(const SurveyTest& test, NodeId id) : test_(test), id_(id) { ++test_.open_; }
+
+    ~FakeChannel() override { --test_.open_; }
 
     std::uint16_t version() const override { return kClientVersion; }
 
@@ -85,6 +97,7 @@ class SurveyTest : public ::testing::Test {
     ClientResult<std::unique_ptr<Channel>> open(const Address&,
                                                 const Hello& hello,
                                                 Instant) override {
+      test_.held_max_ = std::max(test_.held_max_, test_.open_);
       if (hello.receiver == test_.closed_)
         return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "refused"});
       return std::make_unique<FakeChannel>(test_, hello.receiver);
@@ -100,6 +113,18 @@ class SurveyTest : public ::testing::Test {
 TEST_F(SurveyTest, AHealthyClusterCostsNoPause) {
   EXPECT_EQ(summary().level, Level::kWell);
   EXPECT_EQ(elapsed_, Duration());
+}
+
+TEST_F(SurveyTest, AReaderThatSearchesHoldsNoPlaceAtOtherMembers) {
+  status_ = [](MemberStatus status) {
+    status.status = Status::kEmpty;
+    return status;
+  };
+  ClusterClient client = connect();
+  EXPECT_FALSE(TailSource(client, std::nullopt, Duration::seconds(1)).choose());
+  EXPECT_EQ(open_, 0);
+  EXPECT_FALSE(choose_reader(client, Duration::seconds(1)));
+  EXPECT_EQ(held_max_, 0);
 }
 
 TEST_F(SurveyTest, ACoordinatorThatOnlyTheMembersHearStopsAppends) {
