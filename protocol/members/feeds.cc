@@ -51,7 +51,7 @@ bool Feeds::kick(std::string_view address) {
   if (found == places_.end()) return false;
   const Instant now = w_.scheduler.now();
   std::erase_if(kicked_, [&](const auto& entry) { return entry.second < now; });
-  kicked_[found->second.directory] = now + kSentAwayFor;
+  kicked_[found->second.listener.directory] = now + kSentAwayFor;
   refuse(found->first, FeedRefusal::kSentAway);
   return true;
 }
@@ -125,8 +125,8 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   }
   Place& place = at->second;
   place.asked = w_.scheduler.now();
-  place.listener = {request.address, request.client_address, request.http_address};
-  place.directory = request.directory;
+  place.listener = {
+      request.address, request.client_address, request.http_address, request.directory};
   // A listener has only one open request at a time, so a second one is not served.
   if (std::exchange(place.is_open, true)) return;
   w_.scheduler.spawn([this, line, version, from = request.from, bytes_max = request.bytes_max] {
@@ -188,7 +188,7 @@ void Feeds::add_state(StateHash& hash) const {
   for (const auto& [line, place] : places_) {
     hash.add(line);
     hash.add(place.listener.address);
-    hash.add(place.directory);
+    hash.add(place.listener.directory);
     hash.add(place.asked);
     hash.add(std::uint64_t{place.is_open});
   }

@@ -59,6 +59,7 @@ class Feeds {
     std::string address;
     std::string client_address;
     std::string http_address;
+    DirectoryId directory;
   };
 
   std::vector<Fed> fed() const;
@@ -83,7 +84,6 @@ class Feeds {
     Instant asked;
     bool is_open = false;
     Fed listener{};
-    DirectoryId directory{};
   };
 
   bool votes() const { return w_.replica.image().metadata().status == Status::kVoting; }

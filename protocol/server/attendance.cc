@@ -20,18 +20,25 @@ void Attendance::note_read(const std::shared_ptr<const Peer>& peer, Position fro
   sweep_size_ = 2 * readers_.size() + 16;
 }
 
-void Attendance::note_listeners(const Branch& branch, const ListOfMembers& list, Instant now) {
-  for (const ListedClient& member : list.members)
-    members_.insert(member.address);
+void Attendance::note_listeners(const std::vector<Feeds::Fed>& fed,
+                                const std::vector<ListedMember>& members,
+                                Instant now) {
   for (auto& [address, listener] : listeners_)
     listener.is_gone = true;
-  for (const Branch::Fed& fed : branch.listeners)
-    if (!fed.address.empty()) listeners_[fed.address] = {now};
+  for (const Feeds::Fed& each : fed)
+    if (!each.address.empty()) listeners_[each.address] = {now, each.directory};
+  for (const ListedMember& member : members) {
+    members_.insert(member.address);
+    for (const auto& [address, listener] : listeners_) {
+      if (member.directory != DirectoryId{} && listener.directory == member.directory)
+        members_.insert(address);
+    }
+  }
   std::erase_if(listeners_, [&](const auto& each) {
     return members_.contains(each.first) || now - each.second.seen > kGoneTime;
   });
   const auto seen = [](const auto& each) { return each.second.seen; };
-  while (listeners_.size() > kGoneMax + branch.listeners.size())
+  while (listeners_.size() > kGoneMax + fed.size())
     listeners_.erase(std::ranges::min_element(listeners_, {}, seen));
 }
 

@@ -8,8 +8,10 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "protocol/client/messages.h"
+#include "protocol/members/feeds.h"
 
 namespace holdfast::protocol_service {
 
@@ -23,8 +25,11 @@ class Attendance {
   // A reader counts as connected for as long as its connection or call keeps `peer` alive.
   void note_read(const std::shared_ptr<const Peer>& peer, Position from, Instant now);
 
-  // Call it periodically.  A machine that has been a member never counts as a listener.
-  void note_listeners(const Branch& branch, const ListOfMembers& list, Instant now);
+  // Call it periodically.  A machine that has been a member never counts as a listener.  It is
+  // known by its address or, because it may have moved since the last call, by its directory.
+  void note_listeners(const std::vector<Feeds::Fed>& fed,
+                      const std::vector<ListedMember>& members,
+                      Instant now);
 
   // Returns false if no listener with this address has left.
   bool forget(const std::string& address);
@@ -40,6 +45,7 @@ class Attendance {
 
   struct Listener {
     Instant seen;
+    DirectoryId directory;
     bool is_gone = false;
   };
 

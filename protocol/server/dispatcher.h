@@ -105,6 +105,8 @@ class Dispatcher {
 
   ListOfMembers members() const { return handler_.members(); }
 
+  std::vector<ListedMember> present_members() const { return handler_.present_members(); }
+
   Branch branch() const { return handler_.branch(); }
 
   std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }

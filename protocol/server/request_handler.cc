@@ -430,10 +430,15 @@ MemberList RequestHandler::present_list() const {
   return list;
 }
 
+std::vector<ListedMember> RequestHandler::present_members() const {
+  const MemberList now = present_list();
+  return now.version == 0 ? host_.founders : now.members;
+}
+
 ListOfMembers RequestHandler::members() const {
   const MemberList now = present_list();
   return {.version = now.members_version(),
-          .members = listed_clients(now.version == 0 ? host_.founders : now.members),
+          .members = listed_clients(present_members()),
           .goal = listed_clients(now.goal),
           .waits_for = node_.change_waits_for(),
           .founders = node_.options().membership.founders().members,

@@ -87,6 +87,8 @@ class RequestHandler {
 
   MemberStatus status() const;
   ListOfMembers members() const;
+  // Returns the members of the present list, or the founders if the log has no list.
+  std::vector<ListedMember> present_members() const;
   Branch branch() const;
 
   // True if new entries of this log are stamped with a time.

@@ -107,7 +107,8 @@ void Server::on_disk_checked() {
 
 void Server::note_listeners() {
   if (node_.is_ready())
-    attendance_.note_listeners(dispatcher_.branch(), dispatcher_.members(), host_.loop.now());
+    attendance_.note_listeners(
+        node_.feeds().fed(), dispatcher_.present_members(), host_.loop.now());
 }
 
 Server::Reply Server::with_details(ListenersRequest::Detail detail, Reply reply) {
