@@ -98,20 +98,19 @@ class Inspector {
 
   std::string full(const std::string& name) const { return path_ + "/" + name; }
 
-  std::string current_manifest() {
-    std::string current;
-    if (!read_current(files_, path_, current).ok()) return "";
-    if (current.ends_with('\n')) current.pop_back();
-    return current;
-  }
-
   // Checks the MANIFEST and the write-ahead logs, which share LevelDB's log format.  Opening the
   // database checks them too, but stops at the first damage.
   void check_logs() {
-    const std::string manifest = current_manifest();
+    std::string manifest;
     LogScan scan;
-    if (parse_file_name(manifest) && scan_manifest(files_, full(manifest), scan, in_use_).ok())
-      check_log(manifest, scan, Tail::kMayBeUnfinished);
+    leveldb::Status read = read_current(files_, path_, manifest);
+    if (manifest.ends_with('\n')) manifest.pop_back();
+    if (read.ok() && parse_file_name(manifest)) {
+      read = scan_manifest(files_, full(manifest), scan, in_use_);
+      if (read.ok()) check_log(manifest, scan, Tail::kMayBeUnfinished);
+    }
+    // Only the MANIFEST says which logs are retired, and those would look like damage.
+    if (read.IsIOError()) return find(Severity::kUnreadable, read.ToString());
     // Only the newest write-ahead log that is not empty may end in an unfinished write.  So each
     // log is judged only when it is known whether another such log follows it.
     std::string newest;

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/disk/sim_files.h"
+#include "storage/inspect.h"
 #include "storage/repair/damaged_survivor.h"
 #include "storage/repair/repairing_store.h"
 #include "storage/test_records.h"
@@ -154,6 +155,43 @@ TEST_F(Repair, AMemberThatKnowsItsStateLosesOnlyTheDamagedEntry) {
   found_.metadata.lost = {};
   ASSERT_TRUE(store_->write({.metadata = found_.metadata, .actions = {chosen(vote(2, "2"))}}));
   EXPECT_FALSE(store_->is_repairing() || files_.exists("/log.damaged"));
+}
+
+TEST_F(Repair, TheDamagedCopyIsRemovedLaterIfTheDiskRefusesAtFirst) {
+  fill();
+  stop();
+  flip("2");
+  restart();
+  found_.metadata.lost = {};
+  port_.set_errors(sim::DiskOperation::kDirectory, 1'000'000);
+  ASSERT_TRUE(store_->write({.metadata = found_.metadata, .actions = {chosen(vote(2, "2"))}}));
+  ASSERT_TRUE(files_.exists("/log.damaged"));
+  port_.clear_errors();
+  ASSERT_TRUE(store_->write({.actions = {vote(20, "20")}}));
+  EXPECT_FALSE(files_.exists("/log.damaged"));
+}
+
+TEST_F(Repair, NoErrorOfTheDevicePassesForDamage) {
+  fill();
+  write({vote(7, "7")});
+  restart();
+  write({vote(8, "8")});
+  const auto synced = files_.find("/log/SYNCED");
+  const std::string before = synced->bytes;
+  restart();
+  stop();
+  // SYNCED may lag behind, and then names a log that is retired.
+  files_.write(*synced, 0, before);
+  storage::FileEnv env(port_);
+  const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
+  for (const auto operation : {sim::DiskOperation::kOpen, sim::DiskOperation::kRead}) {
+    for (std::uint64_t n = 1; n < 40; ++n) {
+      port_.fail_nth(operation, n);
+      for (const storage::Finding& finding : storage::inspect(env, "/log", unlocked).findings)
+        EXPECT_NE(finding.severity, storage::Severity::kDamaged) << n << ": " << finding.text;
+      port_.clear_errors();
+    }
+  }
 }
 
 TEST_F(Repair, TheSettingStopLeavesTheFilesAlone) {

@@ -1,6 +1,7 @@
 #include "storage/repair/repairing_store.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "storage/damage_note.h"
@@ -167,12 +168,19 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
 
 void RepairingStore::end_repair_if_due(const Metadata& metadata) {
   if (!is_repairing_ || !is_repaired(metadata)) return;
-  maybe(replacement_.remove_damaged() == 0);
   is_repairing_ = false;
+  remove_damaged();
+}
+
+// After an error that may pass, the next write tries again.
+void RepairingStore::remove_damaged() {
+  const int error = replacement_.remove_damaged();
+  is_removal_due_ = error == EIO || error == ENOSPC || error == EMFILE || error == ENFILE;
 }
 
 StoreResult<void> RepairingStore::write(const WriteBatch& batch) {
   auto written = store_->write(batch);
+  if (written && is_removal_due_) remove_damaged();
   if (written && batch.metadata) end_repair_if_due(*batch.metadata);
   return written;
 }

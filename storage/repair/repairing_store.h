@@ -84,6 +84,7 @@ class RepairingStore final : public ReplicaStore {
                                 const Rebuilt& rebuilt,
                                 const StoreError& damage) const;
   void end_repair_if_due(const Metadata& metadata);
+  void remove_damaged();
 
   std::uint64_t wall_ms() const { return options_.wall_ms ? options_.wall_ms() : 0; }
 
@@ -96,6 +97,7 @@ class RepairingStore final : public ReplicaStore {
   Replacement replacement_;
   std::shared_ptr<LevelDbStore> store_;
   bool is_open_ = false;
+  bool is_removal_due_ = false;
   Opening opening_;
   std::vector<PastFinding> findings_;
   std::atomic<bool> is_repairing_ = false;
