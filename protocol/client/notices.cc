@@ -287,7 +287,7 @@ void note_entry_limits(const Survey& found, Notices& notices) {
 void note_clocks(const Survey& found, Notices& notices) {
   const Survey::Row* const middle = middle_clock(found);
   if (const std::uint64_t ahead_ms = middle == nullptr ? 0 : middle->status->log_time_ahead_ms) {
-    notices.push_back({"clock",
+    notices.push_back({"time",
                        "The log's time is " +
                            seconds_text(static_cast<std::int64_t>(ahead_ms / 1000)) +
                            " ahead of the members' clocks. Until they reach it, no lease ends, and "

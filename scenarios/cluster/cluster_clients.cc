@@ -115,8 +115,10 @@ ClusterClients::ClusterClients(Host host)
   // drops all those readings, so the jump is recorded as a fault.
   const ClientSettings& settings = host_.options.clients;
   for_each_node(sim::NodeSet::first(static_cast<int>(settings.wrong_clocks)), [&](NodeId id) {
-    world_.at(Instant() + settings.clocks_wrong_from,
-              [this, id] { host_.faults.add(id, world_.now()); });
+    world_.at(Instant() + settings.clocks_wrong_from, [this, id] {
+      host_.faults.add(id, world_.now());
+      if (conditions_) conditions_->disturb(world_.now());
+    });
   });
   world_.at(Instant(), [this] { watch(); });
 }

@@ -127,6 +127,9 @@ void Cluster::check_rebuild(NodeId id) {
   if (!std::exchange(own.is_rebuilt, false)) return;
   world_->at(world_->now(), [this, id] { judge_salvage(id); });
   if (!own.durable.take_loss_of_state()) return;
+  // Unlike an empty directory, this one may have been used, so it helps to found no log.
+  if (options_.auto_initialise == AutoInitialise::kOn && voting().empty())
+    beyond_promise_ = "a founder lost its state to damage before the log began";
   judge_set_.on_wipe(id);
   judge_set_.on_boot(id);
   lose_disk(id);

@@ -123,6 +123,18 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
+  // A member that was removed while it was away serves listeners until it is out of touch.
+  bool has_unaware_leaver() {
+    const sim::NodeSet members = cluster_.lists_in_use().front().members;
+    bool is_found = false;
+    for_each_node(sim::NodeSet::first(cluster_.members()) - members, [&](NodeId id) {
+      Node* const node = cluster_.node(id);
+      is_found |= node != nullptr && node->is_ready() && !node->listener().listens() &&
+                  !node->feeds().fed().empty();
+    });
+    return is_found;
+  }
+
   // Returns a machine that still recovers, has an append or a read in flight,
   // has a delayed job at its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
@@ -147,8 +159,9 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     const int members = cluster_.members();
     const NodeId id = sim::node_at(static_cast<unsigned>(sim::below(key_.draw(), members)));
     const Node* const node = cluster_.node(id);
+    // A member whose recovery has just ended may not have that on its disk yet.
     if (options_.newcomers != 0 || members < 3 || node == nullptr || node->coordinating() ||
-        !sim::chance(key_.at("absent").draw(), 500'000))
+        !cluster_.voting().contains(id) || !sim::chance(key_.at("absent").draw(), 500'000))
       return std::nullopt;
     return id;
   }
@@ -170,7 +183,13 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     const Duration requests = options_.resend_min + turn() * kTurnsOfARead;
     // Each machine above a listener adds the time of a member.
     const std::size_t hops = node.listener().listens() ? node.listener().path().size() + 2 : 1;
-    return (timers + requests) * static_cast<std::int64_t>(hops);
+    // A listener whose list lacks addresses asks its contacts in turn, and only members answer.
+    const MemberListPtr& list = node.members().list();
+    const bool asks_all =
+        node.listener().listens() &&
+        (!list || std::ranges::count(list->members, std::string(), &ListedMember::address) != 0);
+    const Duration search = turn() * (asks_all ? options_.newcomers : 0);
+    return (timers + requests) * static_cast<std::int64_t>(hops) + search;
   }
 
   // The others drop the first requests of a new boot, until they have checked it.  The timeout of
@@ -249,6 +268,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   void read(NodeId id, Node& node, Duration limit) {
     // A lone member serves listeners only as a last resort, so they keep changing their upstreams.
     if (node.listener().listens() && cluster_.lists_in_use().front().members.size() == 1) return;
+    if (node.listener().listens() && has_unaware_leaver()) return;
     if (calls_.size() >= kCallsMax) return;
     if (sim::chance(key_.at("no call").draw(id.value), 250'000)) {
       const Position last = *appended_;

@@ -314,7 +314,10 @@ LastFailure LastCommands::compare_status() {
   bool is_told = false;
   for (const protocol_client::Notice& notice : notices_of(found)) {
     is_told = is_told || notice.topic == "clock";
-    const bool is_right = notice.topic == "clock" ? clocks_differ : notice.text == found.change;
+    // Only a wrong clock can put the log's time ahead of a member's.
+    const bool is_right = notice.topic == "clock"  ? clocks_differ
+                          : notice.topic == "time" ? settings.wrong_clocks != 0
+                                                   : notice.text == found.change;
     if (!is_right) return wrong("this: " + notice.text);
   }
   const bool must_tell = clocks_differ && settings.clock_error >= kNoticedClockError;

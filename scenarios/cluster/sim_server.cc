@@ -395,9 +395,10 @@ std::string SimServer::excess() const {
     return over(pages, max, "bytes of pages wait for readers");
   }
   // A send queue may exceed its limit by one frame of any size, so the check adds room for the
-  // largest frame: an answer with fetched entries, or a whole window of writes.
+  // largest frame: an answer with fetched entries, or a whole window of writes.  Beyond that, the
+  // queue keeps its smallest window free for urgent frames.
   const std::size_t queue_max =
-      mesh_.options().limits.queue_bytes_max +
+      mesh_.options().limits.queue_bytes_max + mesh_.options().pace.window_bytes_min +
       std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
       std::max(node.window, node.window_max) * (node.entry_bytes_max + kEntryOverheadBytes);
   for (const auto& [member, link] : mesh_.links()) {
