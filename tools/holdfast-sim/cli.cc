@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/cli.h"
 
+#include <cstdio>
 #include <map>
 
 #include <CLI/CLI.hpp>
@@ -208,7 +209,11 @@ int simulator_main(int argc,
     return kExitUsage;
   }
   note_interrupts();
-  return actions.at(chosen)();
+  const int code = actions.at(chosen)();
+  // The exit code stays the result of the runs.
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+    print_error("warning: the report is incomplete, because standard output cannot be written\n");
+  return code;
 }
 
 }  // namespace holdfast::tools

@@ -181,10 +181,14 @@ class RestoreRun {
     options->members = {{NodeId{}, at}};
     options->configured.clear();
     real::Client client(*options);
-    if (const auto started =
-            in_shell(machine.steps().start_quietly(arguments_.program), "the start");
-        !started)
+    if (arguments_.program != "holdfastd" && client.status(at, kAnswerTime)) {
+      warn(machine.name + " runs already, so --program has no effect; to change the program, " +
+           "stop that process and repeat this command");
+    } else if (const auto started =
+                   in_shell(machine.steps().start_quietly(arguments_.program), "the start");
+               !started) {
       return started;
+    }
     const Instant end = real::monotonic_now() + arguments_.patience;
     auto status = client.status(at, kAnswerTime);
     for (; !status && !real::is_other_cluster(status.error()) && real::monotonic_now() < end;

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import xml.etree.ElementTree
 
 from sim_testing import call, check, expect_exit, play
@@ -208,6 +209,9 @@ def files(folder):
         for word in words:
             check(word in refused.stderr, f"{flag} {target}: the message names {word}", refused)
     check(not list(folder.parent.glob(folder.name + ".part*")), "no draft is left")
+    with open("/dev/full", "w") as full:
+        lost = subprocess.run([refused.args[0], "run", "wipes", "--seed", "1"], stdout=full, stderr=subprocess.PIPE, text=True)
+    check(lost.returncode == 0 and "the report is incomplete" in lost.stderr, "a report that is lost is named")
 
 
 CASES = {f.__name__: f for f in (commit, past, quarantine, quarantine_files, annotations, files)}

@@ -16,9 +16,9 @@ template <typename Kind>
 std::string unmet_need(const Check& check, const std::vector<Kind>& kinds) {
   for (const Role role : check.needs) {
     if (std::ranges::count(kinds, role, &Kind::role) > 0) continue;
-    const std::string name = role == Role::kWrite  ? "Role::kWrite"
-                             : role == Role::kRead ? "Role::kRead"
-                                                   : "Role::kOther";
+    const std::string name = role == Role::kWrite  ? "the role \"write\""
+                             : role == Role::kRead ? "the role \"read\""
+                                                   : "the role \"other\"";
     return "the check '" + check.name + "' examines nothing, because no call has " + name;
   }
   return "";

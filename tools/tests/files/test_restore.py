@@ -47,6 +47,13 @@ def test_the_prepared_folder_can_grow_while_the_old_cluster_runs(local):
     local.fails("holdfast new-client t shop", 6, "another cluster answers")
 
 
+def test_another_program_for_machines_that_run(local):
+    local.running()
+    local.prepare_restore()
+    local.must("holdfast restore r")
+    local.must("holdfast restore r --program other 2>&1", "...member1 runs already...")
+
+
 def test_the_member_can_read_its_files_whatever_the_umask(local):
     local.must("umask 077")
     local.running("--tls")
