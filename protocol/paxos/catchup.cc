@@ -425,6 +425,8 @@ void CatchUp::fill_lowest(Position position, const RetryLimit& patience) {
 void CatchUp::follow() {
   if (w_.options.mesos_compat.d8) return;
   const LogImage& image = w_.replica.image();
+  // Since when the missing entries have been on their way from the coordinator.
+  std::optional<Instant> arriving_since;
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
     const bool lacks_chosen =
@@ -432,6 +434,7 @@ void CatchUp::follow() {
     const bool behind = (lacks_chosen || !image.lost().empty()) &&
                         image.metadata().status != Status::kEmpty && w_.replica.has_membership();
     if (!behind || turns_ > 0) {
+      arriving_since.reset();
       w_.scheduler.rest(behind ? "another catches up" : "caught up");
       chosen_rose_.wait();
       continue;
@@ -444,6 +447,15 @@ void CatchUp::follow() {
     const Position to = std::max(w_.peers.chosen().upto, image.lost().last().value_or(Position{}));
     const Position from = image.first_missing(Position{});
     const bool is_arriving = from <= to && from > fetchable_upto(to);
+    if (is_arriving) {
+      arriving_since = arriving_since.value_or(w_.scheduler.now());
+    } else if (const auto since = std::exchange(arriving_since, std::nullopt);
+               since && w_.scheduler.now() - *since > w_.options.election_timeout) {
+      // A slow link may look idle between two large frames, and a fetch would bring one twice.
+      const NotedWait wait(w_.scheduler, "for the next frame");
+      w_.scheduler.sleep_for(w_.options.election_timeout / 4);
+      continue;
+    }
     const bool complete = !is_arriving && learn_up_to(to, Means::kFetch, patience);
     w_.replica.end_catch_up();
     if (complete) continue;
