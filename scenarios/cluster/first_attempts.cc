@@ -51,6 +51,10 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
         key_(sim::KeyedRandom(world_.options().seed).at("first attempts")) {}
 
   std::optional<NodeId> judge(const RunUntil& run) {
+    for_each_machine([&](NodeId, const Node& node) {
+      had_recovery_ |=
+          node.image().metadata().status != Status::kVoting && !node.listener().listens();
+    });
     if (!run([&] { return !restless(); }))
       return may_lack_coordinator() ? std::nullopt : restless();
     make_calls(run);
@@ -220,11 +224,11 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   void append(NodeId id, bool is_one_down) {
-    // A member that still checks the boot of another one answers only a repeated write.  Its vote
-    // is needed if the run has stopped a member.
+    // A member that still checks the boot of another one, as after a recovery, answers only a
+    // repeated write.  Its vote is needed if the run has stopped a member.
     Duration check;
     for_each_machine([&](NodeId, const Node& node) {
-      if (is_one_down && node.holds_frames())
+      if (is_one_down && (had_recovery_ || node.holds_frames()))
         check = options_.resend_min + turn() * kTurnsOfAnAppend;
     });
     begin(id, {"an append", turn() * kTurnsOfAnAppend + check});
@@ -321,6 +325,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   const ClusterOptions& options_;
   const sim::KeyedRandom key_;
   Disturbances disturbances_;
+  // Whether a member was still recovering when the faults had ended.
+  bool had_recovery_ = false;
   std::optional<Position> appended_;
   // The calls that have no result yet.
   std::map<NodeId, Call> calls_;

@@ -79,8 +79,11 @@ void LinkWatch::object(const properties::PropertyInfo& property,
 void LinkWatch::on_operation(const Operation& operation) {
   const std::uint64_t arg = operation.arg;
   if (operation.kind == OperationKind::kBurst) add_load(arg * kBurstEntryBytes);
-  if (operation.kind == OperationKind::kAppendLarge || operation.kind == OperationKind::kCallLarge)
+  if (operation.kind == OperationKind::kAppendLarge ||
+      operation.kind == OperationKind::kCallLarge) {
     add_load(arg << 10);
+    largest_entry_ = std::max(largest_entry_, arg << 10);
+  }
   if (operation.kind == OperationKind::kCallLarge) client_load_ += arg << 10;
   if (operation.kind == OperationKind::kTail) {
     readers_ += arg;
@@ -121,6 +124,8 @@ void LinkWatch::on_event(const sim::TraceEvent& event) {
     open_calls_.erase(words[0]);
     if (readers_ > 0 && load_ > load_before_readers_ && words[1] == word(Outcome::kOk))
       awaited_.push_back({event.at, words[2]});
+  } else if (event.kind == EventKind::kListening && largest_entry_ != 0) {
+    has_changed_upstream_ = has_changed_upstream_ | sim::NodeSet::of(event.node);
   } else if (event.kind == EventKind::kCanvassing && failover_) {
     canvasses_[event.node] = event.at;
   } else if (event.kind == EventKind::kCanvassed) {
@@ -345,7 +350,10 @@ void LinkWatch::check_bytes(NodeId id) {
   const std::uint64_t received = received_by(id) - received_before_wipe_[id];
   // The handshakes and questions of a start count as kStartTime of idle traffic.
   const auto seconds = static_cast<std::uint64_t>((now() + kStartTime).ns() / 1'000'000'000);
-  if (received <= load_ * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
+  // A listener gets its last entry again from a new upstream, to compare their logs.
+  const std::uint64_t compared = has_changed_upstream_.contains(id) ? largest_entry_ : 0;
+  if (received <=
+      (load_ + compared) * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
     return;
   object(properties::kTraffic,
          id,

@@ -111,6 +111,9 @@ class LinkWatch {
   std::uint64_t recent_load_ = 0;
   // The further bytes that faults explain at each machine.
   std::uint64_t excused_bytes_ = 0;
+  std::uint64_t largest_entry_ = 0;
+  // The listeners whose upstream has changed since the first large entry.
+  sim::NodeSet has_changed_upstream_;
   // The bytes that each machine had received when it last lost its disk.
   std::map<NodeId, std::uint64_t> received_before_wipe_;
   std::uint64_t calls_ = 0;
