@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Shows how ./dev sets a machine up, with stand-ins for dpkg, apt, sudo and id."""
 
+import concurrent.futures
 import os
 import pathlib
 import shutil
@@ -94,6 +95,12 @@ class DevPackages(unittest.TestCase):
         self.assertTrue(calls[1].startswith("apt-get install --yes --no-install-recommends --no-remove"), calls)
         self.assertTrue(calls[1].endswith(" ninja-build"), calls)
         self.assertNotIn("cmake", calls[1])
+
+    def test_two_callers_at_once_install_in_turn(self):
+        self.stub("apt-get", 'mkdir "$CALLS.lock" || exit 100; sleep 0.2; rm -r "$CALLS.lock"\n' + APT_GET)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            runs = list(pool.map(lambda _: self.dev("build", installed="cmake"), range(2)))
+        self.assertEqual([status for status, _, _ in runs], [0, 0], runs)
 
     def test_the_checks_need_their_own_group(self):
         _, _, calls = self.dev("check", installed="cmake ninja-build")
