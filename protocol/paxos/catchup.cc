@@ -296,8 +296,6 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
   const auto sink = [&](FetchReply& reply) {
     ++answers;
     answered = w_.scheduler.now();
-    if (!reply.actions.empty()) answer_bytes_ = size_of(reply);
-    if (!reply.actions.empty()) fetched_bytes_ += answer_bytes_;
     const bool learned = take(request, reply);
     if (learned) window_.on_reply(reply);
     progressed = progressed || learned;
@@ -376,6 +374,10 @@ void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
 }
 
 bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
+  if (!reply.actions.empty()) {
+    answer_bytes_ = size_of(reply);
+    fetched_bytes_ += answer_bytes_;
+  }
   Replica& replica = w_.replica;
   // Only an entry that the replica has kept counts as progress.  A replica with the status EMPTY
   // drops learned entries, and the catch-up would otherwise fetch them again without a pause.
