@@ -27,6 +27,7 @@ inline constexpr PropertyInfo kAvailable{
 // - for the time given to allow(), after a fault or other change to the cluster begins or ends;
 // - while any machine, disk or link is slow or unreliable, as opposed to completely down;
 // - while the client cannot reach a quorum of healthy, connected members;
+// - while each such quorum lacks an entry that damage has taken from one of its members;
 // - while the client cannot reach the leader, because members do not forward its appends.
 class Available : public Judge {
  public:

@@ -79,8 +79,25 @@ sim::NodeSet Conditions::healthy_members(const sim::World& world) const {
   return well;
 }
 
-// Returns true if some of the members in `well` have links to each other, and form a quorum of
-// every member list that is in use.
+// Returns true if damage has taken an entry from one of `members`, and none of them has learned it.
+// That member does not vote there (I21), so these members may be unable to fill the position.
+bool Conditions::lack_lost_entry(const sim::NodeSet& members) const {
+  bool lack = false;
+  for_each_node(members, [&](NodeId id) {
+    const LogImage& image = host_.node(id)->image();
+    const std::optional<Position> last = image.lost().last();
+    for (Position p = image.first_missing(Position{}); last && p <= *last; p = p.next()) {
+      bool is_lacked = image.lost().contains(p);
+      for_each_node(members,
+                    [&](NodeId other) { is_lacked &= host_.node(other)->image().missing(p); });
+      lack |= is_lacked;
+    }
+  });
+  return lack;
+}
+
+// Returns true if some of the members in `well` have links to each other, have the entries that
+// they have lost among them, and form a quorum of every member list that is in use.
 bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) const {
   const auto lists = host_.membership.lists_in_use();
   for (std::uint64_t bits = 1; bits < std::uint64_t{1} << host_.members; ++bits) {
@@ -93,7 +110,7 @@ bool Conditions::has_quorum(const sim::World& world, const sim::NodeSet& well) c
     for_each_node(some, [&](NodeId a) {
       for_each_node(some, [&](NodeId b) { linked = linked && (a == b || world.linked(a, b)); });
     });
-    if (linked) return true;
+    if (linked && !lack_lost_entry(some)) return true;
   }
   return false;
 }

@@ -70,6 +70,7 @@ class Conditions {
   bool runs(const sim::World& world, NodeId id) const;
   bool is_reached(const sim::World& world, NodeId id) const;
   sim::NodeSet healthy_members(const sim::World& world) const;
+  bool lack_lost_entry(const sim::NodeSet& members) const;
   bool has_quorum(const sim::World& world, const sim::NodeSet& well) const;
 
   properties::Available& available_;

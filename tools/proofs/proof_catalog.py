@@ -25,7 +25,7 @@ LARGE_ABOVE_STATES = 20_000_000
 SHRUNK_MUTANTS = 20
 
 # Files whose change is never carried: a short check shows what happens, not how it is judged.
-JUDGES = (r"properties/|scenarios/(run|cluster/(first_attempts|link_watch))\."
+JUDGES = (r"properties/|scenarios/(run|cluster/(conditions|first_attempts|link_watch))\."
           r"|(scenarios|sim)/(?!explore/).*(judg|oracle|check|verdict)")
 CHECKER = JUDGES + r"|(sim|scenarios|tools/holdfast-sim)/explore/"
 TESTS = r"|.*(/tests/|/conformance/|[/_]test[_.]|_fixture\.)"
