@@ -127,6 +127,7 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   place.asked = w_.scheduler.now();
   place.listener = {
       request.address, request.client_address, request.http_address, request.directory};
+  place.listener.lacks_list = version == 0 && w_.members.version() != 0;
   // A listener has only one open request at a time, so a second one is not served.
   if (std::exchange(place.is_open, true)) return;
   w_.scheduler.spawn([this, line, version, from = request.from, bytes_max = request.bytes_max] {

@@ -60,6 +60,8 @@ class Feeds {
     std::string client_address;
     std::string http_address;
     DirectoryId directory;
+    // Without the member list, the machine may still turn out to be a member that lost its disk.
+    bool lacks_list = false;
   };
 
   std::vector<Fed> fed() const;

@@ -26,7 +26,7 @@ void Attendance::note_listeners(const std::vector<Feeds::Fed>& fed,
   for (auto& [address, listener] : listeners_)
     listener.is_gone = true;
   for (const Feeds::Fed& each : fed)
-    if (!each.address.empty()) listeners_[each.address] = {now, each.directory};
+    if (!each.address.empty() && !each.lacks_list) listeners_[each.address] = {now, each.directory};
   for (const ListedMember& member : members) {
     members_.insert(member.address);
     for (const auto& [address, listener] : listeners_) {
