@@ -319,8 +319,13 @@ void ClientPool::tail(std::optional<NodeId> at) {
       is_production ? kTailTimeout : calls_.timeout());
   std::optional<Position> from;
   Instant served_at = loop_.now();
+  std::optional<Position> polled_from;
   while (!is_closed_ && number >= readers_gone_) {
-    scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, pause / 2, pause * 2));
+    // `holdfast tail` pauses only after a page without entries.
+    const bool has_read = polled_from && from > polled_from;
+    if (!is_production || !has_read)
+      scheduler_.sleep_for(ports_.random.between(RandomStream::kWorkload, pause / 2, pause * 2));
+    polled_from = from;
     if (!from) {
       const auto where = source.choose();
       if (where)
