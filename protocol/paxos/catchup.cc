@@ -74,6 +74,22 @@ class Pace {
   bool has_paused_ = false;
 };
 
+// What the replies to the fetch of one range have brought so far.
+struct FetchProgress {
+  bool progressed = false;
+  bool enough = false;
+  std::size_t answers = 0;
+  Instant asked;
+  Instant answered;
+
+  void add_state(StateHash& hash) const {
+    hash.add(std::uint64_t{progressed} << 1 | std::uint64_t{enough});
+    hash.add(answers);
+    hash.add(asked);
+    hash.add(answered);
+  }
+};
+
 struct FetchKind {
   bool is_long = false;
   // One member is asked first for a large range, because all members would send the same bytes.
@@ -276,29 +292,24 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
   const Configuration& configuration = w_.members.now();
   const std::size_t others = w_.members.others(w_.options.self);
   if (others == 0) return Fetched::kNothing;
-  bool progressed = false;
-  bool enough = false;
-  std::size_t answers = 0;
-  Instant asked = w_.scheduler.now();
-  Instant answered = asked;
+  FetchProgress got{.asked = w_.scheduler.now(), .answered = w_.scheduler.now()};
   const auto add_frame = [&](StateHash& hash) {
     hash.add(range.first);
     hash.add(range.last);
     hash.add(means);
-    hash.add(std::uint64_t{progressed} << 1 | std::uint64_t{enough});
-    hash.add(answers);
-    hash.add(asked);
-    hash.add(answered);
+    got.add_state(hash);
   };
   const auto has_all = [&] {
     return w_.replica.image().missing(range.first, range.last, 1).empty();
   };
   const auto sink = [&](FetchReply& reply) {
-    ++answers;
-    answered = w_.scheduler.now();
+    ++got.answers;
+    got.answered = w_.scheduler.now();
+    if (!reply.actions.empty()) answer_bytes_ = size_of(reply);
+    if (!reply.actions.empty()) fetched_bytes_ += answer_bytes_;
     const bool learned = take(request, reply);
     if (learned) window_.on_reply(reply);
-    progressed = progressed || learned;
+    got.progressed = got.progressed || learned;
     return has_all();
   };
   const FetchKind kind = kind_of_fetch(w_, range, answer_bytes_);
@@ -311,38 +322,38 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     });
     proposer_.fetch(
         request,
-        asked + std::max(timeout + window_.last_round() * 3, kind.timeout_min),
+        got.asked + std::max(timeout + window_.last_round() * 3, kind.timeout_min),
         [chosen](NodeId id) { return id == chosen; },
         sink,
         true);
-    if (progressed || has_all()) return Fetched::kLearned;
-    if (answers == 0) silent_.insert(chosen);
-    answers = 0;
-    asked = answered = w_.scheduler.now();
+    if (got.progressed || has_all()) return Fetched::kLearned;
+    if (got.answers == 0) silent_.insert(chosen);
+    got.answers = 0;
+    got.asked = got.answered = w_.scheduler.now();
   }
   const StackNote note(w_.scheduler, "all", [&](StateHash& hash) {
     add_frame(hash);
     if (kind.is_much) hash.add(std::uint64_t{1});
   });
-  const Instant until = asked + std::max(answer_time_, timeout);
+  const Instant until = got.asked + std::max(answer_time_, timeout);
   const bool decide = means == Means::kFetchFill && (!kind.is_long || until >= deadline);
   proposer_.fetch(
       request,
       until,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        enough = sink(reply) || (kind.is_much && progressed) ||
-                 (decide && configuration.quorum().reached(answers + 1));
-        return enough;
+        got.enough = sink(reply) || (kind.is_much && got.progressed) ||
+                     (decide && configuration.quorum().reached(got.answers + 1));
+        return got.enough;
       },
       true);
   // Entries that came in another way say nothing about the time of an answer.
-  if (!progressed && !enough && has_all()) return Fetched::kLearned;
+  if (!got.progressed && !got.enough && has_all()) return Fetched::kLearned;
   // Empty replies come at once, so they must not shorten the timeout while others are outstanding.
-  const bool silence = !progressed && !enough && answers < others;
-  note_answer_time(silence ? std::nullopt : std::optional(answered - asked));
+  const bool silence = !got.progressed && !got.enough && got.answers < others;
+  note_answer_time(silence ? std::nullopt : std::optional(got.answered - got.asked));
   // If the range's first position was learned in another way meanwhile, it needs no ballot.
-  if (progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
+  if (got.progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
@@ -374,10 +385,6 @@ void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
 }
 
 bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
-  if (!reply.actions.empty()) {
-    answer_bytes_ = size_of(reply);
-    fetched_bytes_ += answer_bytes_;
-  }
   Replica& replica = w_.replica;
   // Only an entry that the replica has kept counts as progress.  A replica with the status EMPTY
   // drops learned entries, and the catch-up would otherwise fetch them again without a pause.
