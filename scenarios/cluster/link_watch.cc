@@ -125,7 +125,9 @@ void LinkWatch::on_event(const sim::TraceEvent& event) {
     if (readers_ > 0 && load_ > load_before_readers_ && words[1] == word(Outcome::kOk))
       awaited_.push_back({event.at, words[2]});
   } else if (event.kind == EventKind::kListening && largest_entry_ != 0) {
-    has_changed_upstream_ = has_changed_upstream_ | sim::NodeSet::of(event.node);
+    // Only a link that the world has slowed down during the run explains the change.
+    if (network_.bandwidth_from != Duration() && now() >= Instant() + network_.bandwidth_from)
+      has_changed_upstream_ = has_changed_upstream_ | sim::NodeSet::of(event.node);
   } else if (event.kind == EventKind::kCanvassing && failover_) {
     canvasses_[event.node] = event.at;
   } else if (event.kind == EventKind::kCanvassed) {
