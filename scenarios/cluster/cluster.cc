@@ -371,6 +371,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                              .restored = restored_ ? &*restored_ : nullptr,
                              .node = [this](NodeId id) { return node(id); },
                              .server = [this](NodeId id) { return machine(id).server; },
+                             .was_damaged = [this](NodeId id) { return was_damaged(id); },
                              .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
                              .has_service = state_machines_ != nullptr});
   }

@@ -134,6 +134,10 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // Returns the machines that may find damage, or are repairing it.
   sim::NodeSet damaged();
 
+  // These two tell what the world has done to a machine's disk, whatever its member reports.
+  bool was_damaged(NodeId id);
+  bool has_lost_data(NodeId id);
+
   // Returns a machine whose scrub has yet to find its damage, and one that has yet to fetch or to
   // recover after a rebuild.
   std::optional<NodeId> with_unfound_damage();

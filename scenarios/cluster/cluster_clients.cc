@@ -90,6 +90,7 @@ ClusterClients::ClusterClients(Host host)
                          .clients = machine(),
                          .membership = host_.membership,
                          .node = host_.node,
+                         .was_damaged = host_.was_damaged,
                          .finds_name_of =
                              [this](NodeId id) {
                                return !addresses_.is_renumbered(id) &&

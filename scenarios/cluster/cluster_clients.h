@@ -63,6 +63,8 @@ class ClusterClients {
     // These two return the node and the server of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     std::function<SimServer*(NodeId)> server;
+    // Returns true if a fault has damaged that member's disk.
+    std::function<bool(NodeId)> was_damaged;
     // Returns the members that currently act as coordinators (leaders).
     std::function<std::vector<NodeId>()> coordinators;
     // True if the members run a user's service, and so take no appends.

@@ -27,6 +27,15 @@ void Cluster::flip_bit(NodeId id, const sim::DamageSite& site) {
   world_->disk(id).file_system().damage(site, sim::FileSystem::Damage::kBit, 0);
 }
 
+bool Cluster::was_damaged(NodeId id) {
+  return machine(id).damage && machine(id).damage->was_ever_damaged();
+}
+
+bool Cluster::has_lost_data(NodeId id) {
+  return machine(id).disks_lost != 0 || machine(id).had_copy || was_damaged(id) ||
+         (options_.stand_in_at != Duration() && id == NodeId{1});
+}
+
 void Cluster::note_refused_repair(std::string_view reason) {
   if (reason.find("needs a cluster of") != std::string_view::npos && membership_.fewest() < 3)
     beyond_promise_ = "a disk was damaged in a cluster that is too small to repair it";
@@ -97,7 +106,7 @@ bool Cluster::has_lost_for_good() {
   for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
     if (node(id) == nullptr || !node(id)->is_open()) continue;
     // A member's own word is no excuse, unless a fault has damaged its disk.
-    if (!machine(id).damage || !machine(id).damage->was_ever_damaged()) continue;
+    if (!was_damaged(id)) continue;
     for (const Interval& lost : node(id)->image().lost().list()) {
       for (Position p = lost.first; p <= lost.last; p = p.next())
         if (std::ranges::any_of(lists_in_use(), std::bind_front(is_gone, p))) return true;

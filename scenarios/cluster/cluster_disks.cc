@@ -133,9 +133,8 @@ void Cluster::demand_complete_rescue() {
   const sim::NodeSet all = sim::NodeSet::first(nodes_);
   const RescueCheck check = rescue(all);
   std::string wrong = check.wrong;
-  const bool are_sound = std::ranges::all_of(ids_of(all), [&](NodeId id) {
-    return is_sound(id) && !(machine(id).damage && machine(id).damage->was_ever_damaged());
-  });
+  const bool are_sound =
+      std::ranges::all_of(ids_of(all), [&](NodeId id) { return is_sound(id) && !was_damaged(id); });
   if (wrong.empty() && are_sound && check.has_lost) wrong = "it lacks an entry that was chosen";
   if (wrong.empty()) return;
   judge_set_.object(properties::kBackups,

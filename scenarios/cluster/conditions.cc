@@ -84,6 +84,7 @@ sim::NodeSet Conditions::healthy_members(const sim::World& world) const {
 bool Conditions::lack_lost_entry(const sim::NodeSet& members) const {
   bool lack = false;
   for_each_node(members, [&](NodeId id) {
+    if (!host_.was_damaged(id)) return;
     const LogImage& image = host_.node(id)->image();
     const std::optional<Position> last = image.lost().last();
     for (Position p = image.first_missing(Position{}); last && p <= *last; p = p.next()) {

@@ -30,6 +30,8 @@ class Conditions {
     const MembershipTracker& membership;
     // Returns the node of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
+    // Returns true if a fault has damaged that member's disk.
+    std::function<bool(NodeId)> was_damaged;
     // Returns true if the clients can resolve that member's name.  Requires: the clients' machine
     // is up.
     std::function<bool(NodeId)> finds_name_of;

@@ -51,9 +51,10 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
         key_(sim::KeyedRandom(world_.options().seed).at("first attempts")) {}
 
   std::optional<NodeId> judge(const RunUntil& run) {
-    for_each_machine([&](NodeId, const Node& node) {
-      had_recovery_ |=
-          node.image().metadata().status != Status::kVoting && !node.listener().listens();
+    for_each_machine([&](NodeId id, const Node& node) {
+      const bool has_cause =
+          cluster_.has_lost_data(id) || options_.auto_initialise != AutoInitialise::kOff;
+      had_recovery_ |= has_cause && node.image().metadata().status != Status::kVoting;
     });
     if (!run([&] { return !restless(); }))
       return may_lack_coordinator() ? std::nullopt : restless();
@@ -325,7 +326,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   const ClusterOptions& options_;
   const sim::KeyedRandom key_;
   Disturbances disturbances_;
-  // Whether a member was still recovering when the faults had ended.
+  // Whether a member that lost data, or began with an empty disk, was still recovering when the
+  // faults had ended.
   bool had_recovery_ = false;
   std::optional<Position> appended_;
   // The calls that have no result yet.
