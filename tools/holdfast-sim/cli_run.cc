@@ -63,8 +63,11 @@ void add_coverage(CLI::App& run, RunCommand& command) {
                "exit with 15 if a coverage point that is not tagged rare is never reached");
   run.add_flag("--gate-features",
                command.gate_features,
-               "exit with 15 if a public call never succeeds, a refusal is never met, or two "
-               "features never occur in the same run");
+               "exit with 15 if a public call never succeeds, or two features never occur in the "
+               "same run");
+  run.add_flag("--gate-refusals",
+               command.gate_refusals,
+               "exit with 15 if a reason for a server's refusal is never met");
 }
 
 }  // namespace

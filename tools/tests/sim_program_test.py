@@ -254,7 +254,7 @@ def soak(folder):
 def points(folder):
     """A run of this length takes every path that is not tagged rare, and one that is too tame is refused."""
     expect_exit(call("run", "--seed", 1, "--seeds", 1000, "--no-double-runs", "--gate-points", "--gate-faults",
-                     "--gate-features", cwd=folder), 0)
+                     "--gate-features", "--gate-refusals", cwd=folder), 0)
     tame = call("run", "duel", "--seed", 1, "--seeds", 2, "--gate-points", cwd=folder)
     expect_exit(tame, 15)
     missed = tame.stdout.split("points missed, which is a failure:\n")[1]
@@ -272,6 +272,10 @@ def features(folder):
     for name in ("request status", "Reader::read at a listener", "gRPC Tail", "holds + moved address"):
         check(f"  {name}\n" in missed, f"'{name}' is named", tame)
     check("  Writer::append with a key\n" not in missed, "a call that succeeded is not named", tame)
+    check("the refusal" not in missed, "refusals have a gate of their own", tame)
+    tame = call(*command, "--gate-refusals", cwd=folder)
+    expect_exit(tame, 15)
+    check("refusals missed, which is a failure:\n  the refusal" in tame.stdout, "the refusals are named", tame)
 
     command = ("run", "clients", "--seed", 1, "--seeds", 4, "--no-double-runs")
     one, two = (call(*command, "--gate-features", "--verbose", "--jobs", jobs, cwd=folder) for jobs in (1, 2))

@@ -139,8 +139,6 @@ std::vector<std::string> demanded_names() {
     if (call.at != CalledAt::kListener) names.push_back(call_name(call.name, false));
     if (call.at != CalledAt::kMember) names.push_back(call_name(call.name, true));
   }
-  for (const GatedRefusal& refusal : gated_refusals())
-    if (!refusal.is_rare) names.push_back(refusal_name(refusal.words));
   for (std::string& name : pair_names({std::begin(kGatedFeatures), std::end(kGatedFeatures)}))
     names.push_back(std::move(name));
   return names;
@@ -466,6 +464,15 @@ std::string FeatureCoverage::missed() const {
   std::string text;
   for (const std::string& name : demanded_names())
     if (!seeds_.contains(name)) text += fmt::format("  {}\n", name);
+  return text;
+}
+
+std::string FeatureCoverage::missed_refusals() const {
+  std::string text;
+  for (const GatedRefusal& refusal : gated_refusals()) {
+    const std::string name = refusal_name(refusal.words);
+    if (!refusal.is_rare && !seeds_.contains(name)) text += fmt::format("  {}\n", name);
+  }
   return text;
 }
 

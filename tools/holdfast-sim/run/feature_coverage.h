@@ -1,8 +1,8 @@
 #pragma once
 
-// Checks that the workload makes every public call, meets every refusal, and combines every two
-// features (`--gate-features`).  Code coverage cannot show this: a bug may need two features in one
-// run, although each line of both features is reached in some run.
+// Checks that the workload makes every public call and combines every two features
+// (`--gate-features`), and meets every refusal (`--gate-refusals`).  Code coverage cannot show
+// this: a bug may need two features in one run, although each line of both is reached in some run.
 
 #include <cstdint>
 #include <map>
@@ -92,6 +92,9 @@ class FeatureCoverage {
 
   // Lists the calls and pairs that no seed had, one per line.
   std::string missed() const;
+
+  // Lists the refusals that no seed met and that are not rare, one per line.
+  std::string missed_refusals() const;
 
   // Lists the calls and pairs with the number of seeds that had them, the rarest first.
   std::string counts_text() const;

@@ -1,6 +1,6 @@
 #pragma once
 
-// The reasons for which a server refuses a request.  Each is a coverage point of --gate-features,
+// The reasons for which a server refuses a request.  Each is a coverage point of --gate-refusals,
 // and is recognised by a part of its message.
 
 #include <span>

@@ -234,7 +234,7 @@ class Session {
         guide_(campaign_.choice),
         failures_(command) {
     if (command.gate_faults) campaign_.strikes = &strikes_;
-    if (command.gate_features) campaign_.features = &features_;
+    if (command.gate_features || command.gate_refusals) campaign_.features = &features_;
     campaign_.describe_failure = [this](const FailedSeed& failed) { return failures_.add(failed); };
     campaign_.names_undecided = command_.detail == Detail::kWhole;
     campaign_.excuse = [this](const SeedRecord& record) {
@@ -363,6 +363,7 @@ class Session {
     if (command_.gate_faults)
       text += section("faults", strikes_.missed(*choice.scenario, choice.profile));
     if (command_.gate_features) text += section("calls and pairs of features", features_.missed());
+    if (command_.gate_refusals) text += section("refusals", features_.missed_refusals());
     if (totals.exit_code() == kExitPassed) text += bulleted(calls_without_success(totals), "");
     return text;
   }
@@ -400,7 +401,7 @@ class Session {
     print_text("{}", summary_text(totals, command_.detail));
     print_text("{}", judges_off_line(*choice.subject, name_of(choice.profile)));
     if (!untested.empty()) print_text("{}, which is a failure\n", untested);
-    if (command_.gate_features && command_.detail == Detail::kWhole)
+    if (campaign_.features != nullptr && command_.detail == Detail::kWhole)
       print_text("{}", features_.counts_text());
     print_text("{}", missed);
     const RunResult all{.command = command_,

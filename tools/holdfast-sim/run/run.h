@@ -34,6 +34,7 @@ struct RunCommand {
   // If true, the command fails when a public call or a pair of features never occurred
   // (tools/holdfast-sim/run/feature_coverage.h).
   bool gate_features = false;
+  bool gate_refusals = false;
   // Names of coverage points and source files.  The command prefers seeds that are likely to reach
   // them, which is called steering (guide.h).
   std::vector<std::string> toward;
