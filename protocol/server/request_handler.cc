@@ -471,7 +471,9 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   const auto was_member = [&](NodeId id) {
     return now.find(id) || now.known.of(id) != Incarnation{};
   };
-  if (progress_of(request, members()) == ChangeProgress::kUnderWay &&
+  // A repeated request names an earlier version of the list, but never a later one.
+  const bool may_be_repeat = request.version.value_or(0) <= now.members_version();
+  if (progress_of(request, members()) == ChangeProgress::kUnderWay && may_be_repeat &&
       std::ranges::all_of(request.remove, was_member))
     return members();
   auto goal = wanted_members(now, request, host_.founders);
