@@ -59,7 +59,9 @@ ClientResult<Entries> TailSource::read(Position from) {
   if (page.error().kind == ErrorKind::kPastEnd) return Entries{};
   if (page.error().kind == ErrorKind::kNotReady) {
     check_at_ = {};
-    if (choose() && !warning_.empty()) return Entries{};
+    const auto next = choose();
+    if (next && !warning_.empty()) return Entries{};
+    if (!next && is_other_cluster(next.error())) return tl::unexpected(next.error());
     return page;
   }
   if (page.error().kind == ErrorKind::kBroken) page.error().text.insert(0, at->text() + ": ");

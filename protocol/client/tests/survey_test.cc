@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include <gmock/gmock.h>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/readers.h"
 #include "protocol/client/tail.h"
@@ -37,7 +40,11 @@ class SurveyTest : public ::testing::Test {
   mutable int open_ = 0;
   int held_max_ = 0;
   // The member whose client port is closed.
-  NodeId closed_;
+  std::optional<NodeId> closed_;
+  // If true, each member has the same listener, which is too stale to be read.
+  bool has_listener_ = false;
+  // If true, the members' addresses belong to another cluster.
+  bool is_replaced_ = false;
   std::function<Body(MemberStatus)> status_ = [](MemberStatus status) { return status; };
   std::function<Body(Duration patience)> holds_ = [](Duration) { return RetentionReport{}; };
 
@@ -45,7 +52,13 @@ class SurveyTest : public ::testing::Test {
   Body answer(NodeId id, const Request& request) const {
     if (std::holds_alternative<MembersRequest>(request.body)) return ListOfMembers{};
     if (std::holds_alternative<RetentionRequest>(request.body)) return holds_(request.patience);
-    if (std::holds_alternative<ListenersRequest>(request.body)) return Branch{.member = id};
+    if (std::holds_alternative<ReadRequest>(request.body))
+      return Failed{.kind = ErrorKind::kNotReady, .text = "too stale"};
+    if (std::holds_alternative<ListenersRequest>(request.body)) {
+      Branch branch{.member = id};
+      if (has_listener_ && id != NodeId{}) branch.listeners.emplace_back().client_address = "db:9";
+      return branch;
+    }
     return status_({.member = id,
                     .status = Status::kVoting,
                     .role = id == NodeId{1} ? MemberRole::kCoordinator : MemberRole::kFollower,
@@ -100,6 +113,10 @@ class SurveyTest : public ::testing::Test {
       test_.held_max_ = std::max(test_.held_max_, test_.open_);
       if (hello.receiver == test_.closed_)
         return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "refused"});
+      if (test_.is_replaced_ && hello.receiver != NodeId{}) {
+        return tl::unexpected(Failed{.kind = ErrorKind::kRefused,
+                                     .text = std::string(verdict_text(Verdict::kCluster))});
+      }
       return std::make_unique<FakeChannel>(test_, hello.receiver);
     }
 
@@ -125,6 +142,21 @@ TEST_F(SurveyTest, AReaderThatSearchesHoldsNoPlaceAtOtherMembers) {
   EXPECT_EQ(open_, 0);
   EXPECT_FALSE(choose_reader(client, Duration::seconds(1)));
   EXPECT_EQ(held_max_, 0);
+}
+
+TEST_F(SurveyTest, AReaderAtALeftoverListenerLearnsThatTheClusterWasReplaced) {
+  has_listener_ = true;
+  ClusterClient client = connect();
+  TailSource source(client, std::nullopt, Duration::seconds(1));
+  ASSERT_EQ(source.choose().value_or(Address{}).text(), "db:9");
+  is_replaced_ = true;
+  status_ = [](MemberStatus status) {
+    status.out_of_touch = true;
+    return status;
+  };
+  const auto page = source.read(Position{});
+  ASSERT_FALSE(page);
+  EXPECT_TRUE(is_other_cluster(page.error())) << page.error().text;
 }
 
 TEST_F(SurveyTest, ACoordinatorThatOnlyTheMembersHearStopsAppends) {
