@@ -58,7 +58,7 @@ def test_kv_is_upgraded_under_load(programs, tmp_path):
     kv = Wardens(programs, tmp_path)
     for member in MEMBERS:
         text = kv.config(member).read_text().replace("format = 4", "format = 3")
-        kv.config(member).write_text(re.sub(r"\[service\]\n.*\n", "", text))
+        kv.config(member).write_text(re.sub(r"\[(service|store)\]\n.*\n", "", text))
     kv.program = old
     loads = []
     try:
