@@ -140,7 +140,26 @@ def begin(site):
     check(code != 0 and "Read-only" in said, f"it cannot write elsewhere: {said}")
 
 
+def damage(site):
+    site.is_well()
+    db2 = site.hosts["db2"]
+    db2.must(f"holdfast read --member 2 && systemctl stop {UNIT}")
+    site.edit("db2", 'on_damage = "repair"', 'on_damage = "stop"')
+    db2.must(f"grep -l 'entry after' {DATA}/orders/log/* | xargs sed -i 's/entry a/entry A/'")
+    code, said = db2.run(f"runuser -u holdfast -- timeout 30 holdfastd --config {CONFIG}")
+    check(code == 3, f"the damaged member exits with 3, not {code}: {said}")
+    # The repair gets a process group of its own, to which Ctrl-C then goes.
+    repair = site.page.block("holdfastd --repair").strip()
+    db2.must(f"set -m; {repair} &>repair.log & "
+             "until grep event=repaired repair.log; do kill -0 $!; sleep 0.1; done; "
+             "kill -INT -$!; wait")
+    db2.must(f"systemctl start {UNIT}")
+    site.is_well()
+    check(db2.must("holdfast read --member 2") == site.entries, "db2 has the entry again")
+
+
 def full_disk(site):
+    site.entries = ""  # they will be truncated
     lines = "head -c 45000000 /dev/urandom | base64 -w 60000"
     site.db1.must(f"{lines} | holdfast append --deadline 120s --in-flight 16")
     site.is_well()
@@ -274,8 +293,8 @@ def main():
             install(machine, pathlib.Path(os.path.abspath(sys.argv[1])))
         machines.let_in_by_ssh(hosts["admin"], hosts.values())
         site = Site(page, hosts)
-        steps = (begin, full_disk, lost_disk, backups, scheduled_backups, lost_majority, upgrade)
-        for step in (*steps, members_change, renew_certificate, new_client, sizing):
+        for step in (begin, damage, full_disk, lost_disk, backups, scheduled_backups, lost_majority,
+                     upgrade, members_change, renew_certificate, new_client, sizing):
             began = time.monotonic()
             step(site)
             print(f"{step.__name__}: {time.monotonic() - began:.1f} s", flush=True)
