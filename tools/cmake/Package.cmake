@@ -26,7 +26,9 @@ install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alert
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 # The chart's alerts.yml is a link, which would dangle in the package.
-install(DIRECTORY ${from}/chart DESTINATION ${share} COMPONENT holdfast PATTERN alerts.yml EXCLUDE)
+install(DIRECTORY ${from}/chart DESTINATION ${share} COMPONENT holdfast
+        PATTERN alerts.yml EXCLUDE PATTERN start.sh EXCLUDE)
+install(PROGRAMS ${from}/chart/start.sh DESTINATION ${share}/chart COMPONENT holdfast)
 install(FILES ${documents}/monitoring/alerts.yml DESTINATION ${share}/chart COMPONENT holdfast)
 
 install(FILES ${from}/holdfastd@.service ${from}/holdfast-backup@.service ${from}/holdfast-backup@.timer
