@@ -103,12 +103,15 @@ class Operator:
         self.must("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
         self.untyped = set(commands_in(PAGE))
 
-    def follow(self, heading, instead=("", "")):
+    def follow(self, heading, *instead):
+        """Types a section's commands; `instead` has pairs of a text and its replacement."""
         section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
         for command, shown in commands_in(section):
             self.untyped.discard((command, shown))
             command = command.replace("/usr/share/holdfast/chart", str(CHART))
-            self.must(command.replace(*instead), shown and "..." + shown.replace(*instead))
+            for old, new in instead:
+                command, shown = command.replace(old, new), shown.replace(old, new)
+            self.must(command, shown and "..." + shown)
 
     def is_refused(self, command, says):
         code, said = self.shell.run(command)

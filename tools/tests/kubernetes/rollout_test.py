@@ -14,6 +14,8 @@ from page_testing import check
 from pods_test import Clients, Operator, main
 
 PAUSE = 30  # seconds: the default of minReadySeconds
+# The page sets these, and the chart of 0.3.0 refuses them.
+NEW_VALUES = "--set tls.reload=true,store.onDamage=repair,service.compare=true"
 
 
 def roll(programs, folder):
@@ -22,7 +24,7 @@ def roll(programs, folder):
         sys.exit(machines.SKIPPED)
     operator = Operator(programs, folder)
     print(operator.must("kube-controller-manager --version; holdfastd --version"), end="")
-    operator.follow("Founding a cluster", (str(CHART), str(released)))
+    operator.follow("Founding a cluster", (str(CHART), str(released)), (NEW_VALUES, ""))
     clients = Clients(folder, operator.runner.image)
     clients.survive("founded with the chart of 0.3.0")
     # With this flag, Helm gives the templates none of the new defaults.
