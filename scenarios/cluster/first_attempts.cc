@@ -54,7 +54,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     for_each_machine([&](NodeId id, const Node& node) {
       const bool has_cause =
           cluster_.has_lost_data(id) || options_.auto_initialise != AutoInitialise::kOff;
-      had_recovery_ |= has_cause && node.image().metadata().status != Status::kVoting;
+      had_recovery_ |= has_cause && node.image().metadata().status != Status::kVoting &&
+                       !node.listener().listens();
     });
     if (!run([&] { return !restless(); }))
       return may_lack_coordinator() ? std::nullopt : restless();
