@@ -9,7 +9,7 @@ endif()
 foreach(topic ${topics})
   add_test(NAME promises_${topic}
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/promises_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${topic})
-  set_tests_properties(promises_${topic} PROPERTIES LABELS real TIMEOUT 1500)
+  set_tests_properties(promises_${topic} PROPERTIES LABELS real TIMEOUT 600)
 endforeach()
 
 add_test(NAME promises_lists COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lists_test.py)

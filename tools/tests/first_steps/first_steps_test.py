@@ -14,6 +14,7 @@ import shutil
 import sys
 import tempfile
 
+import page_testing
 from page_testing import ROOT, blocks_of, check, check_excerpt, commands_of, new_shell
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
@@ -102,6 +103,7 @@ def first_simulation():
 
 
 def first_simulation_fixed():
+    page_testing.TIMEOUT = 600  # one command compiles
     with fresh_clone() as shell:
         follow(shell, (ROOT / TUTORIAL).read_text(), EDITED)
         shell.must("git diff --exit-code")

@@ -7,9 +7,12 @@ import subprocess
 import sys
 import tempfile
 
+import page_testing
 from page_testing import ROOT, blocks_of, check, commands_of, new_shell
 
 EXAMPLE = ROOT / "tools/examples/tickets"
+# One command of the page compiles two programs, which takes a minute on an idle machine.
+page_testing.TIMEOUT = 600
 
 
 def main():

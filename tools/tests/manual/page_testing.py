@@ -13,9 +13,7 @@ import time
 import ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-TIMEOUT = 60  # seconds that a cluster gets to reach a state, on a busy machine
-# After this many seconds a command counts as hung.  Some commands compile, or play many seeds.
-LONGEST_COMMAND = 600
+TIMEOUT = 60  # seconds for one command: for a busy machine
 # Commands that change nothing.  A reader repeats them until the cluster has come that far.
 REPEATABLE = re.compile(r"cat |holdfast (status|read|member list)\b")
 # Bash reports a killed job in the output of whichever command comes next.
@@ -93,7 +91,7 @@ class Shell:
         self.bash.stdin.write(f"{{ {self.on_free_ports(command)}\n}} </dev/null >{output} 2>&1\n"
                               f"echo $? >{code}.new; mv {code}.new {code}\n")
         self.bash.stdin.flush()
-        end = time.monotonic() + LONGEST_COMMAND
+        end = time.monotonic() + TIMEOUT
         while not code.exists():
             if self.bash.poll() is not None or time.monotonic() > end:
                 self.fail(f"this command ends: {command}")

@@ -11,8 +11,10 @@ from page_testing import ROOT, blocks_of, check_excerpt, commands_of, shows
 VARYING = re.compile(r"(?<!\.)\d+|(?<=get )c|(?<=append )c| faults?| operations?")
 
 
-def test_tutorial(shell):
+def test_tutorial(shell, monkeypatch):
     """The seed that fails depends on Debian's builds, so the page's own is replaced."""
+    # One command plays twenty seeds, and shrinks a failure.
+    monkeypatch.setattr("page_testing.TIMEOUT", 300)
     seed = "2"
     for _, language, block in blocks_of((ROOT / "docs/start/first-server.md").read_text()):
         if language == "toml":
