@@ -9,6 +9,7 @@
 
 #include "protocol/client/causes.h"
 #include "protocol/client/change_progress.h"
+#include "protocol/client/codec.h"
 #include "protocol/client/write_call.h"
 
 namespace holdfast::protocol_client {
