@@ -15,18 +15,14 @@ import hashlib
 import os
 import pathlib
 import signal
-from collections import defaultdict
-from collections.abc import Sequence
-from typing import Protocol
 
 import cost_table
 import first_seed
-from block_switches import fits, with_blocks
 from cost_table import Cost
-from draw_build import DrawBuild
-from measured_sources import copy_of, positive
-from mutant_bench import ROOT, changed_files, choose, mutants_in, run
+from measured_sources import positive
+from mutant_bench import ROOT, mutants_in, run
 from source_copy import Failed
+from switched_bench import Mutant, SwitchedBench, switched_mutants
 from switched_runs import EXIT_UNDECIDED, Ended, SwitchedRuns, seeds_command
 
 WORK = ROOT / "build" / "cost"
@@ -34,16 +30,6 @@ RECORDED = ROOT / "tools" / "mutants" / "cost.tsv"
 SECONDS_MAX = 120
 # A line of a plan file that tells the kind of a run; the first match counts.
 _KINDS = (("class.on 1", "service"), ("judge.links 1", "links"), ("service.on 1", "clients"))
-
-
-class Mutant(Protocol):
-    """What this script reads of a mutant's file (tools/lint/mutants.py)."""
-
-    name: str
-    path: str
-    scenario: str
-    flags: tuple[str, ...]
-    caught_by: tuple[str, ...]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -57,7 +43,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seeds", type=positive, metavar="M",
                         help=f"give up after M seeds, not after {SECONDS_MAX} processor seconds")
     parser.add_argument("--jobs", type=positive, default=os.cpu_count() or 1, metavar="J",
-                        help="processes that build and hunt (default: one per processor)")
+                        help="processes that hunt (default: one per processor)")
     parser.add_argument("--write", action="store_true",
                         help="record the times, and each mutant's First-seed")
     arguments = parser.parse_args()
@@ -69,22 +55,7 @@ def parse_arguments() -> argparse.Namespace:
 def mutants_of(arguments: argparse.Namespace) -> list[Mutant]:
     if arguments.folder:
         return list(mutants_in(arguments.folder))
-    return [m for m in choose([]) if m.caught_by and not m.is_incompatibility]
-
-
-def build(mutants: Sequence[Mutant], jobs: int) -> str:
-    """The simulator, in which mutant K of the list has the number K + 1."""
-    mutated: dict[str, dict[int, str]] = defaultdict(dict)
-    for number, mutant in enumerate(mutants, 1):
-        for path, text in changed_files(mutant).items():
-            if not fits(path, (ROOT / path).read_text(encoding="utf-8"), text):
-                raise Failed(f"{mutant.path} changes {path} outside a function; there it may only "
-                             "add declarations")
-            mutated[path][number] = text
-    print(f"building {len(mutants)} mutants; the progress is in {WORK / 'build.log'}", flush=True)
-    texts = {path: with_blocks(path, (ROOT / path).read_text(encoding="utf-8"), each)
-             for path, each in mutated.items()}
-    return str(DrawBuild(copy_of("", WORK)[1], jobs).build_texts(texts))
+    return switched_mutants()
 
 
 def kind_of(mutant: Mutant, ended: Ended, folder: pathlib.Path) -> str:
@@ -114,11 +85,10 @@ def hunt(runs: SwitchedRuns, program: str, number: int, mutant: Mutant,
     return Cost(ended.seconds, seed, "no_abort" if how == "crash" else how, kind)
 
 
-def hunt_all(arguments: argparse.Namespace,
-             mutants: Sequence[Mutant]) -> dict[str, Cost]:
+def hunt_all(arguments: argparse.Namespace, mutants: list[Mutant]) -> dict[str, Cost]:
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         raise Failed(f"seeds hunt no mutant {', '.join(sorted(unknown))}; see ./dev mutants --list")
-    program, runs = build(mutants, arguments.jobs), SwitchedRuns(WORK / "runs")
+    program, runs = str(SwitchedBench(mutants).program), SwitchedRuns(WORK / "runs")
     searches = repr([(mutant.name, mutant.scenario, mutant.flags) for mutant in mutants])
     digest = hashlib.sha256(pathlib.Path(program).read_bytes() + searches.encode()).hexdigest()
     is_whole = not (arguments.names or arguments.folder or arguments.seeds)

@@ -32,11 +32,13 @@ import first_seed
 from mutant_bench import ROOT, WORK, Bench, choose, run
 from mutants_explored import explore
 from source_copy import Failed
+from switched_bench import SwitchedBench, switched_mutants
 
 FIRST_SEED = 1
 SHRINK_BUDGET_S = 40
 FOUND_SOON_S = 60
 CONTROL_SEEDS = 50
+EXIT_UNDECIDED = 14
 EXIT_MISSED = 15
 MISSING = {"members": None, "faults": None, "operations": None, "events": None}
 
@@ -67,6 +69,9 @@ def parse_arguments():
                         help="skip mutants that were found before in the same sources (build/mutants/results.json)")
     parser.add_argument("--find-only", action="store_true",
                         help="do not shrink, replay or export failures; --resume without this flag runs such mutants again")
+    parser.add_argument("--switched", action="store_true",
+                        help="build one simulator with all mutants that its seeds find, each behind a switch, instead of "
+                             "one for each; much faster for many mutants")
     parser.add_argument("--write", action="store_true",
                         help="record in each header the seed that found the mutant; without NAME and --find-only, and if "
                              "all are found, also write the table to build/mutants/mutants.md")
@@ -161,6 +166,14 @@ def check_harmless_alone(mutant, program, result):
                      cwd=WORK / mutant.name)
         if alone.returncode != 0:
             return f"it fails without the earlier release, too: run {control} --seed {first} --seeds {count}"
+    return None
+
+
+def check_switched_off(bench, mutant, result):
+    """That the mutant fails the seed, and not what the others have added to the program.  What is wrong, or None."""
+    command = ("run", mutant.scenario, "--seed", result["seed"], "--seeds", 1, "--jobs", 1, "--no-shrink", *mutant.flags)
+    if (status := play(bench.without(mutant), *command, cwd=WORK / mutant.name).returncode) not in (0, EXIT_UNDECIDED):
+        return f"seed {result['seed']} fails with all mutants off, too (exit {status})"
     return None
 
 
@@ -313,6 +326,8 @@ def simulate(bench, mutant, arguments):
         return run_gate(bench, mutant, arguments)
     program = bench.plant(mutant)
     result = find(mutant, program, arguments) | {"find_only": arguments.find_only}
+    if not result.get("problem") and arguments.switched and bench.holds(mutant):
+        result["problem"] = check_switched_off(bench, mutant, result)
     if not result.get("problem") and not arguments.find_only:
         result["problem"] = check_story(mutant, program, result)
     if not result.get("problem") and mutant.is_incompatibility:
@@ -381,7 +396,7 @@ def main():
         for mutant in chosen:
             print(f"{mutant.name}: {mutant.breaks} ({', '.join(mutant.caught_by or mutant.test) or 'the gates'})")
         return 0
-    results = hunt_all(Bench(), chosen, arguments)
+    results = hunt_all(SwitchedBench(switched_mutants()) if arguments.switched else Bench(), chosen, arguments)
     print(summary_of(results.values()))
     failed = any(r.get("problem") for r in results.values())
     if arguments.write:

@@ -18,12 +18,15 @@ NINJA = """#!/bin/sh
 for target; do :; done
 mkdir -p "build/release/${target%/*}"
 ln -sf "$PROJECT/build/stand_in" "build/release/$target"
+[ "$target" != bin/holdfast-sim ] || cat storage/count.cc >> "$PROJECT/build/compiled"
 """
 STAND_IN = """
 import json, os, pathlib, sys
 build = pathlib.Path(os.environ["PROJECT"], "build")
 name, words = os.path.basename(sys.argv[0]), sys.argv[1:]
 planted = "return 1;" not in (build / "mutants/tree/storage/count.cc").read_text()
+if "HOLDFAST_MUTANT" in os.environ:
+    planted = os.environ["HOLDFAST_MUTANT"] != "0" or (build / "always_fails").exists()
 if name == "source_hash":
     sys.exit(print("0123"))
 with open(build / "calls", "a") as calls:
@@ -162,6 +165,29 @@ def test_resume_follows_the_change_and_not_the_seed(project):
     project.write(project.mutant, project.mutant.read_text().replace("return 2", "return 3"))
     project.run("--resume")
     assert project.seeds == [(9, 1)]
+
+
+def test_switched_mutants_are_built_once_until_a_source_or_a_change_differs(project):
+    other = project.mutant.with_name("overcount.mutant")
+    project.write(other, project.mutant.read_text().replace("return 2", "return 3"))
+    compiled = project.root / "build/compiled"
+    assert "2 of 2 found" in project.run("--switched", "--find-only")
+    assert project.seeds == 4 * [(7, 1)]
+    assert all(f"return {n};" in compiled.read_text() for n in (1, 2, 3))
+    project.fail_at({9: "agreement"})
+    project.run("--switched", "--write")
+    project.run("--switched", "overcount")
+    assert compiled.read_text().count("int count()") == 1
+    project.write(other, other.read_text().replace("return 3", "return 4"))
+    project.run("--switched", "miscount")
+    project.write("storage/count.h", "int count();\n")
+    project.run("--switched", "miscount")
+    assert compiled.read_text().count("int count()") == 3
+
+
+def test_a_seed_that_fails_with_all_switches_off_finds_no_mutant(project):
+    project.write("build/always_fails", "")
+    assert "seed 7 fails with all mutants off" in project.run("--switched", "--find-only", status=1)
 
 
 def test_a_mutant_with_a_test_has_no_seed(project):

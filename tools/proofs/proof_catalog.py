@@ -178,7 +178,8 @@ class Catalog:
             raise Unusable(f"{problem}; ./dev check mutants names all such files") from problem
 
     def found_mutants(self, proof: str) -> Iterable[Slice]:
-        return (self._mutant(proof, mutant, "--find-only") for mutant in self._all_mutants())
+        flags = ("--find-only", "--switched")
+        return (self._mutant(proof, mutant, *flags) for mutant in self._all_mutants())
 
     def shrunk_mutants(self, proof: str) -> Iterable[Slice]:
         """Each series takes those that have waited longest."""
