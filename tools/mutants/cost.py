@@ -89,11 +89,12 @@ def hunt_all(arguments: argparse.Namespace, mutants: list[Mutant]) -> dict[str, 
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         raise Failed(f"seeds hunt no mutant {', '.join(sorted(unknown))}; see ./dev mutants --list")
     program, runs = str(SwitchedBench(mutants).program), SwitchedRuns(WORK / "runs")
-    searches = repr([(mutant.name, mutant.scenario, mutant.flags) for mutant in mutants])
-    digest = hashlib.sha256(pathlib.Path(program).read_bytes() + searches.encode()).hexdigest()
+    search_of = {m.name: " ".join((m.name, m.scenario, *m.flags)) for m in mutants}
+    digest = hashlib.sha256(pathlib.Path(program).read_bytes()).hexdigest()
     is_whole = not (arguments.names or arguments.folder or arguments.seeds)
     finished = WORK / f"hunted-{digest[:16]}.tsv"
-    costs = cost_table.read(finished) if is_whole else {}
+    earlier = cost_table.read(finished) if is_whole else {}
+    costs = {name: earlier[search] for name, search in search_of.items() if search in earlier}
     if costs:
         print(f"{len(costs)} hunts are taken from {finished}; delete it to repeat them", flush=True)
     with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
@@ -108,7 +109,7 @@ def hunt_all(arguments: argparse.Namespace, mutants: list[Mutant]) -> dict[str, 
                 costs[hunts[done]] = cost
                 print(f"{hunts[done]}: {cost}", flush=True)
                 if is_whole:
-                    cost_table.write(finished, costs)
+                    cost_table.write(finished, {search_of[name]: costs[name] for name in costs})
         finally:
             runs.interrupted.set()
             pool.shutdown(cancel_futures=True)
