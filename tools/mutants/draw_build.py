@@ -12,7 +12,7 @@ from mutations import SWITCH_HEADER, Mutation, with_switches
 from owning_tests import owning_tests
 from source_copy import Failed, SourceCopy, run
 
-_SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
+SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
 _MUTATED = re.compile(r"(protocol|storage)/.*\.cc")
 _INCLUDED = re.compile(r'^#include "((?:protocol|storage)/\S+(?<!\.pb)\.h)"', re.M)
 _GENERATED = re.compile(r"^(generated/(protocol/\S+)\.pb\.h):", re.M)
@@ -48,7 +48,7 @@ class DrawBuild:
         self._find_libraries(steps)
         self._find_headers()
         self.sources = {path: self._read(path) for path in sorted(self.library_of)}
-        shutil.copyfile(_SWITCHES, self._tree / SWITCH_HEADER)
+        shutil.copyfile(SWITCHES, self._tree / SWITCH_HEADER)
         self._build_headers(targets, steps)
 
     def _read(self, path: str) -> str:
@@ -120,12 +120,9 @@ class DrawBuild:
         if (self._tree / _PLAYER).exists():
             player = _PLAYS_SEED.sub(r"\g<0> ::drawn::begin_seed(seed);", self._read(_PLAYER))
             self._write(_PLAYER, with_switches(player, {}))
-        return self.build_texts({})
+        return self._build_simulator()
 
-    def build_texts(self, texts: Mapping[str, str]) -> pathlib.Path:
-        """The simulator, with these texts in place of the files of the same paths."""
-        for path, text in texts.items():
-            self._write(path, text)
+    def _build_simulator(self) -> pathlib.Path:
         self._ninja(self._target)
         return self._build / self._target
 
@@ -145,4 +142,4 @@ class DrawBuild:
         lines = [f"target_compile_options({name} PRIVATE {options})" for name in sorted(targets)]
         lines += [f"set(program {self._target.removeprefix('bin/')})", more]
         self._write("CMakeLists.txt", self._read("CMakeLists.txt") + "\n".join(lines) + "\n")
-        return self.build_texts({})
+        return self._build_simulator()

@@ -33,12 +33,12 @@ from mutant_bench import ROOT, WORK, Bench, choose, run
 from mutants_explored import explore
 from source_copy import Failed
 from switched_bench import SwitchedBench, switched_mutants
+from switched_runs import EXIT_UNDECIDED
 
 FIRST_SEED = 1
 SHRINK_BUDGET_S = 40
 FOUND_SOON_S = 60
 CONTROL_SEEDS = 50
-EXIT_UNDECIDED = 14
 EXIT_MISSED = 15
 MISSING = {"members": None, "faults": None, "operations": None, "events": None}
 

@@ -9,12 +9,12 @@ from collections import defaultdict
 from typing import Protocol
 
 from block_switches import fits, with_blocks
+from draw_build import SWITCHES
 from mutant_bench import ROOT, WORK, Bench, changed_files, choose
 from mutations import SWITCH_HEADER
 from source_copy import Failed
 
 _FOLDER = WORK / "switched"
-_SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
 
 
 class Mutant(Protocol):
@@ -48,7 +48,7 @@ class SwitchedBench(Bench):
                     raise Failed(f"{mutant.path} changes {path} outside a function; there it may "
                                  "only add declarations")
                 mutated[path][number] = text
-        shutil.copyfile(_SWITCHES, tree / SWITCH_HEADER)
+        shutil.copyfile(SWITCHES, tree / SWITCH_HEADER)
         for path, texts in mutated.items():
             text = with_blocks(path, (ROOT / path).read_text(encoding="utf-8"), texts)
             (tree / path).write_text(text, encoding="utf-8")
