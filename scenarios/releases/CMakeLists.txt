@@ -42,7 +42,8 @@ macro(holdfast_release_schemas)
   foreach(schema log wire)
     list(APPEND schemas ${CMAKE_CURRENT_BINARY_DIR}/protocol/codec/${schema}.pb.cc)
   endforeach()
-  add_custom_command(OUTPUT ${schemas}
+  list(TRANSFORM schemas REPLACE "cc$" h OUTPUT_VARIABLE schema_headers)
+  add_custom_command(OUTPUT ${schemas} ${schema_headers}
     COMMAND protobuf::protoc -I . --cpp_out=${CMAKE_CURRENT_BINARY_DIR}
             protocol/codec/log.proto protocol/codec/wire.proto
     WORKING_DIRECTORY ${tree}

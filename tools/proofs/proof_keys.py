@@ -20,6 +20,8 @@ _TOKEN = re.compile(
       | \d(?:[eEpP][-+]|[\w'.])* | \w+
       | <=> | <<=? | >>=? | ->\*? | \+\+ | -- | && | \|\| | :: | \#\# | [-+*/%&|^<>=!]= | \S""",
     re.S | re.X)
+# CMake names a file of dependencies by a hash of its absolute path.
+_DEPFILE = re.compile(r"CMakeFiles/d/[0-9a-f]+\.d")
 _OPEN_ESCAPE = re.compile(r'\\(?:x[0-9a-fA-F]*|[0-7]{1,2})"$')
 
 
@@ -114,6 +116,7 @@ class Checkout:
 
     def _anywhere(self, text: str) -> str:
         """The same for every place of the checkout."""
+        text = _DEPFILE.sub("depfile", text)
         return text.replace(f"{self.root}/", "").replace(str(self.root), ".")
 
     def _digest_of_file(self, path: str) -> str:

@@ -117,6 +117,13 @@ def test_a_key_has_every_file_that_the_compiler_read(built):
     assert read - checkout.inputs(code).files == set()
 
 
+def test_a_key_has_no_file_that_only_a_built_checkout_has(built):
+    """A step may make a file without naming it as an output; protoc does so with headers."""
+    checkout, preset = built
+    files = checkout.inputs(proof_catalog.Code(preset, ("holdfast-upgrades", "holdfastd"))).files
+    assert [path for path in files if path.endswith((".pb.h", ".pb.cc"))] == []
+
+
 def test_searches_do_not_depend_on_the_sources_of_the_service(built):
     checkout, preset = built
     files = checkout.inputs(proof_catalog.code_of_searches(preset)).files

@@ -1,6 +1,7 @@
 """Keys, states and records, in a small project that CMake really configures."""
 
 import math
+import shutil
 import subprocess
 import time
 
@@ -21,7 +22,8 @@ set(CMAKE_CXX_COMPILER_FORCED ON)
 project(small CXX)
 include_directories(.)
 add_subdirectory(real)
-add_custom_command(OUTPUT made.cc COMMAND cp ${CMAKE_SOURCE_DIR}/a.proto made.cc DEPENDS a.proto)
+add_custom_command(OUTPUT made.cc COMMAND cp ${CMAKE_SOURCE_DIR}/a.proto made.cc DEPENDS a.proto
+  DEPFILE made.d)
 add_library(core core.cc properties/judge.cc made.cc)
 set_target_properties(core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 1)
 add_executable(sim main.cc)
@@ -93,6 +95,13 @@ def test_each_change_reaches_the_proofs_that_run_it(root):
         edit(root, name, old, new)
         assert states(root) == [wanted, "stale"], name
         edit(root, name, new, old)
+
+
+def test_a_record_is_current_in_a_checkout_at_another_place(root, tmp_path_factory):
+    run(root, SEEDS, CHAOS)
+    other = tmp_path_factory.mktemp("other") / "checkout"
+    shutil.copytree(root, other, ignore=shutil.ignore_patterns("p", "proofs"))
+    assert states(other) == ["current", "current"]
 
 
 def test_an_unused_library_counts_once_the_entry_depends_on_it(root):
