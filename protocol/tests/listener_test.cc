@@ -165,6 +165,27 @@ TEST(Listener, finds_another_upstream_when_its_own_dies) {
   ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, kNewcomer).size() == 2; }));
 }
 
+TEST(Listener, does_not_learn_from_its_own_listener) {
+  ClusterOptions options = with_a_newcomer();
+  options.newcomers = 2;
+  Cluster cluster(options);
+  const auto restrict_to = [&](std::uint8_t id, std::string upstream) {
+    cluster.wait(cluster.spawn(id, [upstream](Node& node) {
+      node.reset_upstreams({upstream});
+      return true;
+    }));
+  };
+  ASSERT_TRUE(cluster.elect(1).ok());
+  restrict_to(5, "4");
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(5).listener().upstream() == "4"; }));
+
+  restrict_to(4, "5");
+  const Listener& listener = cluster.node(4).listener();
+  ASSERT_TRUE(cluster.run_until([&] { return !listener.refused_for().empty(); }));
+  EXPECT_EQ(listener.refused_for(), "it learns from this machine");
+  EXPECT_FALSE(cluster.run_until([&] { return listener.is_fed(); }, Duration::seconds(5)));
+}
+
 // The cluster has five members and sixty listeners, which copy the log without voting.  Each
 // machine passes the log on to at most three listeners, so they form a tree.
 class Tree : public ::testing::Test {
