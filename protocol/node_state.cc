@@ -194,6 +194,11 @@ void Witness::add_state(StateHash& hash) const {
   hash.add(marked_by_.size());
   for (const NodeId id : marked_by_)
     hash.add(id);
+  for (const auto& [id, last] : continuations_) {
+    hash.add(id);
+    hash.add(last.from);
+    hash.add(last.until);
+  }
   for (const auto& [key, value] : returned_)
     add_to(hash, WriteRequest{key.second, key.first, value});
   for (const auto& [id, frame] : held_)

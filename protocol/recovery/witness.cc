@@ -172,6 +172,7 @@ void Witness::on_members_changed() {
   const auto has_left = [this](const auto& each) { return !w_.members.contains(each.first); };
   std::erase_if(marks_, has_left);
   std::erase_if(held_, has_left);
+  std::erase_if(continuations_, has_left);
 }
 
 void Witness::check_self(NodeId witness, const std::optional<VoterMark>& known) {
@@ -268,8 +269,20 @@ void Witness::take_votes(NodeId witness, const RecallReply& reply) {
   for (const Action& vote : reply.votes)
     returned_.try_emplace({vote.position, vote.performed}, *vote.value);
   if (awaited_.empty()) repeat_votes();
-  if (reply.next) return recall(witness, kInReturn, *reply.next);
+  if (reply.next) return ask_for_more(witness, *reply.next);
   marked_by_.insert(witness);
+  continuations_.erase(witness);
+}
+
+// If every reply caused a request, each repeated recall would fetch all votes again, and duplicated
+// frames would multiply with every reply.  So a reply that brings nothing new causes a request only
+// if the last request may have been lost.
+void Witness::ask_for_more(NodeId witness, Position from) {
+  const Instant now = w_.scheduler.now();
+  Continuation& last = continuations_[witness];
+  if (from <= last.from && now < last.until) return;
+  last = {from, now + w_.options.resend_min};
+  recall(witness, kInReturn, from);
 }
 
 // Casts again the votes for this member's own proposals, which an older copy of its data directory

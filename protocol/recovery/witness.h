@@ -89,13 +89,22 @@ class Witness {
   void on_request(const Envelope& envelope, const RecallRequest& request);
   void on_reply(const Envelope& envelope, const RecallReply& reply);
   void take_votes(NodeId witness, const RecallReply& reply);
+  void ask_for_more(NodeId witness, Position from);
   void repeat_votes();
+
+  // A request for further votes, and the time until which its reply is expected.
+  struct Continuation {
+    Position from;
+    Instant until;
+  };
 
   Proposer::Wiring w_;
   Watermarks remembered_;
   VoterMarks marks_;
   // The members that have marked this boot, and returned all their votes under its ballots.
   std::set<NodeId> marked_by_;
+  // The last such request to each member that has not returned all its votes yet.
+  std::map<NodeId, Continuation> continuations_;
   // The votes that were returned while ask() waits for other members.
   std::map<std::pair<Position, Ballot>, Value> returned_;
   std::map<NodeId, Frame> held_;

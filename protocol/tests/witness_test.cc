@@ -179,6 +179,54 @@ TEST_F(Marks, ACoordinatorGetsBackItsOwnLastVotes) {
   EXPECT_EQ(cluster.texts(3, 1, 3), (std::vector<std::string>{"old", "a", "b"}));
 }
 
+// Member 1 has crashed with votes that only member 3 shares, and each of them needs a reply.
+class ManyVotes : public Marks {
+ protected:
+  static constexpr int kVotes = 8;
+
+  void SetUp() override {
+    Marks::SetUp();
+    const test::ToyImage copy = cluster.member(1).image;
+    cluster.rule = test::drop([](const test::SentMessage& m) {
+      return m.from == NodeId{1} && (m.to == NodeId{2} || m.as<WriteRequest>() == nullptr);
+    });
+    std::vector<decltype(cluster.start_append(1, ""))> appends;
+    for (int i = 0; i < kVotes; ++i)
+      appends.push_back(cluster.start_append(1, "a"));
+    for (const auto& append : appends)
+      ASSERT_TRUE(cluster.wait(append).ok());
+    cluster.crash(1);
+    cluster.member(1).image = copy;
+  }
+
+  static bool asks_for_more(const test::SentMessage& m) {
+    return m.as<RecallRequest>() != nullptr && m.as<RecallRequest>()->from != Position{};
+  }
+
+  int votes_returned() { return cluster.trace.reached[Point::kVoteReturned]; }
+};
+
+TEST_F(ManyVotes, AreAskedForOnceAlthoughEachFrameArrivesTwice) {
+  int requests = 0;
+  cluster.rule = [&](const test::SentMessage& m) {
+    requests += asks_for_more(m) ? 1 : 0;
+    return test::Fate::kTwice;
+  };
+  cluster.boot(1);
+  cluster.run_for(kDeadline);
+  EXPECT_EQ(votes_returned(), kVotes);
+  EXPECT_EQ(requests, kVotes - 1);
+}
+
+TEST_F(ManyVotes, AreAskedForAgainIfARequestIsLost) {
+  int requests = 0;
+  cluster.rule =
+      test::drop([&](const test::SentMessage& m) { return asks_for_more(m) && ++requests == 3; });
+  cluster.boot(1);
+  cluster.run_for(kDeadline);
+  EXPECT_EQ(votes_returned(), kVotes);
+}
+
 TEST_F(Marks, ACopyIsNoticedAfterTheDeadlineAndAfterRestarts) {
   const test::ToyImage copy = cluster.member(2).image;
   ASSERT_TRUE(cluster.append(1, "new").ok());
