@@ -218,6 +218,23 @@ TEST_F(ManyVotes, AreAskedForOnceAlthoughEachFrameArrivesTwice) {
   EXPECT_EQ(requests, kVotes - 1);
 }
 
+// Each request now seems lost before its reply arrives.  At most one request for each `resend_min`
+// may start again from an earlier vote.
+TEST_F(ManyVotes, DoNotMultiplyIfTheRoundTripIsLongerThanTheTimeToResend) {
+  constexpr int kResendsPerRoundTrip = 2;
+  cluster.member(1).options.resend_min = Duration::milliseconds(1);
+  int requests = 0;
+  cluster.rule = [&](const test::SentMessage& m) {
+    requests += asks_for_more(m) ? 1 : 0;
+    return test::Fate::kTwice;
+  };
+  cluster.boot(1);
+  cluster.run_for(kDeadline);
+  EXPECT_EQ(votes_returned(), kVotes);
+  EXPECT_GT(requests, kVotes - 1);
+  EXPECT_LE(requests, kResendsPerRoundTrip * kVotes * kVotes);
+}
+
 TEST_F(ManyVotes, AreAskedForAgainIfARequestIsLost) {
   int requests = 0;
   cluster.rule =
