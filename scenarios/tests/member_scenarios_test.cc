@@ -24,7 +24,12 @@ TEST(MemberScenarios, any_members_become_any_others) {
     hooks.at_end = [&](Cluster& cluster) {
       lists += cluster.judge_set().facts().chosen().lists().rbegin()->first;
     };
-    const RunResult result = run(draw_change_members(seed, sim::Profile::kDefault), stacks, hooks);
+    const RunPlan plan = draw_change_members(seed, sim::Profile::kDefault);
+    // A run that has lost too many disks waits until its limit, so a lower limit is tried first.
+    RunPlan impatient = plan;
+    impatient.liveness_events_max /= 40;
+    RunResult result = run(impatient, stacks, hooks);
+    if (result.outcome == RunOutcome::kViolated) result = run(plan, stacks);
     ASSERT_NE(result.outcome, RunOutcome::kViolated)
         << "holdfast-sim replay " << seed
         << " --scenario change_members: " << result.violations.front().text;

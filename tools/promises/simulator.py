@@ -19,7 +19,7 @@ REPORTS_NOTE = """Fields of reports, and the types of their values.
 _FAILING = ("mesos_g1", "--seed", 1, "--no-double-runs")
 # Fields of reports that hold numbers by the names of other things.
 COUNTS = ("undecided_reasons", "faults", "points")
-_FAILED = 12
+_FAILED, _UNFINISHED = 12, 14
 
 
 class Program:
@@ -105,9 +105,10 @@ def _of_sweeps(program: Program, offer: Offer) -> None:
 
 def _of_the_checker(program: Program, offer: Offer) -> None:
     small = ("explore", "running", "--budget", "append=1")
-    stored = ("explore", "empty", "--budget", "elect=0", "--storage")
-    for arguments, code in (((*small, "--liveness"), 0), ((*small, "--walks", 5), 0), (stored, 0),
-                            (("explore", "mesos_g3"), _FAILED)):
+    # The first opening of a store takes long, so the limit ends the search after it.
+    stored = ("explore", "empty", "--budget", "elect=0", "--storage", "--time", "1s")
+    for arguments, code in (((*small, "--liveness"), 0), ((*small, "--walks", 5), 0),
+                            (stored, _UNFINISHED), (("explore", "mesos_g3"), _FAILED)):
         program.say(*arguments, "--json", "certificate.json", code=code)
         shape_of("holdfast-sim explore --json", program.text("certificate.json"), offer, COUNTS)
     program.say("calibrate", "register", "readers-13", "--json", "models.json")

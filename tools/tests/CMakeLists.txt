@@ -51,6 +51,9 @@ foreach(case ${explore_cases})
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/explore_test.py $<TARGET_FILE:holdfast-sim> ${case})
   set_tests_properties(explore_${case} PROPERTIES LABELS sim)
 endforeach()
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+  holdfast_leave_to_night(tools calibrate_figures explore_storage)
+endif()
 
 foreach(case shrink foreign filters export diff debugger prompt)
   add_test(NAME sim_${case}
@@ -70,6 +73,7 @@ foreach(case shards shrinking resume together refusals disk merging)
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim_farm_test.py $<TARGET_FILE:holdfast-sim> ${case})
   set_tests_properties(sim_farm_${case} PROPERTIES LABELS "sim;${once}")
 endforeach()
+holdfast_leave_to_night(tools sim_farm_resume sim_farm_together)
 
 # Debian's python3, because that is whose YAML is there.
 foreach(case github github_night kubernetes slurm_script)
