@@ -29,7 +29,7 @@ class FirstState {
 
  private:
   const Position begin_;
-  std::optional<Position> mark_;
+  Position mark_ = Position::max();  // of the latest snapshot; max() before the first
   std::optional<Position> found_;
 };
 
