@@ -204,16 +204,21 @@ class ManyVotes : public Marks {
   }
 
   int votes_returned() { return cluster.trace.reached[Point::kVoteReturned]; }
+
+  void boot_with_each_frame_twice() {
+    cluster.rule = [this](const test::SentMessage& m) {
+      requests += asks_for_more(m) ? 1 : 0;
+      return test::Fate::kTwice;
+    };
+    cluster.boot(1);
+    cluster.run_for(kDeadline);
+  }
+
+  int requests = 0;
 };
 
 TEST_F(ManyVotes, AreAskedForOnceAlthoughEachFrameArrivesTwice) {
-  int requests = 0;
-  cluster.rule = [&](const test::SentMessage& m) {
-    requests += asks_for_more(m) ? 1 : 0;
-    return test::Fate::kTwice;
-  };
-  cluster.boot(1);
-  cluster.run_for(kDeadline);
+  boot_with_each_frame_twice();
   EXPECT_EQ(votes_returned(), kVotes);
   EXPECT_EQ(requests, kVotes - 1);
 }
@@ -223,20 +228,13 @@ TEST_F(ManyVotes, AreAskedForOnceAlthoughEachFrameArrivesTwice) {
 TEST_F(ManyVotes, DoNotMultiplyIfTheRoundTripIsLongerThanTheTimeToResend) {
   constexpr int kResendsPerRoundTrip = 2;
   cluster.member(1).options.resend_min = Duration::milliseconds(1);
-  int requests = 0;
-  cluster.rule = [&](const test::SentMessage& m) {
-    requests += asks_for_more(m) ? 1 : 0;
-    return test::Fate::kTwice;
-  };
-  cluster.boot(1);
-  cluster.run_for(kDeadline);
+  boot_with_each_frame_twice();
   EXPECT_EQ(votes_returned(), kVotes);
   EXPECT_GT(requests, kVotes - 1);
   EXPECT_LE(requests, kResendsPerRoundTrip * kVotes * kVotes);
 }
 
 TEST_F(ManyVotes, AreAskedForAgainIfARequestIsLost) {
-  int requests = 0;
   cluster.rule =
       test::drop([&](const test::SentMessage& m) { return asks_for_more(m) && ++requests == 3; });
   cluster.boot(1);

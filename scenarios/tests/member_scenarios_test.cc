@@ -29,7 +29,8 @@ TEST(MemberScenarios, any_members_become_any_others) {
     RunPlan impatient = plan;
     impatient.liveness_events_max /= 40;
     RunResult result = run(impatient, stacks, hooks);
-    if (result.outcome == RunOutcome::kViolated) result = run(plan, stacks);
+    constexpr int kLivenessFailed = 11;
+    if (result.exit_code == kLivenessFailed) result = run(plan, stacks);
     ASSERT_NE(result.outcome, RunOutcome::kViolated)
         << "holdfast-sim replay " << seed
         << " --scenario change_members: " << result.violations.front().text;

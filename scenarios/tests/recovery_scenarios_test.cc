@@ -169,7 +169,7 @@ void expect_works_after_triples(std::uint64_t first_seed, std::uint64_t seeds) {
 }
 
 TEST(RecoveryScenarios, TheLogWorksAfterDrawnTriples) {
-  expect_works_after_triples(1, 150 / kThinning);
+  expect_works_after_triples(1, 300 / kThinning);
 }
 
 TEST(RecoveryScenariosLong, TheLogWorksAfterTenThousandTriples) {
