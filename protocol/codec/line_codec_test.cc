@@ -45,7 +45,10 @@ LineBody pick_line_body(std::size_t kind) {
                          pick_position(),
                          pick_bool(),
                          *rc::gen::arbitrary<std::string>(),
-                         *rc::gen::arbitrary<std::string>()};
+                         *rc::gen::arbitrary<std::string>(),
+                         *rc::gen::arbitrary<std::string>(),
+                         pick_number() % FetchRequest::kBytesMax,
+                         pick_bool()};
     case 1:
       if (pick_bool()) {
         return FeedReply{.refusal = FeedRefusal::kFull,

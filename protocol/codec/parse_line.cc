@@ -18,6 +18,7 @@ bool Parser::feed_request(const wire::FeedRequest& in, FeedRequest& out) {
     return number_fail(kWhere, "bytes_max", out.bytes_max);
   out.directory = {in.directory()};
   out.last_resort = in.last_resort();
+  out.without_entries = in.without_entries();
   out.address = in.address();
   out.client_address = in.client_address();
   out.http_address = in.http_address();

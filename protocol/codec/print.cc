@@ -331,6 +331,7 @@ void print_body(const FeedRequest& m, wire::LineMessage& message) {
   out.set_from(m.from.value);
   if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
   if (m.last_resort) out.set_last_resort(true);
+  if (m.without_entries) out.set_without_entries(true);
   if (!m.address.empty()) out.set_address(m.address);
   if (!m.client_address.empty()) out.set_client_address(m.client_address);
   if (!m.http_address.empty()) out.set_http_address(m.http_address);

@@ -130,15 +130,12 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   place.listener.lacks_list = version == 0 && w_.members.version() != 0;
   // A listener has only one open request at a time, so a second one is not served.
   if (std::exchange(place.is_open, true)) return;
-  w_.scheduler.spawn([this, line, version, from = request.from, bytes_max = request.bytes_max] {
-    answer(line, version, from, bytes_max);
-  });
+  w_.scheduler.spawn([this, line, version, request] { answer(line, version, request); });
 }
 
-void Feeds::answer(ConnectionId line,
-                   std::uint64_t version,
-                   Position from,
-                   std::uint64_t bytes_max) {
+void Feeds::answer(ConnectionId line, std::uint64_t version, const FeedRequest& request) {
+  const Position from = request.from;
+  const std::uint64_t bytes_max = request.bytes_max;
   const LogImage& image = w_.replica.image();
   const Instant deadline = w_.scheduler.now() + feed_hold(w_.options);
   const StackNote note(w_.scheduler, "feed", [&](StateHash& hash) {
@@ -146,6 +143,7 @@ void Feeds::answer(ConnectionId line,
     hash.add(version);
     hash.add(from);
     if (bytes_max != 0) hash.add(bytes_max);
+    if (request.without_entries) hash.add(std::string_view("without entries"));
     hash.add(deadline);
   });
   const auto is_over = [&] {
@@ -157,7 +155,10 @@ void Feeds::answer(ConnectionId line,
   }
   FetchReply reply{.from = from, .upto = {from.value - 1}, .actions = {}, .begin = image.begin()};
   const Position end = image.first_missing(from);
-  if (from >= reply.begin.position && end > from) {
+  const bool has_entries = from >= reply.begin.position && end > from;
+  if (request.without_entries) {
+    if (has_entries) reply.upto = end.previous();
+  } else if (has_entries) {
     const Position last = std::min(end.previous(), from + (w_.options.fetch_positions_max - 1));
     reply = w_.replica.read_for({from, bytes_max == 0 ? last : end.previous(), bytes_max});
   } else if (const Position own = image.first_missing(Position{});

@@ -100,7 +100,7 @@ class Feeds {
   bool is_free(const Place& place) const;
   void refuse(ConnectionId line, FeedRefusal refusal);
   FeedRefusal judge(ConnectionId line, const FeedRequest& request);
-  void answer(ConnectionId line, std::uint64_t version, Position from, std::uint64_t bytes_max);
+  void answer(ConnectionId line, std::uint64_t version, const FeedRequest& request);
 
   Proposer::Wiring w_;
   NonVoterChannel& non_voter_channel_;

@@ -227,7 +227,7 @@ void Listener::ask() {
     bool heard = news_.await_until(deadline, is_over);
     while (!heard && links.is_receiving(links.on(line_))) {
       is_long = true;
-      // A search and a move each fetch an entry again, which this link has no room for.
+      // A move fetches the last entry again, which this link has no room for.
       probe_.cancel();
       deadline = w_.scheduler.now() + least;
       heard = news_.await_until(deadline, is_over);

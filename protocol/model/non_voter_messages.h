@@ -37,6 +37,9 @@ struct FeedRequest {
   std::string http_address{};
   // See FetchRequest::bytes_max.
   std::uint64_t bytes_max = 0;
+  // If true, the reply says how far the receiver has learned, but has no entries.  Only logs in
+  // format 4 may set this, because earlier releases refuse it.
+  bool without_entries = false;
 
   bool operator==(const FeedRequest&) const = default;
 };

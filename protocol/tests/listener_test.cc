@@ -250,6 +250,55 @@ TEST(Listener, uses_only_the_upstreams_of_its_options) {
   EXPECT_TRUE(cluster.run_until([&] { return listener.upstream() == "3"; }, Duration::seconds(15)));
 }
 
+// Listener 6 may learn from the listeners 4 and 5, and from member 3, which is down.  So it
+// searches again and again, and the other listener offers a place that is no better.
+class SearchingListener : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kEntryBytes = 100'000;
+
+  static ClusterOptions options() {
+    ClusterOptions options;
+    options.newcomers = 3;
+    options.change = [](NodeOptions& node) {
+      node.first_format = kFormat4;
+      if (node.address == "6") node.upstreams = {"3", "4", "5"};
+    };
+    return options;
+  }
+
+  void SetUp() override {
+    cluster_.crash(3);
+    ASSERT_TRUE(cluster_.elect(1).ok());
+    cluster_.run_for(Duration::seconds(20));
+    ASSERT_EQ(cluster_.node(6).members().format(), kFormat4);
+    ASSERT_EQ(cluster_.node(6).listener().path().size(), 1u);
+  }
+
+  // Appends for 30 s, and returns how many entries listener 6 has received more than once.
+  std::size_t repeated_entries() {
+    constexpr std::size_t kEntries = 60;
+    for (std::size_t i = 0; i < kEntries; ++i) {
+      EXPECT_TRUE(cluster_.append(1, std::string(kEntryBytes, 'x')).ok());
+      cluster_.run_for(Duration::milliseconds(500));
+    }
+    idle(cluster_);
+    EXPECT_EQ(learned_by(cluster_, 6).size(), kEntries);
+    return cluster_.member(6).line_bytes_received / kEntryBytes - kEntries;
+  }
+
+  Cluster cluster_{options()};
+};
+
+TEST_F(SearchingListener, gets_each_entry_once) {
+  EXPECT_EQ(repeated_entries(), 0u);
+}
+
+TEST_F(SearchingListener, moves_up_under_load_and_repeats_only_the_compared_entry) {
+  cluster_.at(Duration::seconds(5), [this] { cluster_.boot(3); });
+  EXPECT_LE(repeated_entries(), 1u);
+  EXPECT_EQ(cluster_.node(6).listener().upstream(), "3");
+}
+
 TEST(Listener, is_back_within_seconds_after_its_connections_were_refused) {
   Cluster cluster(with_a_newcomer());
   for (const std::uint8_t id : {1, 2, 3})

@@ -290,7 +290,9 @@ class Cluster {
         if (end == ends_.end()) return;
         cluster_.at(kLatency, [this, to = end->second, frame = std::move(frame)] {
           Member& m = cluster_.member(to.first.value);
-          if (m.node && m.lines.ends_.contains(to.second)) m.node->on_line(to.second, frame);
+          if (!m.node || !m.lines.ends_.contains(to.second)) return;
+          m.line_bytes_received += frame->size();
+          m.node->on_line(to.second, frame);
         });
       }
 
@@ -321,6 +323,7 @@ class Cluster {
     // Passed to the node as Node::Callbacks::members.
     std::function<void()> members;
     std::uint64_t lives = 0;
+    std::size_t line_bytes_received = 0;
   };
 
   Member& member(std::uint8_t id) { return *members_.at(id - 1u); }

@@ -256,8 +256,10 @@ std::string body_text(const CanvassReply& body) {
 }
 
 std::string body_text(const FeedRequest& body) {
-  return fmt::format(
-      "feed? from {}{}", body.from.value, body.last_resort ? ", even by a coordinator" : "");
+  return fmt::format("feed? from {}{}{}",
+                     body.from.value,
+                     body.last_resort ? ", even by a coordinator" : "",
+                     body.without_entries ? ", without entries" : "");
 }
 
 std::string body_text(const FeedReply& body) {
