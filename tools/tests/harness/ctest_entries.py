@@ -20,7 +20,8 @@ def labels_of(item: pytest.Item) -> list[str]:
     fixtures = set(getattr(item, "fixturenames", ()))
     labels = ["sim"] if "simulator" in fixtures else []
     if fixtures & WAITING_FIXTURES or item.get_closest_marker("real"):
-        labels += ["real"] if item.get_closest_marker("computes") else ["real", "waits"]
+        computes = item.get_closest_marker("computes") or item.get_closest_marker("long")
+        labels += ["real"] if computes else ["real", "waits"]
     labels += [f"night_{mark.args[0]}" for mark in item.iter_markers("night")]
     return labels + (["long"] if item.get_closest_marker("long") else [])
 

@@ -60,6 +60,13 @@ def test_entries_have_labels_and_slots(ctest):
                      "new.d": ({"pytest", "long"}, 4)}
 
 
+def test_a_long_test_gets_more_time_and_slots(ctest):
+    listed = ctest("@pytest.mark.long\ndef test_a(cluster): pass", "--show-only=json-v1")
+    (test,) = json.loads(listed.stdout)["tests"]
+    properties = {one["name"]: one["value"] for one in test["properties"]}
+    assert (properties.get("TIMEOUT"), properties.get("PROCESSORS")) == (3600, 4)
+
+
 def test_each_case_has_its_own_verdict(ctest):
     done = ctest("@pytest.mark.parametrize('text', ['a; \"b\" [$c]', 'bad'])\n"
                  "def test_a(text): assert text != 'bad'\n"
