@@ -23,10 +23,10 @@ def released_kv():
     """Builds only that program, without optimisation.  It is kept for the next run."""
     folder = releases.check_out("4c640f91", releases.ROOT) / "build/kv"
     folder.mkdir(parents=True, exist_ok=True)
-    if not (folder / "kv").exists():
+    if not (folder / "build.ninja").exists():
         (folder / "CMakeLists.txt").write_text(PROJECT)
         releases.run(folder / "build.log", folder, "cmake", "-G", "Ninja", ".")
-        releases.run(folder / "build.log", folder, "ninja", "-j", str(os.cpu_count()), "kv")
+    releases.run(folder / "build.log", folder, "ninja", "-j", str(os.cpu_count()), "kv")
     return folder / "kv"
 
 
