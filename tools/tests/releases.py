@@ -51,20 +51,23 @@ def run(log: pathlib.Path, tree: pathlib.Path, *command: str) -> None:
                            f"{tree}; the whole output is in {log}")
 
 
-def build(commit: str, root: pathlib.Path = ROOT) -> pathlib.Path:
+def build(commit: str, root: pathlib.Path = ROOT, *, optimised: bool = True) -> pathlib.Path:
     """The folder with the programs of the commit.  They are kept: only the first call is slow."""
+    # Some targets of 0.2.0 add -O1, and GCC then warns that their precompiled header does not fit.
+    flags = [] if optimised else ["-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 -g0 -w"]
     releases = root / "build" / "releases"
     releases.mkdir(parents=True, exist_ok=True)
     with open(releases / ".lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         tree = check_out(commit, root)
-        folder = tree / "build" / "release"
+        folder = tree / "build" / ("release" if optimised else "unoptimised")
         if not (folder / "build.ninja").exists():
             print(f"chaos: building {commit} in {tree}, which may take a quarter of an hour; "
                   "the next run finds it there", file=sys.stderr, flush=True)
             folder.mkdir(parents=True, exist_ok=True)
-            run(folder / "configure.log", tree, "cmake", "--preset", "release")
-        run(folder / "build.log", tree, "ninja", "-C", "build/release", "-j",
+            run(folder / "configure.log", tree, "cmake", "--preset", "release", "-B", str(folder),
+                *flags)
+        run(folder / "build.log", tree, "ninja", "-C", str(folder), "-j",
             str(os.cpu_count() or 1), *TARGETS)
     return folder
 

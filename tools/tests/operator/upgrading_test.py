@@ -178,7 +178,8 @@ def main():
         sys.exit(machines.SKIPPED)
     machines.go_apart("--mount", "--net")
     older = sys.argv[2]
-    old = releases.build(COMMITS[older])
+    # The load is light, and the build takes longer than the rest of the test.
+    old = releases.build(COMMITS[older], optimised=False)
     old_tree = old.parents[1]
     releases.build_installed(old)
     if sys.argv[3:] == ["--build-only"]:
