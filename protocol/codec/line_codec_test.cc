@@ -48,7 +48,8 @@ LineBody pick_line_body(std::size_t kind) {
                          *rc::gen::arbitrary<std::string>(),
                          *rc::gen::arbitrary<std::string>(),
                          pick_number() % FetchRequest::kBytesMax,
-                         pick_bool()};
+                         pick_bool(),
+                         pick_number()};
     case 1:
       if (pick_bool()) {
         return FeedReply{.refusal = FeedRefusal::kFull,

@@ -19,6 +19,7 @@ bool Parser::feed_request(const wire::FeedRequest& in, FeedRequest& out) {
   out.directory = {in.directory()};
   out.last_resort = in.last_resort();
   out.without_entries = in.without_entries();
+  out.known_hash = in.known_hash();
   out.address = in.address();
   out.client_address = in.client_address();
   out.http_address = in.http_address();

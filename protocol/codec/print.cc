@@ -332,6 +332,7 @@ void print_body(const FeedRequest& m, wire::LineMessage& message) {
   if (m.bytes_max != 0) out.set_bytes_max(m.bytes_max);
   if (m.last_resort) out.set_last_resort(true);
   if (m.without_entries) out.set_without_entries(true);
+  if (m.known_hash != 0) out.set_known_hash(m.known_hash);
   if (!m.address.empty()) out.set_address(m.address);
   if (!m.client_address.empty()) out.set_client_address(m.client_address);
   if (!m.http_address.empty()) out.set_http_address(m.http_address);

@@ -66,7 +66,7 @@ class NonVoterPort::Call {
     port_.lingering_connections_.say(std::exchange(connection_, nullptr));
   }
 
-  LinkView view() const { return pacer_ ? pacer_->view() : LinkView(); }
+  LinkView view() const { return pacer_ ? pacer_->view() : LinkView{.is_down = true}; }
 
  private:
   void greet() {

@@ -143,6 +143,7 @@ void Feeds::answer(ConnectionId line, std::uint64_t version, const FeedRequest& 
     hash.add(version);
     hash.add(from);
     if (bytes_max != 0) hash.add(bytes_max);
+    if (request.known_hash != 0) hash.add(request.known_hash);
     if (request.without_entries) hash.add(std::string_view("without entries"));
     hash.add(deadline);
   });
@@ -161,6 +162,10 @@ void Feeds::answer(ConnectionId line, std::uint64_t version, const FeedRequest& 
   } else if (has_entries) {
     const Position last = std::min(end.previous(), from + (w_.options.fetch_positions_max - 1));
     reply = w_.replica.read_for({from, bytes_max == 0 ? last : end.previous(), bytes_max});
+    std::erase_if(reply.actions, [&](const Action& action) {
+      return request.known_hash != 0 && action.position == from &&
+             comparison_hash(*action.value) == request.known_hash;
+    });
   } else if (const Position own = image.first_missing(Position{});
              own < from && own > reply.begin.position && age() < feed_hold(w_.options) &&
              w_.options.comparisons == Comparisons::kOn) {

@@ -21,6 +21,8 @@ constexpr std::uint64_t kBehindMax = 2;
 // One search for a machine to copy the log from asks at most this many machines, and then begins
 // again with the members.
 constexpr std::size_t kAskedMax = 256;
+// A new upstream gets the hash of an entry above this size, instead of sending the entry again.
+constexpr std::size_t kRepeatedBytesMax = 1 << 10;
 
 std::string text_of(FeedRefusal refusal) {
   switch (refusal) {
@@ -57,6 +59,11 @@ bool contradicts(Replica& replica, const Action theirs) {
 }
 
 }  // namespace
+
+std::uint64_t comparison_hash(const Value& value) {
+  const Stamp& stamp = value.stamp;
+  return mix(mix(value.digest(), stamp.time_ms), mix(stamp.total_bytes, stamp.unsure_from.value));
+}
 
 Listener::Listener(Proposer::Wiring wiring,
                    NonVoterChannel& non_voter_channel,
@@ -212,10 +219,15 @@ void Listener::ask() {
       question.from > w_.replica.image().begin().position)
     question.from = question.from.previous();
   reply_.reset();
-  non_voter_channel_.say(line_, std::move(question));
   const Duration least = feed_hold(w_.options) * kHoldsSilent;
   const Instant asked = w_.scheduler.now();
   Instant deadline = asked + least * patience_;
+  const Links links(w_);
+  if (large_hash_ != 0 && large_position_ == question.from && question.from < request().from) {
+    if (links.await_version_5(line_, deadline)) question.known_hash = large_hash_;
+    if (line_ == ConnectionId{}) return;
+  }
+  non_voter_channel_.say(line_, std::move(question));
   bool is_long = false;
   const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });
   {
@@ -223,12 +235,9 @@ void Listener::ask() {
     // membership change cannot continue until the machine has the entries in the reply.
     const NotedWait wait(w_.scheduler, "for an answer");
     const auto is_over = [&] { return reply_ || line_ == ConnectionId{}; };
-    const Links links(w_);
     bool heard = news_.await_until(deadline, is_over);
     while (!heard && links.is_receiving(links.on(line_))) {
       is_long = true;
-      // A move fetches the last entry again, which this link has no room for.
-      probe_.cancel();
       deadline = w_.scheduler.now() + least;
       heard = news_.await_until(deadline, is_over);
     }
@@ -284,6 +293,12 @@ void Listener::store(FetchReply& learned) {
   if (w_.options.comparisons == Comparisons::kOn && !learned.actions.empty()) {
     const Position position = learned.actions.front().position;
     if (contradicts(w_.replica, learned.actions.front())) return w_.replica.give_up(position);
+    const Action& last = learned.actions.back();
+    const bool is_own = last.position == position || w_.replica.image().missing(last.position);
+    if (is_own && last.value->size() > kRepeatedBytesMax) {
+      large_position_ = last.position;
+      large_hash_ = comparison_hash(*last.value);
+    }
   }
   maybe(catchup_.take({.from = learned.from, .to = Position::max()}, learned));
   // The entries are written at once, because a listener has no votes on its disk, and its copy may
@@ -334,6 +349,7 @@ void Listener::add_state(StateHash& hash) const {
   hash.add(noted_upstream_);
   hash.add(noted_depth_);
   hash.add(behind_);
+  if (large_hash_ != 0) hash.add(mix(large_hash_, large_position_.value));
   hash.add(static_cast<std::uint64_t>(patience_));
   hash.add(std::uint64_t{is_answered_} << 1 | std::uint64_t{has_timed_out_});
   for (const DirectoryId above : path_)

@@ -33,6 +33,10 @@ inline Duration feed_hold(const NodeOptions& options) {
   return options.chosen_interval * 2;
 }
 
+// Returns the hash by which a listener and its upstream compare an entry without sending it.  It
+// travels in FeedRequest::known_hash.
+std::uint64_t comparison_hash(const Value& value);
+
 class Listener {
  public:
   // The maximum length of a chain of listeners below a member.
@@ -133,6 +137,9 @@ class Listener {
   DirectoryId noted_upstream_;
   std::uint64_t noted_depth_ = 0;
   std::optional<FeedReply> reply_;
+  // The position and the comparison_hash() of the last large entry that ended a reply, or 0.
+  Position large_position_;
+  std::uint64_t large_hash_ = 0;
   std::string refused_for_;
   // The addresses that have answered from another log since the last entries came.
   std::set<std::string> of_another_log_;

@@ -35,19 +35,16 @@ void UpstreamProbe::begin(Search search) {
 void UpstreamProbe::run() {
   for (index_ = 0; index_ < depths_.size(); ++index_) {
     line_ = channel_.call(search_.addresses[index_]);
+    const Instant deadline = w_.scheduler.now() + search_.timeout;
+    const bool has_version_5 = Links(w_).await_version_5(line_, deadline);
+    if (line_ == ConnectionId{}) continue;
     FeedRequest question = request_();
     // The present upstream sends the entries, so they would cross the listener's link twice.
-    question.without_entries = w_.members.format() >= kFormat4;
+    question.without_entries = has_version_5;
     channel_.say(line_, std::move(question));
-    Instant deadline = w_.scheduler.now() + search_.timeout;
     const StackNote note(w_.scheduler, "probe", [&](StateHash& hash) { hash.add(deadline); });
     const NotedWait wait(w_.scheduler, "for a better place");
-    const Links links(w_);
-    while (!answered_.await_until(deadline, [this] { return line_ == ConnectionId{}; })) {
-      // Before format 4 the reply has entries, so it may take long on a slow link.
-      if (!links.is_receiving(links.on(line_))) hang_up();
-      deadline = w_.scheduler.now() + search_.timeout;
-    }
+    if (!answered_.await_until(deadline, [this] { return line_ == ConnectionId{}; })) hang_up();
   }
   is_running_ = false;
   due_at_ =

@@ -37,9 +37,11 @@ struct FeedRequest {
   std::string http_address{};
   // See FetchRequest::bytes_max.
   std::uint64_t bytes_max = 0;
-  // If true, the reply says how far the receiver has learned, but has no entries.  Only logs in
-  // format 4 may set this, because earlier releases refuse it.
+  // From wire version 5 on: the reply says how far the receiver has learned, but has no entries.
   bool without_entries = false;
+  // From wire version 5 on: 0, or the comparison_hash() of the entry that the listener has at
+  // `from`.  If the receiver has the same entry, its reply leaves that one out.
+  std::uint64_t known_hash = 0;
 
   bool operator==(const FeedRequest&) const = default;
 };

@@ -261,6 +261,7 @@ class SearchingListener : public ::testing::Test {
     options.newcomers = 3;
     options.change = [](NodeOptions& node) {
       node.first_format = kFormat4;
+      node.comparisons = Comparisons::kOn;
       if (node.address == "6") node.upstreams = {"3", "4", "5"};
     };
     return options;
@@ -293,10 +294,39 @@ TEST_F(SearchingListener, gets_each_entry_once) {
   EXPECT_EQ(repeated_entries(), 0u);
 }
 
-TEST_F(SearchingListener, moves_up_under_load_and_repeats_only_the_compared_entry) {
+TEST_F(SearchingListener, moves_up_under_load_and_repeats_no_entry) {
   cluster_.at(Duration::seconds(5), [this] { cluster_.boot(3); });
-  EXPECT_LE(repeated_entries(), 1u);
+  EXPECT_EQ(repeated_entries(), 0u);
   EXPECT_EQ(cluster_.node(6).listener().upstream(), "3");
+}
+
+TEST_F(SearchingListener, loses_its_upstream_and_repeats_no_entry) {
+  const auto upstream =
+      static_cast<std::uint8_t>(std::stoi(cluster_.node(6).listener().upstream().value()));
+  cluster_.at(Duration::seconds(5), [this, upstream] { cluster_.crash(upstream); });
+  EXPECT_EQ(repeated_entries(), 0u);
+}
+
+TEST(Listener, stops_if_the_hash_of_its_last_entry_differs) {
+  ClusterOptions options = with_a_newcomer(1);
+  options.change = [](NodeOptions& node) {
+    node.first_format = kFormat4;
+    node.comparisons = Comparisons::kOn;
+  };
+  Cluster cluster(options);
+  Cluster other(options);
+  ASSERT_TRUE(cluster.elect(1).ok() && cluster.append(1, std::string(10'000, 'a')).ok());
+  ASSERT_TRUE(other.elect(1).ok() && other.append(1, std::string(10'000, 'b')).ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, 2).size() == 1; }));
+
+  cluster.crash(1);
+  cluster.member(1).image = other.member(1).image;
+  cluster.boot(1);
+  cluster.run_for(Duration::milliseconds(5));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const auto& stopped = cluster.member(2).stopped;
+  ASSERT_TRUE(cluster.run_until([&] { return stopped.has_value(); }));
+  EXPECT_EQ(stopped->kind, StoreError::Kind::kConflict);
 }
 
 TEST(Listener, is_back_within_seconds_after_its_connections_were_refused) {

@@ -352,7 +352,7 @@ void LinkWatch::check_bytes(NodeId id) {
   const std::uint64_t received = received_by(id) - received_before_wipe_[id];
   // The handshakes and questions of a start count as kStartTime of idle traffic.
   const auto seconds = static_cast<std::uint64_t>((now() + kStartTime).ns() / 1'000'000'000);
-  // A listener gets its last entry again from a new upstream, to compare their logs.
+  // A new upstream that is behind a listener sends its own last entry, to compare their logs.
   const std::uint64_t compared = has_changed_upstream_.contains(id) ? largest_entry_ : 0;
   if (received <=
       (load_ + compared) * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)
