@@ -469,8 +469,12 @@ void CatchUp::follow() {
     w_.replica.end_catch_up();
     if (complete) continue;
     const Duration backoff = w_.options.backoff;
+    const Instant retry_at =
+        w_.scheduler.now() + w_.ports.random.between(RandomStream::kBackoff, backoff, backoff * 2);
+    const StackNote note(w_.scheduler, "backoff", [&](StateHash& hash) { hash.add(to); });
     const NotedWait wait(w_.scheduler, "follows later");
-    w_.scheduler.sleep_for(w_.ports.random.between(RandomStream::kBackoff, backoff, backoff * 2));
+    // If the entries arrive in another way, the backoff must not delay the fetch of later ones.
+    maybe(chosen_rose_.await_until(retry_at, [&] { return image.first_missing(Position{}) > to; }));
   }
 }
 
