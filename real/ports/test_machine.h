@@ -4,11 +4,13 @@
 
 #include <array>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -41,7 +43,19 @@ class CapturingJournal final : public Journal {
   std::vector<std::string> lines;
 };
 
-// Returns loopback addresses for the members 1 to `count`, with ports that were free a moment ago.
+// Keeps other tests from a port until this process ends, by the locks of tools/tests/ports.py.
+// Returns false if another test has the port, although nothing may listen there at the moment.
+inline bool reserve_port(std::uint16_t port) {
+  static const int locks = [] {
+    const auto path = std::filesystem::temp_directory_path() /
+                      ("holdfast-ports-" + std::to_string(::getuid()) + ".lock");
+    return ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  }();
+  HOLDFAST_CHECK(locks >= 0);
+  return ::lseek(locks, port, SEEK_SET) == port && ::lockf(locks, F_TLOCK, 1) == 0;
+}
+
+// Returns loopback addresses for the members 1 to `count`, with free ports that it has reserved.
 // The ports are below 32768, so the kernel does not assign them to the outgoing connections of
 // other tests.
 inline std::vector<MemberAddress> loopback_members(EventLoop& loop, std::uint8_t count) {
@@ -52,6 +66,7 @@ inline std::vector<MemberAddress> loopback_members(EventLoop& loop, std::uint8_t
     HOLDFAST_CHECK(attempt < 1000);
     const auto port =
         static_cast<std::uint16_t>(10'000 + random.draw(RandomStream::kWorkload) % 22'000);
+    if (!reserve_port(port)) continue;
     auto listener = TcpListener::open(loop, {"127.0.0.1", port}, {}, [](const ConnectionPtr&) {});
     if (!listener) continue;
     members.push_back({NodeId{static_cast<std::uint8_t>(members.size() + 1)}, {"127.0.0.1", port}});

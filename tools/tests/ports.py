@@ -18,7 +18,7 @@ _taken: set[int] = set()
 def _locks() -> TextIO:
     """A file in which the byte at N is locked by the process that has port N.
 
-    The kernel unlocks it when that process ends.
+    The kernel unlocks it when that process ends.  real/ports/test_machine.h takes the same locks.
     """
     return pathlib.Path(tempfile.gettempdir(), f"holdfast-ports-{os.getuid()}.lock").open("w")
 

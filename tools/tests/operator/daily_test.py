@@ -11,7 +11,6 @@ import sys
 import tempfile
 import urllib.request
 
-from cluster import free_ports
 from cluster_testing import (
     ALL,
     DAMAGED,
@@ -28,8 +27,11 @@ from cluster_testing import (
     the_coordinator,
     wait_until,
 )
+from ports import free_block
 
 PROBLEM = 13
+# new-cluster puts the ports for members, clients and HTTP at these distances from --port.
+PORT_KINDS = [0, 100, 200]
 
 
 def holdfast(*arguments, code=DONE, config=None, stdin=b""):
@@ -84,7 +86,7 @@ def first_cluster(folder):
         "--data",
         folder,
         "--port",
-        free_ports(1)[0],
+        free_block(PORT_KINDS),
         "--output",
         files,
         *hosts,
@@ -180,7 +182,7 @@ def refusals(folder):
             "--data",
             "/dev/shm",
             "--port",
-            free_ports(1)[0],
+            free_block(PORT_KINDS),
             "--output",
             folder / name,
             "localhost",
@@ -237,7 +239,8 @@ def chosen_ports(folder):
 def local_steps(folder):
     """The commands that are printed for loopback addresses start the cluster."""
     hosts = [f"127.{os.getpid() % 250 + 1}.{os.getpid() // 250 % 250}.{member}" for member in ALL]
-    flags = ["--output", folder / "my files", "--data", folder / "data", "--port", free_ports(1)[0]]
+    port = free_block(PORT_KINDS)
+    flags = ["--output", folder / "my files", "--data", folder / "data", "--port", port]
     made = holdfast("new-cluster", *flags, *hosts)
     check("ssh" not in made.stdout, "no step needs another machine", result=made)
     steps = re.findall(r"^  (\S.*)", made.stdout, re.M)
