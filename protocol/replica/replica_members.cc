@@ -50,6 +50,8 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
     is_news |= metadata.known.raise(entry);
   const MemberList before = members_.describe();
   members_.take_over(list);
+  // A later list may give the id of a removed member to another machine.
+  std::erase_if(metadata.marks, [&](const auto& mark) { return !members_.contains(mark.first); });
   record_list();
   apply_to_directory(*list, before);
   commits_.stage(metadata);
