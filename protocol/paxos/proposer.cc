@@ -296,21 +296,22 @@ bool Proposer::fill(Position position, const RetryLimit& patience) {
     hash.add(patience.deadline);
     hash.add(static_cast<std::uint64_t>(growth));
   });
-  while (w_.replica.image().missing(position)) {
+  const auto is_known = [&] { return !w_.replica.image().missing(position); };
+  while (!is_known()) {
     if (patience.over(w_.scheduler.now())) return false;
     if (fill_once(position, patience)) {
       // The position is now learned or truncated.  A truncation takes effect only when its
       // tombstone is durable, so the fiber may have to wait.
       const NotedWait wait(w_.scheduler, "until it is known");
-      maybe(w_.replica.progress().await_until(
-          patience.deadline, [&] { return !w_.replica.image().missing(position); }));
+      maybe(w_.replica.progress().await_until(patience.deadline, is_known));
       continue;
     }
     const Duration backoff = w_.options.backoff * growth;
     growth = std::min(growth * 2, kBackoffGrowthMax);
     const Duration pause = w_.ports.random.between(RandomStream::kBackoff, backoff, backoff * 2);
     const NotedWait wait(w_.scheduler, "to try again");
-    w_.scheduler.sleep_until(std::min(patience.deadline, w_.scheduler.now() + pause));
+    const Instant retry_at = std::min(patience.deadline, w_.scheduler.now() + pause);
+    maybe(w_.replica.progress().await_until(retry_at, is_known));
   }
   return true;
 }

@@ -363,6 +363,42 @@ TEST_F(CatchUpTest, QuestionsAndBallotsAreBoundedAlsoBehindTheFirstGap) {
   agree(cluster);
 }
 
+TEST_F(CatchUpTest, TheBackoffOfAFillEndsWhenItsPositionIsLearned) {
+  Cluster cluster;
+  write_without_three(cluster, 1);
+  idle(cluster);
+  cluster.rule = [](const SentMessage& m) {
+    if (m.as<FetchRequest>()) return Fate::kDrop;
+    return m.as<PromiseReply>() ? Fate::kHold : Fate::kDeliver;
+  };
+  cluster.boot(3);
+  cluster.run_for(Duration::seconds(1));
+  const auto read =
+      cluster.spawn(3, [](Node& n) { return n.log().reader().catchup(Duration::seconds(20)); });
+  cluster.run_for(Duration::seconds(1));
+  ASSERT_FALSE(cluster.held.empty());
+
+  // The replies become what they would be if a rival had asked first.
+  for (SentMessage reply : cluster.held) {
+    auto& promise = std::get<PromiseReply>(reply.envelope.body);
+    promise.answer = Answer::kReject;
+    promise.ballot = Ballot::of(1000, 0, NodeId{2});
+    promise.action.reset();
+    cluster.deliver(reply.to, Codec().encode(reply.envelope));
+  }
+  cluster.run_for(Duration::milliseconds(5));
+  ASSERT_FALSE(read->has_value());
+
+  Envelope outcome = cluster.held.back().envelope;
+  outcome.body = Learned{*cluster.held.back().as<PromiseReply>()->action};
+  outcome.request = {};
+  outcome.echo = {};
+  cluster.deliver(NodeId{3}, Codec().encode(outcome));
+  cluster.run_for(NodeOptions().backoff / 2);
+  ASSERT_TRUE(read->has_value());
+  EXPECT_TRUE((*read)->has_value());
+}
+
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
   Cluster cluster;
   write_without_three(cluster, 20);
