@@ -61,10 +61,6 @@ void History::on_crash(NodeId node) {
   std::erase_if(reads_, [&](const Read& read) { return read.node == node; });
 }
 
-void History::forget_below(Position p) {
-  slots_.drop_below(p);
-}
-
 std::optional<History::Op> History::take(std::uint64_t op) {
   const Op* found = ops_.find(op);
   if (found == nullptr) return std::nullopt;

@@ -36,7 +36,6 @@ class History : public Judge {
 
   void on_event(const Event& e) override;
   void on_crash(NodeId node) override;
-  void forget_below(Position p) override;
 
  private:
   enum class Known : std::uint8_t {
@@ -110,6 +109,7 @@ class History : public Judge {
   Position truncate_called_;
   FlatMap<Op> ops_;
   FlatMap<Appended> appended_;  // Indexed by the value's digest.
+  // Truncated positions stay, because a client may get the answer to an append at any later time.
   PositionWindow<Slot> slots_;
   std::vector<Read> reads_;
 };

@@ -160,6 +160,27 @@ TEST(History, OneAppendAtTwoPositions) {
   EXPECT_EQ(run.found_here(), 1u);
 }
 
+TEST(History, AnAnswerLongAfterTheTruncationIsComparedWithWhatWasRead) {
+  Clients run;
+  run.boot_all();
+  run.append_called(1, 1, entry(1));
+  run.append_called(1, 2, entry(2));
+  for (const std::uint64_t p : {0U, 1U}) {
+    run.choose(p, entry(p + 1));
+    run.learn_all(p, entry(p + 1));
+  }
+  run.read(2, 3, {{0}, {1}}, {{0, 1}, {1, 2}});
+  run.append_called(1, 4, entry(4));
+  for (std::uint64_t p = 2; p < 400; ++p)
+    run.truncate(p + 10, p - 1, p);
+  ASSERT_GT(run.judge_set().facts().chosen().forgotten().value, 256u);
+
+  run.append_returned(1, 1, Outcome::kOk, 0);
+  EXPECT_CLEAN(run);
+  run.append_returned(1, 4, Outcome::kOk, 1);
+  EXPECT_EQ(run.found_here(), 1u);
+}
+
 TEST(History, ACalledTruncateExcusesWhatItCovers) {
   Clients run;
   run.ack(1, 1, 0);
