@@ -293,6 +293,9 @@ void Listener::store(FetchReply& learned) {
   if (w_.options.comparisons == Comparisons::kOn && !learned.actions.empty()) {
     const Position position = learned.actions.front().position;
     if (contradicts(w_.replica, learned.actions.front())) return w_.replica.give_up(position);
+    // The comparison may have waited for the disk.  If the upstream has sent this listener away
+    // meanwhile, its refusal has replaced the reply.
+    if (learned.actions.empty()) return;
     const Action& last = learned.actions.back();
     const bool is_own = last.position == position || w_.replica.image().missing(last.position);
     if (is_own && last.value->size() > kRepeatedBytesMax) {
