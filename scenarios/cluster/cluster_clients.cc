@@ -502,7 +502,8 @@ void ClusterClients::compare_with_backup(NodeId member, const protocol_client::R
 bool ClusterClients::are_all_running() const {
   bool all = world_.up(machine()) && !world_.paused(machine());
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
-    all = all && host_.server(id) != nullptr && !host_.server(id)->is_stopping();
+    all = all && host_.server(id) != nullptr && !host_.server(id)->is_stopping() &&
+          host_.node(id) != nullptr && host_.node(id)->is_ready();
   });
   // A member that could not call the coordinator redirects its clients, until its last call has
   // ended and three election timeouts have passed.

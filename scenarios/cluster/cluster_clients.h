@@ -105,7 +105,7 @@ class ClusterClients {
   // The cluster calls these two when the simulated world reports that a machine booted, paused or
   // went down, or a fault began or ended.  The judges do not require the cluster to be available
   // just after such events.
-  // True if all machines are up, and none has been told to shut down.
+  // True if all machines have finished their start, and none has been told to shut down.
   bool are_all_running() const;
 
   void on_life(const sim::LifeNote& note);
