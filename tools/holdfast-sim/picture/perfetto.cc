@@ -14,7 +14,6 @@
 #include "protocol/model/text.h"
 
 #include "tools/common/build.h"
-#include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/picture/picture.h"
 
 namespace holdfast::tools {
@@ -97,7 +96,8 @@ class Trace {
     name_track(kWorld, "faults");
     name_thread(kWorld, kEvents, "events");
     for (int node = 1; node <= picture_.nodes; ++node) {
-      name_track(node, machine_text(node, picture_.members));
+      // Queries of a trace select tracks by name, so the names stay as they were released.
+      name_track(node, fmt::format("replica {}", node));
       name_thread(node, kEvents, "events");
       name_thread(node, kStatus, "status");
       name_track(kClients + node, fmt::format("client {}", node));

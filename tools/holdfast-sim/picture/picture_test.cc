@@ -314,6 +314,19 @@ TEST(ShellWord, IsWhatAShellReads) {
   EXPECT_EQ(shell_word(""), "''");
 }
 
+TEST(Perfetto, KeepsTheReleasedNamesOfTracks) {
+  const Json trace = Json::parse(perfetto_of(draw(plan_of_seed("duel", 3)).picture));
+  std::map<int, std::string> names;
+  for (const Json& event : trace["traceEvents"]) {
+    if (event["ph"] == "M" && event["name"] == "process_name") {
+      names[event["pid"].get<int>()] = event["args"]["name"];
+    }
+  }
+  EXPECT_EQ(names[1], "replica 1");
+  EXPECT_EQ(names[1001], "client 1");
+  EXPECT_EQ(names[2000], "faults");
+}
+
 TEST(Perfetto, IsATraceThatBrowsersLoad) {
   const Picture picture = draw(plan_of_seed("duel", 3)).picture;
   const Json trace = Json::parse(perfetto_of(picture));
