@@ -39,9 +39,6 @@ struct AcceptorView {
   // The record at the request's position, if the request has a position and that position has a
   // record.
   std::optional<Action> action;
-  // True if the request's position is chosen, and damage has destroyed its record.  The acceptor
-  // then ignores the request, because it no longer knows what it has voted for.
-  bool is_lost = false;
   // For a request to settle: true if a position above the log end in the request is already
   // decided, or is promised to a higher ballot than the request's.
   bool overtaken = false;
@@ -51,6 +48,9 @@ struct AcceptorView {
   bool complete = false;
   // For tests: the Mesos rules that this acceptor follows instead of holdfast's.
   MesosCompat mesos;
+  // True if the request's position is chosen, and damage has destroyed its record.  The acceptor
+  // then ignores the request, because it no longer knows what it has voted for.
+  bool is_lost = false;
 };
 
 struct PromiseStep {
