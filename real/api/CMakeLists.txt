@@ -45,14 +45,15 @@ function(holdfast_stage)
   set(moved ${PROJECT_SOURCE_DIR}/real/api/moved_headers.txt)
   set(renamed ${PROJECT_SOURCE_DIR}/real/api/renamed.txt)
   set(released ${PROJECT_SOURCE_DIR}/real/api/released_headers.txt)
+  set(grown ${PROJECT_SOURCE_DIR}/real/api/grown_structs.txt)
   add_custom_command(
     OUTPUT ${HOLDFAST_API}/staged
     BYPRODUCTS ${copies}
     COMMAND ${CMAKE_COMMAND} -D FROM=${PROJECT_SOURCE_DIR} -D TO=${HOLDFAST_API}/include -D LIST=${HOLDFAST_API}/headers.txt
-            -D MOVED=${moved} -D RENAMED=${renamed} -D RELEASED=${released} ${ARG_OPTIONS} -P ${script}
+            -D MOVED=${moved} -D RENAMED=${renamed} -D RELEASED=${released} -D GROWN=${grown} ${ARG_OPTIONS} -P ${script}
     COMMAND ${CMAKE_COMMAND} -E touch ${HOLDFAST_API}/staged
     DEPENDS ${headers} ${script} ${moved} ${renamed} ${released} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake
-            ${HOLDFAST_API}/headers.txt
+            ${grown} ${HOLDFAST_API}/headers.txt
     VERBATIM
     COMMENT "Copying the headers of holdfast")
 endfunction()

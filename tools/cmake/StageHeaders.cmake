@@ -1,5 +1,5 @@
 # cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> -D RENAMED=<file> -D RELEASED=<file>
-#       [-D OLD_PATHS=ON] -P StageHeaders.cmake
+#       -D GROWN=<file> [-D OLD_PATHS=ON] -P StageHeaders.cmake
 #
 # Copies the headers that the file lists (paths from the root, a list of CMake's) so that programs of others can include
 # them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
@@ -9,6 +9,8 @@
 # MOVED has lines "OLD: NEW" (real/api/moved_headers.txt): holdfast/detail/OLD leads to holdfast/detail/NEW.
 #
 # RENAMED lists aliases that are added to the copies (real/api/renamed.txt).
+#
+# GROWN lists structs whose copies keep their released structured bindings (real/api/grown_structs.txt).
 #
 # OLD_PATHS: holdfast/OLD leads there as well, and holdfast/PATH leads to holdfast/detail/PATH for each path in RELEASED
 # (real/api/released_headers.txt).  A newer header gets no such path.  A released path that leads nowhere is an error.
@@ -33,6 +35,34 @@ function(lead path copy)
   cmake_path(GET path PARENT_PATH folder)
   cmake_path(RELATIVE_PATH copy BASE_DIRECTORY ${folder} OUTPUT_VARIABLE there)
   write(${path} "// A path of an earlier release: new programs include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n#pragma once\n\n#include \"${there}\"\n")
+endfunction()
+
+# Changes `content` so that a structured binding of the struct takes only these fields.  get() is a friend inside the
+# struct, where it cannot clash with a program's own name "get", and where it changes no layout.
+function(keep_bindings struct fields)
+  string(REGEX MATCH "[^:]+$" name ${struct})
+  string(REGEX MATCHALL "struct ${name} {\n" heads "${content}")
+  if(NOT heads STREQUAL "struct ${name} {\n")
+    message(FATAL_ERROR "${GROWN}: ${header} does not define ${name} exactly once; name the header that does")
+  endif()
+  separate_arguments(fields)
+  list(LENGTH fields count)
+  list(JOIN fields ", self." tied)
+  string(REPLACE "#pragma once\n" "#pragma once\n#include <tuple>\n#include <type_traits>\n" content "${content}")
+  string(REPLACE "${heads}" "${heads}\
+  // Keeps structured bindings at the fields of release 0.3.0.
+  template <std::size_t kField, typename Self>
+    requires std::is_same_v<std::remove_cvref_t<Self>, ${name}>
+  friend constexpr auto& get(Self&& self) { return std::get<kField>(std::tie(self.${tied})); }
+
+" content "${content}")
+  set(content "${content}
+template <>
+struct std::tuple_size<${struct}> : std::integral_constant<std::size_t, ${count}> {};
+template <std::size_t kField>
+struct std::tuple_element<kField, ${struct}>
+    : std::remove_reference<decltype(get<kField>(std::declval<${struct}&>()))> {};
+" PARENT_SCOPE)
 endfunction()
 
 file(STRINGS ${MOVED} moves REGEX "^[^#]")
@@ -74,6 +104,11 @@ foreach(header IN LISTS headers)
     holdfast_place(${included} there)
     cmake_path(RELATIVE_PATH there BASE_DIRECTORY ${folder})
     string(REPLACE "${include}" "#include \"${there}\"" content "${content}")
+  endforeach()
+  file(STRINGS ${GROWN} grown REGEX "^${header}: ")
+  foreach(line IN LISTS grown)
+    string(REGEX MATCH "^.+: (.+): (.+)$" _ "${line}")
+    keep_bindings(${CMAKE_MATCH_1} "${CMAKE_MATCH_2}")
   endforeach()
   # No warnings of a user's flags, as with CMake's targets.  pkg-config cannot say -isystem: for /usr/include, that
   # would change the order of the compiler's own folders.

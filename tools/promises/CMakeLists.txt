@@ -26,6 +26,11 @@ add_test(NAME promises_differences
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/differences_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(promises_differences PROPERTIES LABELS real TIMEOUT 600)
 
+if(HOLDFAST_HAS_PROGRAM)
+  add_test(NAME promises_bindings
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/bindings_test.py ${PROJECT_BINARY_DIR}/api/include ${CMAKE_CXX_COMPILER})
+endif()
+
 # Compiled as people compile theirs, so without sanitizers.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME promises_programs
