@@ -14,7 +14,7 @@
 #include "protocol/env/time.h"
 
 #include "protocol/model/membership.h"
-#include "protocol/service/answers.h"
+#include "protocol/service/answer_digests.h"
 
 namespace holdfast::protocol_service {
 

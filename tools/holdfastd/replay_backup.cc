@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "protocol/service/answers.h"
+#include "protocol/service/answer_digests.h"
 #include "protocol/service/service_state.h"
 
 #include "real/backup/backup.h"

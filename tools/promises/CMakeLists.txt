@@ -27,8 +27,8 @@ add_test(NAME promises_differences
 set_tests_properties(promises_differences PROPERTIES LABELS real TIMEOUT 600)
 
 if(HOLDFAST_HAS_PROGRAM)
-  add_test(NAME promises_bindings
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/bindings_test.py ${PROJECT_BINARY_DIR}/api/include ${CMAKE_CXX_COMPILER})
+  add_test(NAME promises_headers
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.py ${PROJECT_BINARY_DIR}/api/include ${CMAKE_CXX_COMPILER})
 endif()
 
 # Compiled as people compile theirs, so without sanitizers.

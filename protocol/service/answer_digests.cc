@@ -1,4 +1,4 @@
-#include "protocol/service/answers.h"
+#include "protocol/service/answer_digests.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Structured bindings for release 0.3.0 still compile: bindings_test.py INCLUDE-FOLDER COMPILER"""
+"""The installed headers compile by all their paths, and keep the structured bindings of 0.3.0:
+headers_test.py INCLUDE-FOLDER COMPILER"""
 
 import pathlib
 import subprocess
@@ -7,8 +8,10 @@ import sys
 
 GROWN = pathlib.Path(__file__).resolve().parents[2] / "real/api/grown_structs.txt"
 
+# These need a generated header, which 0.3.0 did not install either.
+UNUSABLE = ("recorded_calls.h",)
+
 USE = """
-#include <holdfast/detail/{header}>
 void use({struct}& whole) {{
   {{ auto& [{names}] = whole; {same_types} }}
   {{ const auto& [{names}] = whole; }}
@@ -31,16 +34,18 @@ static_assert([] {
 
 
 def use_of(line):
-    header, struct, fields = line.split(": ")
+    _, struct, fields = line.split(": ")
     same_types = "".join(
         f"static_assert(std::is_same_v<decltype({name}), decltype(whole.{name})>);"
         for name in fields.split())
-    return USE.format(header=header, struct=struct, names=fields.replace(" ", ", "),
-                      same_types=same_types)
+    return USE.format(struct=struct, names=fields.replace(" ", ", "), same_types=same_types)
 
 
 if __name__ == "__main__":
     folder, compiler = sys.argv[1:]
+    includes = [f'#include "{path}"\n' for path in sorted(pathlib.Path(folder).rglob("*.h"))
+                if path.name not in UNUSABLE]
     uses = [use_of(line) for line in GROWN.read_text().splitlines() if not line.startswith("#")]
-    command = [compiler, "-std=c++20", "-fsyntax-only", "-I", folder, "-x", "c++", "-"]
-    sys.exit(subprocess.run(command, input="".join(uses) + BEHAVIOUR, text=True).returncode)
+    command = [compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", "-"]
+    source = "".join(includes + uses) + BEHAVIOUR
+    sys.exit(subprocess.run(command, input=source, text=True).returncode)
