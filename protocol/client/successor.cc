@@ -8,8 +8,8 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// A healthy member answers within a millisecond, and within this time even on a busy machine.
-constexpr Duration kPatience = Duration::milliseconds(500);
+// A nearby member answers within this time even on a busy machine.
+constexpr Duration kPatienceMin = Duration::milliseconds(500);
 
 }  // namespace
 
@@ -17,6 +17,8 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
                                        const std::vector<NodeId>& preference,
                                        std::optional<NodeId> leaving,
                                        Instant deadline) {
+  // A distant member needs time for the connection, and then for its answer.
+  const Duration patience = std::max(kPatienceMin, client.options().connect_deadline * 2);
   std::optional<NodeId> best;
   // The member with the smallest key wins.  The key's parts favour, in this order: a healthy disk,
   // a service that is ready, an early place in `preference`, and the highest learned position.
@@ -24,7 +26,7 @@ std::optional<NodeId> choose_successor(ClusterClient& client,
   for (const ClientOptions::Member& member : client.options().members) {
     if (member.id == leaving) continue;
     const Instant now = client.dialer().now();
-    const Duration left = std::min(deadline, now + kPatience * 2) - now;
+    const Duration left = std::min(deadline, now + patience * 2) - now;
     const auto status = client.status(member.id, left / 2);
     if (!status || status->status != Status::kVoting || status->role == MemberRole::kCoordinator) {
       continue;

@@ -283,13 +283,15 @@ class Descent {
   Descent(ClusterClient& client, Survey& found, Duration patience)
       : client_(client),
         found_(found),
-        deadline_(client.dialer().now() + std::min(patience, kListenersTime)) {}
+        deadline_(client.dialer().now() + std::min(patience, kListenersTime)),
+        answer_time_(
+            std::max(kListenerTime, std::min(patience, client.options().connect_deadline * 2))) {}
 
   void run() {
     for (const Survey::Row& row : found_.rows) {
       // Release 0.1.0, which reports no disk, has no listeners and does not know the request.
       if (!row.status || !row.status->disk || !has_time()) continue;
-      if (const auto branch = client_.listeners(row.member.address, kListenerTime))
+      if (const auto branch = client_.listeners(row.member.address, answer_time_))
         descend(*branch, "member " + std::to_string(int{row.member.id.value}), 1);
     }
     // A listener that seems gone may learn from a machine that was not asked.
@@ -322,7 +324,7 @@ class Descent {
       if (!has_time()) return;
       const auto at = Address::parse(fed.client_address);
       const ClientResult<Branch> branch =
-          at ? client_.listeners(*at, kListenerTime)
+          at ? client_.listeners(*at, answer_time_)
              : tl::unexpected(Failed{.kind = ErrorKind::kUnreachable,
                                      .text = "it does not say where clients reach it"});
       if (branch && branch->votes) continue;
@@ -335,6 +337,8 @@ class Descent {
   ClusterClient& client_;
   Survey& found_;
   const Instant deadline_;
+  // A distant machine needs time for the connection, and then for its answer.
+  const Duration answer_time_;
   std::map<std::string, Duration> gone_;
 };
 

@@ -131,6 +131,11 @@ Duration page_time_max(const CLI::App& command, const Call& call) {
   return command.count("--deadline") != 0 ? call.patience : real::Client::kWhileMoving;
 }
 
+Duration optional_answer_time(const Call& call) {
+  constexpr Duration kLeast = Duration::milliseconds(500);
+  return std::min(call.patience, std::clamp(call.patience / 8, kLeast, kFirstAnswerTime));
+}
+
 void learn_members(Call& call) {
   real::Client client(call.client);
   if (client.members(call.patience)) call.client = client.options();

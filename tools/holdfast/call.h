@@ -14,6 +14,10 @@
 
 namespace holdfast::tools {
 
+// How long a command waits for a machine that it can do without.  A first answer over TLS takes
+// four round trips, and the machine may be in another region.
+inline constexpr Duration kFirstAnswerTime = Duration::seconds(2);
+
 struct CommonArguments {
   std::string config;
   std::string deadline = "10s";
@@ -26,6 +30,9 @@ struct Call {
   real::ClientOptions client;
   Duration patience;
 };
+
+// How long a command waits for each answer that it needs only for a warning.
+Duration optional_answer_time(const Call& call);
 
 // These two print an error on stderr, as one line with control characters escaped, and return the
 // exit code for it.

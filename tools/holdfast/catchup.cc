@@ -28,14 +28,13 @@ constexpr const char* kCatchupFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 
-constexpr Duration kStatusAnswer = Duration::seconds(1);
 constexpr std::chrono::milliseconds kCatchupLook(100);
 
 // Returns the highest position that any member has learned.
 Position furthest(Client& client) {
   Position most;
   for (const real::ClientOptions::Member& member : client.options().members)
-    if (const auto status = client.status(member.id, kStatusAnswer))
+    if (const auto status = client.status(member.id, kFirstAnswerTime))
       most = std::max(most, status->learned.value_or(Position{}));
   return most;
 }
@@ -49,7 +48,7 @@ void show_progress(const real::ClientOptions& options,
   Position goal;
   while (over.wait_for(kCatchupLook) == std::future_status::timeout) {
     if (!line.is_due()) continue;
-    const auto status = client.status(at, kStatusAnswer);
+    const auto status = client.status(at, kFirstAnswerTime);
     if (!status) {
       line.show(fmt::format("catch-up of {}: no answer", at.text()));
       continue;

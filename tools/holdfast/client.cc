@@ -340,8 +340,6 @@ int truncate(const TruncateArguments& arguments) {
 
 // --- hand-over
 
-constexpr Duration kShortLook = Duration::milliseconds(500);
-
 // Asks a member for its status.  It waits for at most half of the time until `end`, so that a
 // silent member leaves time for handing the coordinator's role over.
 real::ClientResult<real::MemberStatus> status_before(Client& client, NodeId member, Instant end) {
@@ -365,7 +363,7 @@ bool has_fit_member(Client& client, Instant end) {
 
 void warn_if_without_service(Client& client, NodeId to, Instant end) {
   const auto look = [&](NodeId member) {
-    return client.status(member, std::min((end - client.dialer().now()) / 8, kShortLook));
+    return client.status(member, std::min((end - client.dialer().now()) / 8, kFirstAnswerTime));
   };
   const auto target = look(to);
   if (!target || target->service || !target->coordinator) return;

@@ -44,8 +44,6 @@ constexpr const char* kListenersFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time, or\n"
     "`reset` has set the upstreams but the listener is not connected to one yet.";
 
-// Each machine gets only this long to answer, so that a dead one does not delay the rest.
-constexpr Duration kBranchAnswer = Duration::seconds(1);
 constexpr Duration kBranchLook = Duration::milliseconds(200);
 
 // A machine, and the listeners that learn from it.
@@ -72,10 +70,10 @@ class Forest {
     // A machine may be met twice, because the tree can change while it is being walked.
     if (!at || !seen_.insert(client_address).second) return machine;
     machine.clients = *at;
-    machine.branch = client_.listeners(*at, kBranchAnswer);
+    machine.branch = client_.listeners(*at, kFirstAnswerTime);
     if (!machine.branch) return machine;
     if (machine.branch->votes) {
-      const auto status = client_.status(*at, kBranchAnswer);
+      const auto status = client_.status(*at, kFirstAnswerTime);
       machine.coordinates = status && status->role == real::MemberRole::kCoordinator;
     }
     if (machine.branch->learned) {
@@ -280,7 +278,7 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
   while ((!branch || (!branch->upstream && branch->member == id)) &&
          real::monotonic_now() < deadline) {
     real::sleep_until(real::monotonic_now() + kBranchLook);
-    branch = direct.listeners(*at, kBranchAnswer);
+    branch = direct.listeners(*at, kFirstAnswerTime);
   }
   const std::string set = "the upstreams are set, but ";
   if (!branch) return complain({.kind = branch.error().kind, .text = set + branch.error().text});

@@ -82,6 +82,10 @@ constexpr const char* kRiskOfOneMember =
 // A member gets this long to report its status.
 constexpr Duration kAnswer = Duration::seconds(3);
 
+// Within one request, a member connects to both addresses of a new or moved machine.  With TLS and
+// the command's own connection, that takes about twelve round trips.
+constexpr Duration kChangeRequestTime = Duration::seconds(5);
+
 // Asks repeatedly for the member list, because members that have just started may not listen or
 // answer yet.
 real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
@@ -155,9 +159,10 @@ int run_visibly(const Call& call, const Change& change) {
   const auto list =
       change(client,
              std::move(*seen),
-             real::ChangeControl{.timeout = call.patience, .report = report, .is_interrupted = [&] {
-                                   return interruption.has_come();
-                                 }});
+             real::ChangeControl{.timeout = call.patience,
+                                 .request_timeout = kChangeRequestTime,
+                                 .report = report,
+                                 .is_interrupted = [&] { return interruption.has_come(); }});
   if (is_terminal) std::fputs("\r\033[K", stderr);
   if (!list && list.error().kind == ErrorKind::kUnknown)
     return complain(list.error().text, ExitCode::kUnknown);
@@ -172,8 +177,7 @@ int run_visibly(const Call& call, const Change& change) {
 
 void warn_of_missing_service(const Call& call) {
   Client client(call.client);
-  const real::Survey found =
-      real::survey(client, std::min(call.patience, Duration::milliseconds(500)));
+  const real::Survey found = real::survey(client, optional_answer_time(call));
   for (const real::Survey::Row& row : found.rows) {
     if (!row.status || row.status->service || !real::is_log_of_service(found.rows)) continue;
     warn(

@@ -17,12 +17,11 @@ std::string id_text(NodeId id) {
 
 std::vector<OtherMember> ask_others(const real::Config& config,
                                     const real::ClientOptions& options) {
-  constexpr Duration kPatience = Duration::seconds(1);
   real::Client client(options);
   std::vector<OtherMember> others;
   for (const real::Config::Member& member : config.members) {
     if (member.id == config.self->id) continue;
-    others.push_back({member.id, client.status(member.id, kPatience)});
+    others.push_back({member.id, client.status(member.id, kFirstAnswerTime)});
   }
   return others;
 }

@@ -179,7 +179,7 @@ int complain_of(Client& client, const Address& at, const Call& call, const Faile
 // under load most entries are due for truncation at each check.
 bool is_retention_far_behind(Client& client) {
   constexpr std::uint64_t kHarmlessBytes = 16 << 20;
-  const auto report = client.show_retention(Duration::seconds(1));
+  const auto report = client.show_retention(kFirstAnswerTime);
   return report && report->bytes_to_go > std::max(report->bytes / 2, kHarmlessBytes);
 }
 

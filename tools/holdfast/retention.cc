@@ -55,10 +55,9 @@ std::string limits_text(const Retention& kept) {
 // Returns true if the members run a service, a user's replicated class, which truncates the log by
 // itself.  The retention report does not say so, so this function asks a member.
 bool has_service(real::Client& client) {
-  constexpr Duration kPatience = Duration::seconds(1);
-  const auto member = real::choose_voter(client, kPatience);
+  const auto member = real::choose_voter(client, kFirstAnswerTime);
   if (!member) return false;
-  const auto status = client.status(*member, kPatience);
+  const auto status = client.status(*member, kFirstAnswerTime);
   return status && status->service;
 }
 
@@ -229,7 +228,7 @@ int hold(const RetentionArguments& arguments, const Call& call) {
   return ask(arguments, call, [&](real::Client& client) {
     auto report = client.set_hold({arguments.name, Position{arguments.from}}, call.patience);
     if (const auto member =
-            report ? real::choose_voter(client, Duration::seconds(1)).value_or(NodeId{}) : NodeId{};
+            report ? real::choose_voter(client, kFirstAnswerTime).value_or(NodeId{}) : NodeId{};
         member != NodeId{})
       warn_if_beyond_end(
           Position{arguments.from},

@@ -9,15 +9,10 @@
 #include "protocol/client/readers.h"
 
 namespace holdfast::tools {
-namespace {
-
-constexpr Duration kLookTime = Duration::milliseconds(500);
-
-}  // namespace
 
 ReusedKeys::ReusedKeys(const Call& call, bool are_chosen) : client_(call.client) {
   if (!are_chosen) return;
-  const Duration patience = std::min(call.patience, kLookTime);
+  const Duration patience = optional_answer_time(call);
   auto status = real::choose_voter(client_, patience).and_then([&](NodeId id) {
     return client_.status(id, patience);
   });
@@ -42,8 +37,9 @@ void ReusedKeys::check(IdempotencyKey key, std::uint64_t hash, Position position
   if (position > end_) return;
   if (!page_.contains(position)) {
     page_.clear();
-    const real::Entries page = client_.read(member_, {.from = position, .to = end_}, kLookTime * 4)
-                                   .value_or(real::Entries());
+    const real::Entries page =
+        client_.read(member_, {.from = position, .to = end_}, kFirstAnswerTime)
+            .value_or(real::Entries());
     for (const real::ReadEntry& entry : page.entries)
       page_[entry.position] = hash_bytes(*entry.bytes);
   }

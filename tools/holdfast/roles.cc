@@ -28,8 +28,6 @@ constexpr const char* kRolesFooter =
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time (in both\n"
     "cases nothing was changed), 8 outcome unknown: repeat it.";
 
-constexpr Duration kAnswerTime = Duration::seconds(1);
-
 struct RolesArguments : CommonArguments {
   std::string role;
   std::vector<std::string> clients;
@@ -112,8 +110,9 @@ void warn_of_files(const RoleTable& before, const RoleTable& after, const Call& 
   }
   if (names.empty()) return;
   real::Client client(call.client);
-  const auto member = real::choose_voter(client, kAnswerTime);
-  const auto status = member.and_then([&](NodeId id) { return client.status(id, kAnswerTime); });
+  const auto member = real::choose_voter(client, kFirstAnswerTime);
+  const auto status =
+      member.and_then([&](NodeId id) { return client.status(id, kFirstAnswerTime); });
   if (!status || status->roles_digest.value_or(0) == 0) return;
   warn(
       fmt::format("member {} also has [roles] in its file, which must allow {} too; remove that "

@@ -66,7 +66,7 @@ ServiceUpgrade plan_service_upgrade(real::Client& client, const real::Survey& fo
     add(fmt::format("member {}", row.member.id.value), row.status);
   for (const real::Survey::Listener& listener : found.listeners) {
     if (const auto at = real::Address::parse(listener.client_address))
-      add("listener " + listener.address, client.status(*at, Duration::seconds(1)));
+      add("listener " + listener.address, client.status(*at, kFirstAnswerTime));
   }
   ServiceUpgrade plan;
   std::uint32_t highest = 0;

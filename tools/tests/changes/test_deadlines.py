@@ -33,7 +33,7 @@ def finished(cluster):
 
 
 # The longer deadline ends in the second request.
-@pytest.mark.parametrize("seconds", [1, 3.5])
+@pytest.mark.parametrize("seconds", [1, 5.5])
 def test_move_to_an_address_without_a_machine(finished, seconds):
     done = ends_in_time(finished, seconds, "member", "move", 3, *unused_addresses(2))
     assert done.returncode == REFUSED
