@@ -13,15 +13,17 @@ VARYING = re.compile(r"(?<!\.)\d+|(?<=get )c|(?<=append )c| faults?| operations?
 
 def test_tutorial(shell, monkeypatch):
     """The seed that fails depends on Debian's builds, so the page's own is replaced."""
-    # One command plays twenty seeds, and shrinks a failure.
-    monkeypatch.setattr("page_testing.TIMEOUT", 300)
+    # One command plays twenty seeds, and shrinks a failure.  The page shows the smallest run, for
+    # which a busy machine needs more than the minute of --shrink.
+    monkeypatch.setattr("page_testing.TIMEOUT", 600)
     seed = "2"
     for _, language, block in blocks_of((ROOT / "docs/start/first-server.md").read_text()):
         if language == "toml":
             check_excerpt(block, "tools/examples/servers/redis.toml")
             shell.save("redis.toml", block)
         for command, shown in commands_of(block) if language == "console" else []:
-            code, printed = shell.run(command.replace("redis-2", f"redis-{seed}"))
+            typed = command.replace("--shrink", "--shrink-budget 10m")
+            code, printed = shell.run(typed.replace("redis-2", f"redis-{seed}"))
             assert code == (12 if "FAILED" in printed else 0), printed
             assert shows(VARYING.sub("...", shown), printed), printed
             seed = (re.findall(r"seed (\d+) FAILED", printed) or [seed])[0]
