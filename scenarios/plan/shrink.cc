@@ -119,6 +119,13 @@ class Shrinker {
 
   RunPlan shrink() {
     forget_the_draw();
+    // The judges of links assume production's settings, and pauses between the operations.  Correct
+    // code fails without these, so such a plan only loses faults and operations.
+    if (plan_.cluster.judges_links != 0) {
+      classes();
+      items();
+      return std::move(plan_);
+    }
     do {
       improved_ = false;
       after_the_failure();

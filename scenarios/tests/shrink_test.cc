@@ -8,6 +8,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "scenarios/catalog/catalog.h"
+#include "scenarios/catalog/link_scenarios.h"
 #include "scenarios/plan/plan_items.h"
 #include "scenarios/tests/shrink_for_test.h"
 
@@ -80,6 +81,14 @@ TEST(Shrink, KeepsTheModelOfDirectories) {
   plan.world.disk.directories = sim::DirectoryModel::kJournaled;
   const RunPlan small = shrink_by(plan, [](const RunPlan&) { return true; });
   EXPECT_EQ(small.world.disk.directories, sim::DirectoryModel::kJournaled);
+}
+
+TEST(Shrink, KeepsWhatTheJudgesOfLinksAssume) {
+  const RunPlan plan = draw_distant_failover(1, sim::Profile::kDefault);
+  const RunPlan small = shrink_by(plan, [](const RunPlan& p) { return !p.faults.empty(); });
+  ASSERT_EQ(small.faults.size(), 1u);
+  EXPECT_EQ(small.faults[0].at, plan.faults[0].at);
+  EXPECT_EQ(list_unusual_settings(small), list_unusual_settings(plan));
 }
 
 // When few items are left, the shrinker also finds two items that can only be removed together.
