@@ -217,8 +217,13 @@ bool ClusterClients::is_mute(NodeId id) const {
 }
 
 sim::Streams::Tuning ClusterClients::tuning() const {
-  if (host_.options.clients.is_production == 0) return {};
-  return sim::Streams::tuned_to(world_.options().network);
+  // With the default values, the answer to a keepalive comes too late on a longer link, so a sound
+  // connection would end.
+  constexpr Duration kNearRoundTripMax = Duration::milliseconds(100);
+  const sim::NetworkOptions& network = world_.options().network;
+  const bool is_near = sim::round_trip_of(network) < kNearRoundTripMax;
+  if (host_.options.clients.is_production == 0 && is_near) return {};
+  return sim::Streams::tuned_to(network);
 }
 
 std::uint64_t ClusterClients::wall_ms(NodeId id) const {
