@@ -93,7 +93,8 @@ bool AppendQueue::search_if_due(Dialer& dialer) {
   const ClientOptions& options = route_.options();
   if (!std::exchange(has_failed_since_search_, false) || !route_.begin_search(dialer.now()))
     return false;
-  const auto list = search_.run(dialer, options, dialer.now() + options.connect_deadline);
+  const Instant deadline = dialer.now() + options.connect_deadline;
+  const auto list = search_.run(dialer, options, deadline, deadline + options.connect_deadline);
   if (list) route_.add(list->members);
   return true;
 }

@@ -87,7 +87,8 @@ class AppendQueue {
   Instant wake_at(Instant now) const;
 
   // Call before connecting.  After many failures this asks the seeds for the members, which blocks
-  // for at most ClientOptions::connect_deadline.  Returns true if it has asked.
+  // for at most ClientOptions::connect_deadline, or twice that for a distant seed.  Returns true if
+  // it has asked.
   bool search_if_due(Dialer& dialer);
 
  private:

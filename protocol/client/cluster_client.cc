@@ -415,8 +415,8 @@ ClientResult<Answer> ClusterClient::retry(WriteCall call, const Attempt& attempt
     hang_up_on_leavers(before);
     dialer_->sleep_until(*next);
     if (const Instant now = dialer_->now(); !call.expired(now) && route_.begin_search(now)) {
-      if (const auto list = search_.run(
-              *dialer_, options(), now + std::min(call.patience(now), options().silence) / 2))
+      const Duration time = std::min(call.patience(now), options().silence);
+      if (const auto list = search_.run(*dialer_, options(), now + time / 2, now + time))
         route_.add(list->members);
     }
     if (auto failed = call.expired(dialer_->now()))

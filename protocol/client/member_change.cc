@@ -32,6 +32,7 @@ class MemberChange {
       const Failed& failed = answer.error();
       may_have_begun_ |= failed.kind == ErrorKind::kUnknown;
       ask_again(failed.members);
+      wait_.adapt_to(failed);
       const bool has_changed = list_.version != request_.version;
       // If the member list has changed and shows the requested change, or an earlier attempt may
       // have begun it, the call only waits for the result.  Sending the request again could restart
@@ -138,6 +139,14 @@ class MemberChange {
 };
 
 }  // namespace
+
+void ChangeWait::adapt_to(const Failed& failed) {
+  // Of a machine that is down, members say that it "cannot be reached".
+  if (failed.kind != ErrorKind::kNewcomerWaits ||
+      failed.text.find(" does not answer") == std::string::npos)
+    return;
+  raised_ = std::min(std::max(control_.request_timeout, raised_) * 2, control_.request_timeout_max);
+}
 
 ClientResult<ListOfMembers> change_and_wait(ClusterClient& client,
                                             ChangeMembersRequest request,

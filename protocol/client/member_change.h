@@ -24,7 +24,14 @@ struct ChangeControl {
   std::function<void(const std::string&)> report;
   // Returns true if the call should stop waiting.  A request that was sent is still awaited.
   std::function<bool()> is_interrupted;
+  // If this is above `request_timeout`, the timeout doubles up to it while requests end because a
+  // machine has not answered yet.  Distant machines need that: a member spends up to 16 round trips
+  // on each new or moved machine, and begins again with each request.
+  Duration request_timeout_max{};
 };
+
+// The value of ChangeControl::request_timeout_max in the program `holdfast`.
+inline constexpr Duration kDistantRequestTimeout = Duration::seconds(24);
 
 // Measures how long a change has waited for the same thing, and gives each request the time that
 // remains of ChangeControl::timeout.
@@ -45,8 +52,12 @@ class ChangeWait {
   // The timeout of the next request.  The last request also gets enough time for a reply, because
   // without a reply the outcome of a change is unknown.
   Duration request_timeout() const {
-    return std::min(control_.request_timeout, std::max(left(), control_.poll_interval * 2));
+    return std::min(std::max(control_.request_timeout, raised_),
+                    std::max(left(), control_.poll_interval * 2));
   }
+
+  // Gives later requests more time, if that may cure `failed`.
+  void adapt_to(const Failed& failed);
 
   // Sleeps until the next look is due.
   void pause() { dialer_.sleep_until(std::min(dialer_.now() + control_.poll_interval, end_)); }
@@ -55,6 +66,7 @@ class ChangeWait {
   Dialer& dialer_;
   const ChangeControl& control_;
   Instant end_;
+  Duration raised_;
 };
 
 // Returns a member list that has the requested state.  `seen` is the list on which the caller has

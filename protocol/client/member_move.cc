@@ -13,7 +13,8 @@ class MoveAll {
   MoveAll(ClusterClient& client, ListOfMembers list, const ChangeControl& control)
       : client_(client),
         control_(control),
-        list_(std::move(list)) {}
+        list_(std::move(list)),
+        wait_(client.dialer(), control) {}
 
   ClientResult<ListOfMembers> run(const std::vector<ListedClient>& file, OldMachines old_machines) {
     for (const ListedClient& listed : list_.members) {
@@ -132,19 +133,20 @@ class MoveAll {
     request.format = list_.format;
     has_begun_ |= purpose != Purpose::kCheckMove;
     for (const Found& other : found_) {
-      ChangeWait wait(client_.dialer(), control_);
+      wait_.restart();
       while (other.now.id != moved.id) {
         auto told = client_.tell_of_move(
-            *Address::parse(other.now.client_address), request, wait.request_timeout());
+            *Address::parse(other.now.client_address), request, wait_.request_timeout());
         if (told) break;
         Failed& failed = told.error();
         failed.text = "member " + names_of({other.now}) + ": " + failed.text;
         const bool may_pass = is_temporary_error(failed.kind) ||
                               failed.kind == ErrorKind::kBroken ||
                               failed.kind == ErrorKind::kNewcomerWaits;
-        if (!may_pass || wait.is_over() || control_.is_interrupted()) return failed;
+        if (!may_pass || wait_.is_over() || control_.is_interrupted()) return failed;
         control_.report(failed.text);
-        wait.pause();
+        wait_.adapt_to(failed);
+        wait_.pause();
       }
     }
     return std::nullopt;
@@ -165,6 +167,7 @@ class MoveAll {
   ClusterClient& client_;
   const ChangeControl& control_;
   ListOfMembers list_;
+  ChangeWait wait_;
   std::vector<Found> found_;
   std::vector<ListedClient> silent_;
   bool has_coordinator_ = false;

@@ -9,6 +9,9 @@
 namespace holdfast::protocol_client {
 namespace {
 
+// A machine counts as distant if a connection to it takes longer.
+constexpr Duration kNearConnectTime = Duration::milliseconds(200);
+
 template <typename Answer>
 std::optional<Answer> ask_seed(Channel& channel, Request request, Instant now, Instant deadline) {
   auto response = exchange(channel, std::move(request), now, deadline);
@@ -48,7 +51,8 @@ std::vector<SeedPlace> places_to_ask(Dialer& dialer,
 
 std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
                                              const ClientOptions& options,
-                                             Instant deadline) {
+                                             Instant deadline,
+                                             Instant latest) {
   if (options.forward || dialer.now() >= deadline) return std::nullopt;
   std::vector<SeedPlace> places = places_to_ask(dialer, options, deadline);
   std::optional<ListOfMembers> newest;
@@ -57,12 +61,20 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     const SeedPlace place = std::move(places.back());
     places.pop_back();
     // Each address gets half of the remaining time, so that a silent address leaves time for the
-    // others.
-    const Duration share = (deadline - dialer.now()) / (places.empty() ? 1 : 2);
-    const Instant until = dialer.now() + std::min(share, options.connect_deadline);
+    // others.  That may be too little for distant seeds, so they get all of it in every other
+    // search.
+    const bool gets_all = places.empty() || (place.is_seed && failures_ % 2 == 1);
+    const Instant began = dialer.now();
+    const Duration share = (deadline - began) / (gets_all ? 1 : 2);
+    Instant until = began + std::min(share, options.connect_deadline);
     const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
     if (!channel && place.is_seed && is_other_cluster(channel.error())) refusal_ = channel.error();
     if (!channel) continue;
+    if (const Duration taken = dialer.now() - began; taken > kNearConnectTime) {
+      // The two questions take two round trips, and the connection has taken at least as many.
+      const Instant answered_by = dialer.now() + taken * 5 / 4;
+      until = std::max(until, std::min(answered_by, std::max(deadline, latest)));
+    }
     const auto status =
         ask_seed<MemberStatus>(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), until);
     if (!status) continue;
@@ -76,6 +88,7 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     if (votes && status->coordinator && !status->out_of_touch) break;
   }
   if (newest) refusal_.reset();
+  failures_ = newest ? 0 : failures_ + 1;
   return newest;
 }
 

@@ -3,6 +3,7 @@
 // Finds the members for a client whose list is outdated.  It asks at every address behind
 // ClientOptions::seeds, and at the addresses of the client's file that the list no longer has.
 
+#include <cstddef>
 #include <optional>
 
 #include "protocol/client/dialer.h"
@@ -12,8 +13,12 @@ namespace holdfast::protocol_client {
 class SeedSearch {
  public:
   // Returns the newest list that a machine reports by `deadline`.  It stops at a member that is in
-  // touch with a coordinator.
-  std::optional<ListOfMembers> run(Dialer& dialer, const ClientOptions& options, Instant deadline);
+  // touch with a coordinator.  A distant machine that has accepted the connection by then may
+  // answer until `latest`.
+  std::optional<ListOfMembers> run(Dialer& dialer,
+                                   const ClientOptions& options,
+                                   Instant deadline,
+                                   Instant latest = {});
 
   // Returns `failed`.  But if the error is kUnreachable, and the last search found only another
   // cluster behind the seeds, returns that cluster's refusal.
@@ -21,6 +26,8 @@ class SeedSearch {
 
  private:
   std::optional<Failed> refusal_;
+  // The searches in a row that have found no list.
+  std::size_t failures_ = 0;
 };
 
 }  // namespace holdfast::protocol_client

@@ -229,11 +229,14 @@ bool is_renumbered(ClusterClient& client, const Survey& found) {
 // Returns the status of the machine at `at`, whatever its id is.
 std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& at) {
   Dialer& dialer = client.dialer();
-  const Instant deadline = dialer.now() + client.options().connect_deadline;
+  const Instant began = dialer.now();
+  const Instant deadline = began + client.options().connect_deadline;
   const auto channel = dialer.open(at, hello_of(client.options(), NodeId{}), deadline);
   if (!channel) return std::nullopt;
-  const auto reply =
-      exchange(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), deadline);
+  // The answer takes a round trip, and the connection has taken at least two.
+  const Duration grace = (dialer.now() - began) / 2;
+  const auto reply = exchange(
+      **channel, {.id = 1, .body = StatusRequest{}}, dialer.now() + grace, deadline + grace);
   const auto* const status = reply ? std::get_if<MemberStatus>(&reply->body) : nullptr;
   return status != nullptr ? std::optional(*status) : std::nullopt;
 }
@@ -280,9 +283,12 @@ bool finds_only_another_cluster(const Survey& found) {
 // members, so each machine is asked which listeners copy from it.
 class Descent {
  public:
-  Descent(ClusterClient& client, Survey& found, Duration patience)
+  enum class Extent : std::uint8_t { kLimited, kWhole };
+
+  Descent(ClusterClient& client, Survey& found, Duration patience, Extent extent)
       : client_(client),
         found_(found),
+        extent_(extent),
         deadline_(client.dialer().now() + std::min(patience, kListenersTime)),
         answer_time_(
             std::max(kListenerTime, std::min(patience, client.options().connect_deadline * 2))) {}
@@ -304,6 +310,7 @@ class Descent {
 
  private:
   bool has_time() {
+    if (extent_ == Extent::kWhole) return true;
     const bool has =
         client_.dialer().now() < deadline_ && found_.listeners.size() < kListenersAskedMax;
     found_.has_more_listeners |= !has && !found_.listeners.empty();
@@ -336,15 +343,14 @@ class Descent {
 
   ClusterClient& client_;
   Survey& found_;
+  const Extent extent_;
   const Instant deadline_;
   // A distant machine needs time for the connection, and then for its answer.
   const Duration answer_time_;
   std::map<std::string, Duration> gone_;
 };
 
-}  // namespace
-
-Survey survey(ClusterClient& client, Duration patience) {
+Survey survey_members(ClusterClient& client, Duration patience) {
   Survey found;
   const auto newest = client.members(patience);
   if (newest) found.change = change_text(*newest);
@@ -391,7 +397,20 @@ Survey survey(ClusterClient& client, Duration patience) {
         "Members answer at the addresses in this file, but call each other at older ones. Switch "
         "off any machine at the old addresses, and run `holdfast member move --all`.";
   }
-  Descent(client, found, patience).run();
+  return found;
+}
+
+}  // namespace
+
+Survey survey(ClusterClient& client, Duration patience) {
+  Survey found = survey_members(client, patience);
+  Descent(client, found, patience, Descent::Extent::kLimited).run();
+  return found;
+}
+
+Survey survey_with_all_listeners(ClusterClient& client, Duration patience) {
+  Survey found = survey_members(client, patience);
+  Descent(client, found, patience, Descent::Extent::kWhole).run();
   return found;
 }
 

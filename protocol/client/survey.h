@@ -77,6 +77,10 @@ struct Survey {
 // whole is limited to `patience` or two seconds, whichever is shorter.
 Survey survey(ClusterClient& client, Duration patience);
 
+// Like survey(), but asks every listener, however long that takes.  It is for callers that would
+// draw a wrong conclusion from a missing listener.
+Survey survey_with_all_listeners(ClusterClient& client, Duration patience);
+
 // Like survey(), but also compares the members' limits on entries, and asks the coordinator for the
 // holds, which takes the role `read`.  That question also shows whether the coordinator admits
 // clients and completes its writes; if it does not complete them, the call takes 4 s longer.

@@ -360,7 +360,7 @@ constexpr std::array kOfDamage{Point::kLostFetched};
 constexpr std::array kOfOldCopies{Point::kStaleDirectory};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 58> kScenarios{{
+constexpr std::array<Scenario, 59> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -397,6 +397,9 @@ constexpr std::array<Scenario, 58> kScenarios{{
     {"distant_failover",
      "the coordinator is killed five times, with production's settings and round trips of 100 ms",
      draw_distant_failover},
+    {"distant_commands",
+     "an operator runs commands, with production's settings and round trips of up to 300 ms",
+     draw_distant_commands},
     {"steady", "one coordinator appends to five replicas, without faults", draw_steady},
     {"duel", "two coordinators repeatedly depose each other", draw_duel},
     {"racing_elect", "all members run for coordinator at once", draw_racing_elect},

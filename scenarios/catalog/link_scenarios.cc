@@ -84,10 +84,7 @@ class LinkPlan {
   }
 
   void add_transfers() {
-    if (has("listener", 35)) {
-      plan_.cluster.newcomers = 1;
-      ++plan_.world.nodes;
-    }
+    if (has("listener", 35)) add_listener();
     if (has("one_slow", 25)) plan_.world.network.bandwidth_node = draw<std::int64_t>("slow", 1, 3);
     if (has("larger", 15)) plan_.cluster.entry_bytes_max = 4 << 20;
     if (plan_.cluster.newcomers != 0 && has("through_listener", 60)) add_call_through_listener();
@@ -101,6 +98,19 @@ class LinkPlan {
     has("kill", 25) ? add_open_entry() : add_large_entries();
     if (has("backup", 25)) add_backup();
     if (has("wipe", 35)) add_wipe();
+  }
+
+  // The run ends with the operator's commands, which must succeed (cluster/last_commands.h).  They
+  // cause elections and traffic that the judges of links do not expect.
+  void add_commands() {
+    plan_.cluster.judges_links = plan_.cluster.elections_max = 0;
+    // One step checks a limit of 1 MiB on the log's size, with entries of the largest size.
+    plan_.cluster.entry_bytes_max = 16 << 10;
+    if (has("listener", 50)) add_listener();
+    add(at_, OperationKind::kCall, 2);
+    add(at_ + ms(1000), OperationKind::kRetain, 1);
+    // A call may take as long as this phase, so it gets the default of --deadline.
+    at_ = ms(10'000);
   }
 
   RunPlan finish() {
@@ -127,6 +137,11 @@ class LinkPlan {
   void add(Duration at, OperationKind kind, std::uint32_t arg, NodeId node = NodeId{1}) {
     plan_.operations.push_back({.at = at, .node = node, .kind = kind, .arg = arg});
     if (kind == OperationKind::kAppendLarge || kind == OperationKind::kCallLarge) kib_ += arg;
+  }
+
+  void add_listener() {
+    plan_.cluster.newcomers = 1;
+    ++plan_.world.nodes;
   }
 
   void kill(Duration at) {
@@ -233,6 +248,13 @@ RunPlan draw_distant_failover(std::uint64_t seed, sim::Profile profile) {
   LinkPlan plan("distant_failover", seed, profile);
   plan.set_links(1000 * kSlowestKbit, ms(100));
   plan.add_kills(5);
+  return plan.finish();
+}
+
+RunPlan draw_distant_commands(std::uint64_t seed, sim::Profile profile) {
+  LinkPlan plan("distant_commands", seed, profile);
+  plan.set_links(100 * kSlowestKbit, plan.draw("trip", ms(50), ms(300)));
+  plan.add_commands();
   return plan.finish();
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // Scenarios in which three members run with the settings of production, on links that are slow or
-// distant.  The judges `traffic` and `timely` apply to them.
+// distant.  The judges `traffic` and `timely` apply to the first two.
 
 #include <cstdint>
 
@@ -15,5 +15,8 @@ RunPlan draw_slow_links(std::uint64_t seed, sim::Profile profile);
 
 // The round trip is 100 ms, and the coordinator is killed five times under a steady load.
 RunPlan draw_distant_failover(std::uint64_t seed, sim::Profile profile);
+
+// The operator runs the commands of the scenario `clients` at a round trip of up to 300 ms.
+RunPlan draw_distant_commands(std::uint64_t seed, sim::Profile profile);
 
 }  // namespace holdfast::scenarios

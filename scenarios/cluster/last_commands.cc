@@ -437,8 +437,11 @@ LastFailure LastCommands::limit_size() {
   // This call lets the check of entries' times accept any truncation.  Otherwise it would take the
   // truncation by size, which follows, for a wrong truncation by an earlier age limit.
   if (auto* const times = calls_.host().judges.times()) times->asked_to_truncate(Position::max());
-  // Each stream has half as many entries as the member's limit on requests in progress.
-  const auto count = static_cast<std::uint32_t>(options.clients.requests_max / 2);
+  // Each stream has half as many entries as the member's limit on requests in progress.  With the
+  // limits of production that would be gigabytes.
+  const auto count = static_cast<std::uint32_t>(
+      std::min(static_cast<std::uint64_t>(options.clients.requests_max / 2),
+               kMebibyte / options.entry_bytes_max + 1));
   while (appended_bytes_ < kMebibyte + kMebibyte / 16) {
     calls_.allow_retention(calls_.acknowledged());
     if (!rpc_.stream(any_of(calls_.host().listed()), count, options.entry_bytes_max))

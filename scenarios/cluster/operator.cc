@@ -86,14 +86,20 @@ bool Operator::command(
 }
 
 protocol_client::ChangeControl Operator::change_control() {
-  return {.timeout = calls_.timeout(),
-          .poll_interval = calls_.timeout() / 20,
-          .request_timeout = calls_.timeout() / 3,
-          .report = [](const std::string&) {},
-          .is_interrupted =
-              [this, is_careful = is_careful_, gives_up = calls_.below(6) == 0] {
-                return !is_careful && (gives_up || is_closed_());
-              }};
+  protocol_client::ChangeControl control{
+      .timeout = calls_.timeout(),
+      .report = [](const std::string&) {},
+      .is_interrupted =
+          [this, is_careful = is_careful_, gives_up = calls_.below(6) == 0] {
+            return !is_careful && (gives_up || is_closed_());
+          }};
+  if (calls_.host().options.clients.is_production != 0) {
+    control.request_timeout_max = protocol_client::kDistantRequestTimeout;
+  } else {
+    control.poll_interval = calls_.timeout() / 20;
+    control.request_timeout = calls_.timeout() / 3;
+  }
+  return control;
 }
 
 bool Operator::change(const std::string& text, Request request, Values wanted) {

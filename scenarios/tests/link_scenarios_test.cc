@@ -71,6 +71,14 @@ TEST(LinkScenarios, WritesResumeSoonAfterTwoHundredKillsAtADistance) {
   EXPECT_LE(outages.times.back(), Duration::seconds(3));
 }
 
+TEST(LinkScenarios, TheOperatorsCommandsSucceedAtADistance) {
+  StackPool stacks;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    const RunResult result = run(draw_distant_commands(seed, sim::Profile::kDefault), stacks);
+    EXPECT_EQ(result.outcome, RunOutcome::kPassed) << seed << violations_of(result);
+  }
+}
+
 // Returns a plan with one entry of `kib` KiB on links of `kbit`, a listener, and a lost disk.
 RunPlan plan_with_one_entry(std::uint32_t kib, std::int64_t kbit) {
   RunPlan plan = draw_distant_failover(1, sim::Profile::kDefault);

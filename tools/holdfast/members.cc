@@ -82,10 +82,6 @@ constexpr const char* kRiskOfOneMember =
 // A member gets this long to report its status.
 constexpr Duration kAnswer = Duration::seconds(3);
 
-// Within one request, a member connects to both addresses of a new or moved machine.  With TLS and
-// the command's own connection, that takes about twelve round trips.
-constexpr Duration kChangeRequestTime = Duration::seconds(5);
-
 // Asks repeatedly for the member list, because members that have just started may not listen or
 // answer yet.
 real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
@@ -160,9 +156,9 @@ int run_visibly(const Call& call, const Change& change) {
       change(client,
              std::move(*seen),
              real::ChangeControl{.timeout = call.patience,
-                                 .request_timeout = kChangeRequestTime,
                                  .report = report,
-                                 .is_interrupted = [&] { return interruption.has_come(); }});
+                                 .is_interrupted = [&] { return interruption.has_come(); },
+                                 .request_timeout_max = protocol_client::kDistantRequestTimeout});
   if (is_terminal) std::fputs("\r\033[K", stderr);
   if (!list && list.error().kind == ErrorKind::kUnknown)
     return complain(list.error().text, ExitCode::kUnknown);
@@ -501,6 +497,10 @@ void say_finished(std::uint32_t format) {
                                   : "0.3.0 or earlier");
 }
 
+real::Survey survey_for_upgrade(const Call& call, Client& client) {
+  return survey_with_all_listeners(client, std::min(call.patience, kAnswer));
+}
+
 // Returns a warning for each listener (a non-voting copy of the log) that cannot read `format`.
 // Once the upgrade is finished, the machine that it copies from will refuse to send it entries.
 std::vector<std::string> older_listeners(const real::Survey& found, std::uint32_t format) {
@@ -540,8 +540,7 @@ int check_format(const Call& call, std::uint32_t format) {
     stands_in_the_way |= !why.empty();
     std::printf("member %d: %s\n", int{member.id.value}, why.empty() ? "ready" : why.c_str());
   }
-  for (const std::string& line :
-       older_listeners(real::survey(client, std::min(call.patience, kAnswer)), format)) {
+  for (const std::string& line : older_listeners(survey_for_upgrade(call, client), format)) {
     stands_in_the_way = true;
     std::puts(line.c_str());
   }
@@ -571,10 +570,17 @@ struct UpgradePlan {
 UpgradePlan plan_upgrade(const Call& call) {
   Client client(call.client);
   const auto list = client.members(call.patience);
-  const real::Survey found = real::survey(client, std::min(call.patience, kAnswer));
+  const real::Survey found = survey_for_upgrade(call, client);
   UpgradePlan plan{{}, plan_service_upgrade(client, found), list && list->format >= kFormat4};
   if (plan.has_format_4) return plan;
   plan.below_format_4 = older_listeners(found, kFormat4);
+  for (const real::Survey::Listener& listener : found.listeners) {
+    if (listener.branch) continue;
+    plan.below_format_4.push_back(real::terminal_text(
+        fmt::format("listener {}: {}; make it answer, or stop it until the finish is done",
+                    listener.address,
+                    listener.branch.error().text)));
+  }
   for (const real::Survey::Row& row : found.rows) {
     const std::string why = row.status ? lack_of_member(call, client, row.member.address, kFormat4)
                                        : row.status.error().text;
@@ -627,7 +633,7 @@ int upgrade(const MemberArguments& arguments) {
                                  .format = arguments.format == 0 ? kFormat3 : arguments.format};
     if (seen.format < request.format) {
       for (const std::string& line :
-           older_listeners(real::survey(client, std::min(call->patience, kAnswer)), request.format))
+           older_listeners(survey_for_upgrade(*call, client), request.format))
         warn(line);
     }
     auto list = real::change_and_wait(client, request, std::move(seen), control);

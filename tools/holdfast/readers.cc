@@ -45,7 +45,7 @@ struct SeenReaders {
 
 SeenReaders find_readers(const Call& call) {
   real::Client client(call.client);
-  const real::Survey found = real::survey(client, call.patience);
+  const real::Survey found = survey_with_all_listeners(client, call.patience);
   SeenReaders seen{.begin = found.begin, .next = found.next};
   const auto ask = [&](const std::string& machine, const real::Address& at) {
     const auto branch = client.inspect(at, real::ListenersRequest::Detail::kReaders, call.patience);

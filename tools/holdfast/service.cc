@@ -30,7 +30,10 @@ int write_snapshot(const SnapshotArguments& arguments, const CLI::App& command) 
   const bool accepts = command.count("--accept") != 0;
   const auto member = accepts ? find_member(*call, arguments.accepted, "--accept") : std::nullopt;
   if (accepts && !member) return static_cast<int>(real::ExitCode::kUsage);
-  real::Client client(call->client);
+  real::ClientOptions options = call->client;
+  // Each member gets a third of this time for its first answer.
+  options.silence = kFirstAnswerTime * 3;
+  real::Client client(options);
   const auto done = real::write_service_snapshot(client, member, call->patience);
   if (!done) return complain(done.error());
   const real::ServiceStatus service = done->service.value_or(real::ServiceStatus());

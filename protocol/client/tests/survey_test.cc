@@ -12,6 +12,7 @@
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/readers.h"
+#include "protocol/client/seed_search.h"
 #include "protocol/client/tail.h"
 
 namespace holdfast::protocol_client {
@@ -43,6 +44,9 @@ class SurveyTest : public ::testing::Test {
   std::optional<NodeId> closed_;
   // If true, each member has the same listener, which is too stale to be read.
   bool has_listener_ = false;
+  // Member 1 has this many further listeners.
+  int listeners_ = 0;
+  Duration connect_time_;
   // If true, the members' addresses belong to another cluster.
   bool is_replaced_ = false;
   std::function<Body(MemberStatus)> status_ = [](MemberStatus status) { return status; };
@@ -57,6 +61,10 @@ class SurveyTest : public ::testing::Test {
     if (std::holds_alternative<ListenersRequest>(request.body)) {
       Branch branch{.member = id};
       if (has_listener_ && id != NodeId{}) branch.listeners.emplace_back().client_address = "db:9";
+      for (int i = 0; id == NodeId{1} && i < listeners_; ++i) {
+        Branch::Fed& fed = branch.listeners.emplace_back();
+        fed.address = fed.client_address = "db:" + std::to_string(1000 + i);
+      }
       return branch;
     }
     return status_({.member = id,
@@ -109,7 +117,10 @@ class SurveyTest : public ::testing::Test {
 
     ClientResult<std::unique_ptr<Channel>> open(const Address&,
                                                 const Hello& hello,
-                                                Instant) override {
+                                                Instant deadline) override {
+      const Instant connected = now() + test_.connect_time_;
+      sleep_until(std::clamp(deadline, now(), connected));
+      if (now() < connected) return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable});
       test_.held_max_ = std::max(test_.held_max_, test_.open_);
       if (hello.receiver == test_.closed_)
         return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "refused"});
@@ -130,6 +141,28 @@ class SurveyTest : public ::testing::Test {
 TEST_F(SurveyTest, AHealthyClusterCostsNoPause) {
   EXPECT_EQ(summary().level, Level::kWell);
   EXPECT_EQ(elapsed_, Duration());
+}
+
+TEST_F(SurveyTest, OnlyTheLongerSurveyFindsManyOrDistantListeners) {
+  for (const auto& [count, connect_ms] : {std::pair(150, 0), std::pair(5, 800)}) {
+    listeners_ = count;
+    connect_time_ = Duration::milliseconds(connect_ms);
+    ClusterClient hurried = connect();
+    EXPECT_TRUE(survey(hurried, Duration::seconds(3)).has_more_listeners);
+    ClusterClient client = connect();
+    EXPECT_EQ(std::ssize(survey_with_all_listeners(client, Duration::seconds(3)).listeners), count);
+  }
+}
+
+TEST_F(SurveyTest, TheSecondSearchReachesOneOfManyDistantSeeds) {
+  connect_time_ = Duration::milliseconds(800);
+  ClusterClient client = connect();
+  ClientOptions options = client.options();
+  options.seeds = {{"db", 1}, {"db", 2}, {"db", 3}};
+  Dialer& dialer = client.dialer();
+  SeedSearch search;
+  EXPECT_FALSE(search.run(dialer, options, dialer.now() + options.connect_deadline));
+  EXPECT_TRUE(search.run(dialer, options, dialer.now() + options.connect_deadline));
 }
 
 TEST_F(SurveyTest, AReaderThatSearchesHoldsNoPlaceAtOtherMembers) {

@@ -115,7 +115,7 @@ class Comparison {
     const auto options = folder_.model().config.client_options();
     if (!options) return;
     real::Client client(*options);
-    const real::Survey found = real::survey(client, folder_.patience);
+    const real::Survey found = survey_with_all_listeners(client, folder_.patience);
     for (const real::Survey::Listener& listener : found.listeners) {
       const auto is_it = [&](const Holder& one) {
         return one.is_machine() && one.config.self->reached.address.text() == listener.address;
