@@ -66,20 +66,21 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     const bool gets_all = places.empty() || (place.is_seed && failures_ % 2 == 1);
     const Instant began = dialer.now();
     const Duration share = (deadline - began) / (gets_all ? 1 : 2);
-    Instant until = began + std::min(share, options.connect_deadline);
+    const Instant until = began + std::min(share, options.connect_deadline);
     const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
     if (!channel && place.is_seed && is_other_cluster(channel.error())) refusal_ = channel.error();
     if (!channel) continue;
-    if (const Duration taken = dialer.now() - began; taken > kNearConnectTime) {
-      // The two questions take two round trips, and the connection has taken at least as many.
-      const Instant answered_by = dialer.now() + taken * 5 / 4;
-      until = std::max(until, std::min(answered_by, std::max(deadline, latest)));
-    }
-    const auto status =
-        ask_seed<MemberStatus>(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), until);
+    // Each question takes a round trip, and the connection has taken at least two.
+    const Duration taken = dialer.now() - began;
+    const Duration answer_time = taken > kNearConnectTime ? taken * 5 / 8 : Duration();
+    const auto answered_by = [&] {
+      return std::max(until, std::min(dialer.now() + answer_time, std::max(deadline, latest)));
+    };
+    const auto status = ask_seed<MemberStatus>(
+        **channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), answered_by());
     if (!status) continue;
     auto list = ask_seed<ListOfMembers>(
-        **channel, {.id = 2, .body = MembersRequest{}}, dialer.now(), until);
+        **channel, {.id = 2, .body = MembersRequest{}}, dialer.now(), answered_by());
     const bool votes = status->status == Status::kVoting;
     // A list of version 0 from a machine that does not vote is ignored, because it comes from that
     // machine's own configuration file and not from the log.
