@@ -116,6 +116,15 @@ NodeId LastCommands::coordinator() const {
   return found;
 }
 
+// The role may go to a preferred member at any moment.  A step that has assumed another coordinator
+// then begins again.  That happens only once, because the preferred member keeps the role.
+bool LastCommands::is_preferred_after(NodeId assumed) {
+  const ClusterOptions& options = calls_.host().options;
+  if (options.preferred == 0 || options.preferred == assumed.value) return false;
+  calls_.machine().scheduler.sleep_for(options.election_timeout);
+  return options.preferred == coordinator().value;
+}
+
 sim::NodeSet LastCommands::current_machines() const {
   const properties::Facts& facts = calls_.host().judges.facts();
   sim::NodeSet current = calls_.host().listed();
@@ -231,6 +240,7 @@ LastFailure LastCommands::read_by_rpc() {
 LastFailure LastCommands::send_bad_request() {
   const auto which = static_cast<std::uint32_t>(calls_.below(1 << 16));
   const NodeId at = coordinator();
+  if (at == NodeId{} && is_preferred_after(at)) return send_bad_request();
   if (at == NodeId{}) return {"no member coordinates"};
   std::string wrong = scenarios::send_bad_request(calls_, rpc_, at, which);
   // A preferred member may have taken over meanwhile.
@@ -264,7 +274,10 @@ LastFailure LastCommands::ask_without_retries() {
   using protocol_client::ChangeMembersRequest;
   const sim::NodeSet members = calls_.host().listed();
   const NodeId old = coordinator();
-  if (old == NodeId{}) return {"no member coordinates"};
+  const auto unless_replaced = [&](LastFailure failure) {
+    return is_preferred_after(old) ? ask_without_retries() : std::move(failure);
+  };
+  if (old == NodeId{}) return unless_replaced({"no member coordinates"});
   if (const sim::NodeSet listeners = current_machines() - members; !listeners.empty()) {
     const auto failed = calls_.ask_once(
         any_of(listeners),
@@ -272,13 +285,14 @@ LastFailure LastCommands::ask_without_retries() {
         {.body = ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kCancel},
          .forward = true});
     if (!failed || failed->coordinator != old)
-      return wrong_report("a listener does not name the coordinator for a change of members");
+      return unless_replaced(
+          wrong_report("a listener does not name the coordinator for a change of members"));
   }
   if (members.size() == 1) return {};
   if (!rpc_.append(old)) return {"gRPC Append fails at the coordinator"};
   const protocol_client::HandOverRequest request{any_of(members - sim::NodeSet::of(old))};
   if (const auto failed = calls_.ask_once(old, Certificate::kOperator, {.body = request}))
-    return {"a request to hand over fails with " + error_text(*failed)};
+    return unless_replaced({"a request to hand over fails with " + error_text(*failed)});
   if (!rpc_.append(old)) return {"the first gRPC Append after a hand-over fails"};
   return {};
 }
@@ -441,7 +455,7 @@ LastFailure LastCommands::limit_size() {
   // limits of production that would be gigabytes.
   const auto count = static_cast<std::uint32_t>(
       std::min(static_cast<std::uint64_t>(options.clients.requests_max / 2),
-               kMebibyte / options.entry_bytes_max + 1));
+               kMebibyte / 2 / options.entry_bytes_max + 1));
   while (appended_bytes_ < kMebibyte + kMebibyte / 16) {
     calls_.allow_retention(calls_.acknowledged());
     if (!rpc_.stream(any_of(calls_.host().listed()), count, options.entry_bytes_max))
