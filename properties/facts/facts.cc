@@ -188,6 +188,10 @@ void Facts::apply_list(const Event& e, ReplicaView& view) {
   }
   list.quorum = count / 2 + 1;
   view.version = e.word(0);
+  // No event may have said that this list is stored: the disk may be a copy, or the member was
+  // killed just after the sync.
+  if (std::exchange(view.restored_at_ns, std::nullopt) == e.time_ns)
+    view.stored_version = view.version;
   maybe(chosen_.add_list(view.version, list));
 }
 
@@ -229,6 +233,7 @@ void Facts::apply_restored(const Event& e, ReplicaView& view) {
   if (e.kind == EventKind::kRestored) {
     const Restoration restored = Restoration::of(e);
     ++view.restores;
+    view.restored_at_ns = e.time_ns;
     view.may_be_copy = view.may_be_copy && restored.status == Status::kVoting;
     view.status = view.may_be_copy ? Status::kRecovering : restored.status;
     // The incarnation (the generation of the member's disk) is taken from what the member found on

@@ -93,6 +93,8 @@ struct ReplicaView {
   EventKind last_kind{};
   std::uint64_t last_seq = 0;
   std::int64_t last_time_ns = 0;
+  // When the node read its disk.  The first list that it reports at this time is from the disk.
+  std::optional<std::int64_t> restored_at_ns{};
 
   void boot();
   // Records the end of the process, and clears the state that it held only in memory.
