@@ -119,9 +119,9 @@ class Shrinker {
 
   RunPlan shrink() {
     forget_the_draw();
-    // The judges of links assume production's settings, and pauses between the operations.  Correct
-    // code fails without these, so such a plan only loses faults and operations.
-    if (plan_.cluster.judges_links != 0) {
+    // In a run with production's timeouts, the judges assume the other settings of production, and
+    // the drawn times.  Correct code fails without these, so such a plan only loses items.
+    if (plan_.cluster.clients.is_production != 0) {
       classes();
       items();
       return std::move(plan_);
