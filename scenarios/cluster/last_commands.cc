@@ -116,13 +116,12 @@ NodeId LastCommands::coordinator() const {
   return found;
 }
 
-// The role may go to a preferred member at any moment.  A step that has assumed another coordinator
-// then begins again.  That happens only once, because the preferred member keeps the role.
-bool LastCommands::is_preferred_after(NodeId assumed) {
+// No member coordinates during a hand-over to the preferred member, which may begin at any moment.
+NodeId LastCommands::await_coordinator() {
   const ClusterOptions& options = calls_.host().options;
-  if (options.preferred == 0 || options.preferred == assumed.value) return false;
+  if (options.preferred == 0 || coordinator() != NodeId{}) return coordinator();
   calls_.machine().scheduler.sleep_for(options.election_timeout);
-  return options.preferred == coordinator().value;
+  return options.preferred == coordinator().value ? coordinator() : NodeId{};
 }
 
 sim::NodeSet LastCommands::current_machines() const {
@@ -239,8 +238,7 @@ LastFailure LastCommands::read_by_rpc() {
 // During faults a temporary error is accepted too, so a member could pass by always giving one.
 LastFailure LastCommands::send_bad_request() {
   const auto which = static_cast<std::uint32_t>(calls_.below(1 << 16));
-  const NodeId at = coordinator();
-  if (at == NodeId{} && is_preferred_after(at)) return send_bad_request();
+  const NodeId at = await_coordinator();
   if (at == NodeId{}) return {"no member coordinates"};
   std::string wrong = scenarios::send_bad_request(calls_, rpc_, at, which);
   // A preferred member may have taken over meanwhile.
@@ -273,11 +271,8 @@ LastFailure LastCommands::hand_over() {
 LastFailure LastCommands::ask_without_retries() {
   using protocol_client::ChangeMembersRequest;
   const sim::NodeSet members = calls_.host().listed();
-  const NodeId old = coordinator();
-  const auto unless_replaced = [&](LastFailure failure) {
-    return is_preferred_after(old) ? ask_without_retries() : std::move(failure);
-  };
-  if (old == NodeId{}) return unless_replaced({"no member coordinates"});
+  const NodeId old = await_coordinator();
+  if (old == NodeId{}) return {"no member coordinates"};
   if (const sim::NodeSet listeners = current_machines() - members; !listeners.empty()) {
     const auto failed = calls_.ask_once(
         any_of(listeners),
@@ -285,14 +280,13 @@ LastFailure LastCommands::ask_without_retries() {
         {.body = ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kCancel},
          .forward = true});
     if (!failed || failed->coordinator != old)
-      return unless_replaced(
-          wrong_report("a listener does not name the coordinator for a change of members"));
+      return wrong_report("a listener does not name the coordinator for a change of members");
   }
   if (members.size() == 1) return {};
   if (!rpc_.append(old)) return {"gRPC Append fails at the coordinator"};
   const protocol_client::HandOverRequest request{any_of(members - sim::NodeSet::of(old))};
   if (const auto failed = calls_.ask_once(old, Certificate::kOperator, {.body = request}))
-    return unless_replaced({"a request to hand over fails with " + error_text(*failed)});
+    return {"a request to hand over fails with " + error_text(*failed)};
   if (!rpc_.append(old)) return {"the first gRPC Append after a hand-over fails"};
   return {};
 }

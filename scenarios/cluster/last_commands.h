@@ -64,7 +64,7 @@ class LastCommands {
   NodeId any_of(sim::NodeSet machines);
   // Returns 0 if no member coordinates.
   NodeId coordinator() const;
-  bool is_preferred_after(NodeId assumed);
+  NodeId await_coordinator();
   // The members and listeners that have adopted the latest list.
   sim::NodeSet current_machines() const;
 
