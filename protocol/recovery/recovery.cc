@@ -476,7 +476,11 @@ bool Recovery::learn_up_to(Position end) {
     w_.ports.tracer.reach(Point::kRecoveryCloses);
     w_.peers.broadcast(RequestId{}, CloseRequest{end});
     const NotedWait wait(w_.scheduler, "to ask again");
-    w_.scheduler.sleep_for(std::min(w_.options.resend_max, w_.options.close_deadline / 4));
+    const Duration pause = std::min(w_.options.resend_max, w_.options.close_deadline / 4);
+    // The catch-up in the background fetches the closed positions, which ends the pause.
+    maybe(w_.replica.progress().await_until(w_.scheduler.now() + pause, [&] {
+      return image.first_missing(Position{}) > end && !w_.replica.begin_pending();
+    }));
   }
 }
 
