@@ -74,7 +74,8 @@ Server::Server(Node& node, Host host, Settings settings)
                 dispatcher_,
                 {.handle = std::bind_front(&Server::handle, this),
                  .wind_down = host_.wind_down,
-                 .waiting = host_.requests_waiting}) {}
+                 .waiting = host_.requests_waiting},
+                settings.retention_interval * 2) {}
 
 Dispatcher::Limits Server::completed(Dispatcher::Limits limits) const {
   limits.disk = &disk_;

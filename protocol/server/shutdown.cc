@@ -7,21 +7,24 @@
 namespace holdfast::protocol_service {
 namespace {
 
-// At a shutdown, kHandOver limits the wait for another member to become coordinator, and kDrain the
-// following wait for requests in progress.
+// At a shutdown, kHandOver limits the wait for another member to become coordinator.
 constexpr Duration kHandOver = Duration::seconds(2);
-constexpr Duration kDrain = Duration::seconds(2);
 // The process stays up for this long, so that the last responses can leave.
 constexpr Duration kFlush = Duration::milliseconds(20);
 constexpr Duration kCheckEvery = Duration::milliseconds(2);
 
 }  // namespace
 
-Shutdown::Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, Endpoints endpoints)
+Shutdown::Shutdown(Loop& loop,
+                   const Node& node,
+                   const Dispatcher& dispatcher,
+                   Endpoints endpoints,
+                   Duration drain_time)
     : loop_(loop),
       node_(node),
       dispatcher_(dispatcher),
       endpoints_(std::move(endpoints)),
+      drain_time_(drain_time),
       timer_(loop, [this] { check(); }) {}
 
 void Shutdown::begin() {
@@ -39,7 +42,7 @@ void Shutdown::check() {
   const auto is_late = [this] { return loop_.now() >= deadline_; };
   if (stage_ == Stage::kHandingOver && (is_late() || !hands_over())) {
     endpoints_.wind_down();
-    enter(Stage::kDraining, kDrain);
+    enter(Stage::kDraining, drain_time_);
   }
   if (stage_ == Stage::kDraining && (is_late() || endpoints_.waiting() == 0)) {
     enter(Stage::kFlushing, kFlush);

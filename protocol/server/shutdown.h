@@ -32,7 +32,12 @@ class Shutdown {
   };
 
   // The references must outlive this object, and the node's fibers must end before it is destroyed.
-  Shutdown(Loop& loop, const Node& node, const Dispatcher& dispatcher, Endpoints endpoints);
+  // `drain_time` limits the wait for requests in progress.
+  Shutdown(Loop& loop,
+           const Node& node,
+           const Dispatcher& dispatcher,
+           Endpoints endpoints,
+           Duration drain_time = Duration::seconds(2));
 
   // Starts the shutdown.  Call it at most once, and not from code that the node is running, such as
   // a fiber or a callback.
@@ -54,6 +59,7 @@ class Shutdown {
   const Node& node_;
   const Dispatcher& dispatcher_;
   Endpoints endpoints_;
+  const Duration drain_time_;
   Stage stage_ = Stage::kNotBegun;
   // When the present stage ends at the latest.
   Instant deadline_;
