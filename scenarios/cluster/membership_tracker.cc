@@ -72,6 +72,10 @@ void MembershipTracker::on_event(const sim::TraceEvent& event) {
       members = members | sim::NodeSet::of({static_cast<std::uint8_t>(id)});
     });
     lists_[words[0]] = {.members = members, .quorum = members.size() / 2 + 1};
+    const auto restored = restored_at_.extract(event.node);
+    if (restored && restored.mapped() == event.at) stored_versions_[event.node] = words[0];
+  } else if (event.kind == EventKind::kRestored) {
+    restored_at_[event.node] = event.at;
   } else if (event.kind == EventKind::kMembersStored) {
     std::uint64_t& version = stored_versions_[event.node];
     version = std::max(version, words[0]);

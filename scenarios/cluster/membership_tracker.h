@@ -66,6 +66,9 @@ class MembershipTracker {
   std::map<std::uint64_t, List> lists_;
   // For each member, the version of the list on its disk.  A missing entry means version 0.
   std::map<NodeId, std::uint64_t> stored_versions_;
+  // When each member read its disk.  The first list that it reports at that time is from the disk,
+  // although no event may have said that this list is stored.
+  std::map<NodeId, Instant> restored_at_;
 };
 
 }  // namespace holdfast::scenarios

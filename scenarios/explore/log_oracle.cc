@@ -280,6 +280,9 @@ class Trial {
     // words are for higher ids than the model checker uses.
     const Memory::List list{.members = w[2] >> 1, .digest = w[1]};
     self().version = version;
+    // The first list of a start is from the disk.  No event may have said that it is stored.
+    if (found_ && !std::exchange(has_found_list_, true))
+      self().stored_version = std::max(self().stored_version, version);
     const auto [known, is_new] = memory_.lists.try_emplace(version, list);
     if (!is_new) {
       if (known->second == list) return {};
@@ -757,6 +760,7 @@ class Trial {
   Memory::Position begin_before_;
   // If the member starts in this step: the incarnations of all members that it finds on its disk.
   std::optional<Memory::Numbers> found_;
+  bool has_found_list_ = false;
 };
 
 }  // namespace

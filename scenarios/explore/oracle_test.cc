@@ -452,6 +452,12 @@ TEST_F(Changing, a_list_that_was_stored_is_there_after_a_restart) {
   EXPECT_THAT(tell(start), IsEmpty());
   start.seen.pop_back();
   EXPECT_THAT(tell(start), HasSubstr("restarted with member list 0, after it had stored 1"));
+  // Member 2 has not reported the list as stored, but finds it on its disk.
+  start.node = 1;
+  start.seen = {restored, list};
+  EXPECT_THAT(tell(start), IsEmpty());
+  start.seen.pop_back();
+  EXPECT_THAT(tell(start), HasSubstr("restarted with member list 0, after it had stored 1"));
 }
 
 // --- Truncation.

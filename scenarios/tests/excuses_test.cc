@@ -54,6 +54,26 @@ TEST(Excuses, disks_that_are_lost_before_the_first_start_excuse_nothing) {
   EXPECT_TRUE(tracker.has_quorums(kThree));
 }
 
+TEST(Excuses, an_old_list_is_out_of_use_when_a_quorum_finds_the_new_one_on_its_disks) {
+  MembershipTracker tracker({.members = kThree, .quorum = 2});
+  for_each_node(kThree, [&](NodeId id) { tracker.on_began_voting(id); });
+  const auto start_with_list = [&](Duration learned_after) {
+    for_each_node(sim::NodeSet::first(2), [&](NodeId id) {
+      tracker.on_event({0, Instant(), id, EventKind::kRestored, {}, {}});
+      tracker.on_event({0,
+                        Instant() + learned_after,
+                        id,
+                        EventKind::kMembersChanged,
+                        {1, 1, 0b110, 0, 0, 0},
+                        {}});
+    });
+  };
+  start_with_list(Duration::milliseconds(1));
+  EXPECT_EQ(tracker.lists_in_use().size(), 2u);
+  start_with_list(Duration());
+  EXPECT_EQ(tracker.lists_in_use().size(), 1u);
+}
+
 TEST(Excuses, a_run_in_which_nothing_was_chosen_does_not_pass) {
   StackPool stacks;
   RunPlan plan = find_scenario("steady")->draw(1, sim::Profile::kBeyond);
