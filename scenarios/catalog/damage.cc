@@ -80,7 +80,7 @@ void add_damage(RunPlan& plan) {
   ClusterOptions& cluster = plan.cluster;
   const int members = members_in(plan.world, cluster);
   if (cluster.store != StoreKind::kLevelDb || cluster.directory_sync == 0 ||
-      cluster.judges_links != 0 || cluster.mesos_compat != MesosCompat() ||
+      cluster.clients.is_production != 0 || cluster.mesos_compat != MesosCompat() ||
       members - cluster.newcomers < 3 || plan.world.length < ms(10)) {
     return;
   }

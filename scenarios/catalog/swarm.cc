@@ -176,7 +176,9 @@ RunPlan draw_with_sound_files(std::uint64_t seed,
   if (profile == sim::Profile::kDefault &&
       sim::chance(swarm_key(seed, "links").draw(), kLinksPpm)) {
     // The bounds of such a run hold only for its own settings.
-    RunPlan links = draw_slow_links(seed, profile);
+    RunPlan links = sim::chance(swarm_key(seed, "commands").draw(), 80'000)
+                        ? draw_distant_commands(seed, profile)
+                        : draw_slow_links(seed, profile);
     links.scenario = "swarm";
     RunPlan overridden = links;
     overrides.apply(overridden);

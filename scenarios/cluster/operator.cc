@@ -98,6 +98,7 @@ protocol_client::ChangeControl Operator::change_control() {
   } else {
     control.poll_interval = calls_.timeout() / 20;
     control.request_timeout = calls_.timeout() / 3;
+    control.request_timeout_max = calls_.timeout();
   }
   return control;
 }

@@ -93,10 +93,10 @@ TEST(Choice, ASettingChangesNothingElseInTheSwarm) {
   choice.settings = {{"log.erase_records_max", "7"}};
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     scenarios::RunPlan expected = plan_of(plain, seed).value();
-    if (expected.cluster.judges_links != 0) {
+    if (expected.cluster.clients.is_production != 0) {
       // The bounds of a run on slow links hold only for its own settings.
       const scenarios::ClusterOptions other = plan_of(choice, seed).value().cluster;
-      EXPECT_EQ(other.judges_links, 0) << seed;
+      EXPECT_EQ(other.clients.is_production, 0) << seed;
       EXPECT_EQ(other.erase_records_max, 7u) << seed;
       continue;
     }
