@@ -780,8 +780,7 @@ explore::OracleState LogOracle::judge(const std::string& memory, const Observed&
   VotingMemory now = VotingMemory::of(memory);
   std::string problem;
   if (observed.what == Observed::What::kWipe) {
-    // The member's earlier votes stay in the oracle's memory, because proposers may have counted
-    // them.
+    // The member's earlier votes are kept, because proposers may have counted them.
     now.members[observed.node].voting = false;
     now.members[observed.node].may_be_copy = true;
     now.members[observed.node].version = now.members[observed.node].stored_version = 0;
