@@ -16,6 +16,13 @@ constexpr std::int64_t kQuestions = 8;
 // members whose requests overtake their replies would ask each other forever.
 constexpr RequestId kInReturn{1};
 
+// Such a message soon comes again, whereas a lost write or vote costs a whole timeout.
+bool is_periodic(const Message& message) {
+  return std::holds_alternative<Heartbeat>(message) ||
+         std::holds_alternative<HeartbeatReply>(message) ||
+         std::holds_alternative<ChosenNotice>(message);
+}
+
 }  // namespace
 
 bool Witness::begin() {
@@ -138,14 +145,16 @@ bool Witness::admits(const Envelope& envelope, const Frame& frame) {
   if (is_checked(envelope)) return true;
   if (!frame) return false;
   w_.ports.tracer.reach(Point::kBootUnchecked);
-  held_[envelope.sender] = frame;
+  const Held next{frame, is_periodic(envelope.body)};
+  Held& held = held_.try_emplace(envelope.sender, next).first->second;
+  if (held.is_periodic || !next.is_periodic) held = next;
   recall(envelope.sender, RequestId{});
   return false;
 }
 
 Frame Witness::take_held(const Envelope& envelope) {
   if (!held_.contains(envelope.sender) || !is_checked(envelope)) return nullptr;
-  return std::move(held_.extract(envelope.sender).mapped());
+  return std::move(held_.extract(envelope.sender).mapped().frame);
 }
 
 bool Witness::mark(NodeId member, const Lineage& lineage) {

@@ -45,8 +45,8 @@ class Witness {
   bool hear(const Envelope& envelope);
 
   // Returns true if a message that is not meant for this class may be handled.  Otherwise this asks
-  // for the sender's boot, and keeps the last such `frame` of each member for take_held().  Pass
-  // null for a frame that has waited before.
+  // for the sender's boot, and keeps the last such `frame` of each member for take_held().  A
+  // periodic message replaces only another one.  Pass null for a frame that has waited before.
   bool admits(const Envelope& envelope, const Frame& frame);
 
   // Returns the frame that waited for the check which `envelope` has just completed, or null.
@@ -98,6 +98,11 @@ class Witness {
     Instant until;
   };
 
+  struct Held {
+    Frame frame;
+    bool is_periodic = false;
+  };
+
   Proposer::Wiring w_;
   Watermarks remembered_;
   VoterMarks marks_;
@@ -107,7 +112,7 @@ class Witness {
   std::map<NodeId, Continuation> continuations_;
   // The votes that were returned while ask() waits for other members.
   std::map<std::pair<Position, Ballot>, Value> returned_;
-  std::map<NodeId, Frame> held_;
+  std::map<NodeId, Held> held_;
   // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
   // A member that knows more than this directory shows, and what it knows.
