@@ -26,6 +26,7 @@
 #include "properties/liveness/steady.h"
 #include "properties/liveness/whole_log.h"
 #include "properties/safety/conflict.h"
+#include "properties/safety/durability.h"
 #include "properties/safety/feeds.h"
 #include "properties/safety/watermark.h"
 
@@ -76,10 +77,12 @@ class JudgeSet {
   // Returns the judge that limits how often the coordinator (the leader) may change.
   Steady* steady() { return steady_; }
 
-  // Returns the judge for listeners, which are nodes that copy the log from another node without
-  // voting.  The judge limits how long listeners may copy from each other in a cycle.
+  Durability* durability() { return durability_; }
+
   OncePerKey* once_per_key() { return once_per_key_; }
 
+  // Returns the judge for listeners, which are nodes that copy the log from another node without
+  // voting.  The judge limits how long listeners may copy from each other in a cycle.
   Feeds* feeds() { return feeds_; }
 
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
@@ -131,6 +134,7 @@ class JudgeSet {
   NoHoles* no_holes_ = nullptr;
   Steady* steady_ = nullptr;
   OncePerKey* once_per_key_ = nullptr;
+  Durability* durability_ = nullptr;
   Feeds* feeds_ = nullptr;
   Bounded* bounded_ = nullptr;
   Available* available_ = nullptr;

@@ -15,7 +15,8 @@ Durability::Durability(const JudgeContext& context)
              EventKind::kTruncateCalled,
              EventKind::kTruncateReturned,
              EventKind::kLearned,
-             EventKind::kChosen},
+             EventKind::kChosen,
+             EventKind::kStatus},
             context) {}
 
 void Durability::on_event(const Event& e) {
@@ -29,9 +30,20 @@ void Durability::on_event(const Event& e) {
     called_.at(e.word(0)) = e.word(1);
   } else if (e.kind == EventKind::kTruncateCalled) {
     called_.at(e.word(0)) = Value::truncate({e.word(1)}).digest();
+  } else if (e.kind == EventKind::kStatus) {
+    if (static_cast<Status>(e.word(0)) == Status::kVoting) set_aside_.erase(e.node);
   } else {
     acknowledged(e);
   }
+}
+
+void Durability::on_files_set_aside(NodeId node) {
+  const ReplicaView& replica = facts().replica(node);
+  DamagedFiles files{.disks_lost = replica.disks_lost};
+  acks_.for_each([&](Position p, const Acknowledged& ack) {
+    if (ack.known && replica.learned.contains(p)) files.learned.insert(p);
+  });
+  set_aside_.try_emplace(node, std::move(files));
 }
 
 void Durability::on_chosen(const Event& e, const Decision& decision) {
@@ -89,9 +101,13 @@ bool Durability::survives(Position p, const Acknowledged& ack) const {
   const auto& ids = facts().members().ids;
   for (const NodeId id : ids)
     if (facts().replica(id).learned.contains(p)) return true;
+  for (const auto& [id, files] : set_aside_)
+    if (files.learned.contains(p)) return true;
   if (slot == nullptr) return false;
   const auto kept = [&](const Voter& voter) {
-    return facts().replica(ids[voter.index]).disks_lost == voter.disks_lost;
+    const NodeId id = ids[voter.index];
+    return facts().replica(id).disks_lost == voter.disks_lost ||
+           (set_aside_.contains(id) && set_aside_.at(id).disks_lost == voter.disks_lost);
   };
   const auto holds = [&](const Tally& tally) {
     if (tally.value.digest != ack.digest) return false;

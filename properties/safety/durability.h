@@ -2,6 +2,9 @@
 
 // This judge checks that an entry acknowledged to a client is never lost or replaced.
 
+#include <map>
+#include <set>
+
 #include "properties/facts/flat_map.h"
 #include "properties/facts/judge.h"
 #include "properties/facts/position_window.h"
@@ -33,7 +36,17 @@ class Durability : public Judge {
   void forget_below(Position p) override;
   void finish() override;
 
+  // Call before on_wipe(), if damage has cost `node` its state.  The member keeps its damaged files
+  // for a rescue, so their entries count as copies until it votes again.  The judge `backups`
+  // checks that a rescue finds those entries, or says that some may be missing.
+  void on_files_set_aside(NodeId node);
+
  private:
+  struct DamagedFiles {
+    std::uint64_t disks_lost = 0;
+    std::set<Position> learned{};
+  };
+
   struct Acknowledged {
     bool known = false;
     std::uint64_t op = 0;
@@ -47,6 +60,7 @@ class Durability : public Judge {
 
   FlatMap<std::uint64_t> called_;  // The value's digest for each operation, by operation id.
   PositionWindow<Acknowledged> acks_;
+  std::map<NodeId, DamagedFiles> set_aside_;
 };
 
 }  // namespace holdfast::properties

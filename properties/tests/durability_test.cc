@@ -86,6 +86,30 @@ TEST(Durability, NoCopyIsLeftAtTheEnd) {
   EXPECT_EQ(run.count("durability"), 1u);
 }
 
+TEST(Durability, DamagedFilesAreACopyUntilTheirMemberVotesAgain) {
+  const auto losses = [](std::uint8_t damaged, bool has_learned, bool votes_again) {
+    EventScript run;
+    run.boot_all();
+    run.append_called(1, 1, entry(1));
+    run.choose(0, entry(1));
+    run.append_returned(1, 1, Outcome::kOk, 0);
+    if (has_learned) run.learned(damaged, 0, entry(1));
+    run.judge_set().durability()->on_files_set_aside({damaged});
+    for (const std::uint8_t n : {1, 2, 3})
+      run.wipe(n);
+    if (votes_again)
+      run.event(damaged, EventKind::kStatus, {static_cast<std::uint64_t>(Status::kVoting), 1, 0});
+    run.finish();
+    return run.count("durability");
+  };
+  EXPECT_EQ(losses(2, false, false), 0u);
+  EXPECT_EQ(losses(2, false, true), 1u);
+  // Member 3 has not voted for the entry.
+  EXPECT_EQ(losses(3, false, false), 1u);
+  EXPECT_EQ(losses(3, true, false), 0u);
+  EXPECT_EQ(losses(3, true, true), 1u);
+}
+
 TEST(Durability, AnAcknowledgedTruncateIsHeldToo) {
   EventScript run;
   run.boot_all();

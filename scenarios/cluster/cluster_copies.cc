@@ -59,6 +59,8 @@ void Cluster::watch_copies(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kStatus &&
       static_cast<Status>(*event.words.begin()) != Status::kVoting)
     copies_.clear(event.node);
+  if (event.kind == EventKind::kRestored)
+    copies_.on_restored(event.node, machine(event.node).durable.metadata());
   for (const NodeId id : copies_.impatient()) {
     // Member `id` runs on an older copy of its disk, and has stopped waiting for the others to
     // check it.  They cannot stop it from starting its own ballots, so the run then counts as

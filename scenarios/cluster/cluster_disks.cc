@@ -7,6 +7,7 @@
 
 #include "protocol/model/events.h"
 
+#include "storage/repair/replacement.h"
 #include "storage/start_scan.h"
 
 #include "scenarios/backups/directory_audit.h"
@@ -106,6 +107,10 @@ RescueCheck Cluster::rescue(sim::NodeSet machines) {
       rescuer.add_damaged(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
     } else {
       rescuer.add(id, world_->disk(id).snapshot(), EarlierRelease::kLogDirectory);
+    }
+    if (machine(id).damage && machine(id).damage->has_damaged_copy()) {
+      const auto original = std::string(EarlierRelease::kLogDirectory) + storage::kDamagedEnding;
+      rescuer.add_damaged(id, world_->disk(id).snapshot(), original);
     }
   }
   return rescuer.merge();

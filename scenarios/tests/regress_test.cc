@@ -1,5 +1,6 @@
 // Every bug that the simulator has found in our own code must stay fixed: each plan file in
-// scenarios/regress/ must play without a violation.  A file's first lines describe its bug.
+// scenarios/regress/ must play without a violation.  A file's first lines describe its bug.  If
+// its faults exceed the promises, a line "# Undecided: " has the reason that the run must give.
 
 #include <algorithm>
 #include <filesystem>
@@ -38,7 +39,14 @@ TEST_P(Regress, StaysFixed) {
   for (const properties::Violation& violation : result.violations) {
     ADD_FAILURE() << violation.describe();
   }
-  EXPECT_EQ(result.outcome, RunOutcome::kPassed) << result.note;
+  const auto has = [&](const std::string& part) {
+    return text.str().find(part) != std::string::npos;
+  };
+  if (has("# Undecided: ")) {
+    EXPECT_TRUE(has("# Undecided: " + result.note + "\n")) << result.note;
+  } else {
+    EXPECT_EQ(result.outcome, RunOutcome::kPassed) << result.note;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Bugs, Regress, testing::ValuesIn(decision_files()), [](const auto& test) {

@@ -59,6 +59,18 @@ void OlderCopies::gave_up_waiting(NodeId id) {
   suspects_.at(id).gave_up_waiting = true;
 }
 
+bool OlderCopies::Copy::is_older_than_mark(NodeId owner, const Metadata* stored) const {
+  if (stored == nullptr || stored->status != Status::kVoting || !stored->marks.contains(owner))
+    return false;
+  const VoterMark& mark = stored->marks.at(owner);
+  return count && mark.life == watermark.incarnation && mark.count > *count;
+}
+
+void OlderCopies::on_restored(NodeId id, const Metadata* durable) {
+  for (auto& [owner, suspect] : suspects_)
+    if (!copies_.at(suspect.copy).is_older_than_mark(owner, durable)) suspect.witnesses.erase(id);
+}
+
 // Returns true if member `id` may vote from an older copy of its disk without being detected.  A
 // witness is a member that knows of a vote which the copy lacks; after a restart it counts if its
 // disk has that knowledge.  If the copy has stopped waiting for witnesses, detection is required
@@ -71,12 +83,8 @@ bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
     const auto witness = suspect.witnesses.find(other.node->options().self);
     if (witness == suspect.witnesses.end()) return false;
     if (witness->second == other.life) return true;
-    const Metadata* const stored = other.durable;
-    if (stored == nullptr || stored->status != Status::kVoting || !stored->marks.contains(id))
-      return false;
-    const VoterMark& mark = stored->marks.at(id);
-    return copy.version == other.node->members().version() && copy.count &&
-           mark.life == copy.watermark.incarnation && mark.count > *copy.count;
+    return copy.version == other.node->members().version() &&
+           copy.is_older_than_mark(id, other.durable);
   };
   if (!suspect.gave_up_waiting) return std::ranges::none_of(up, is_witness);
   const auto refuses = [&](const Other& other) {

@@ -56,6 +56,10 @@ class OlderCopies {
   // that a fault has kept the witnesses from answering the suspect member `id` in time.
   void gave_up_waiting(NodeId id);
 
+  // Call when member `id` has read its disk at a start.  It stays a witness only of what `durable`
+  // shows.  Later its disk proves nothing, because it may have marked a boot of the copy itself.
+  void on_restored(NodeId id, const Metadata* durable);
+
   // Requires: is_suspect(id).
   const auto& witnesses_of(NodeId id) const { return suspects_.at(id).witnesses; }
 
@@ -83,6 +87,9 @@ class OlderCopies {
     std::uint64_t proposals = 0;
     // The version of the list on the copy, if that list has format 3.
     std::optional<std::uint64_t> version;
+
+    // True if another member's metadata `stored` has a mark of `owner` that is later than the copy.
+    bool is_older_than_mark(NodeId owner, const Metadata* stored) const;
   };
 
   struct Suspect {
