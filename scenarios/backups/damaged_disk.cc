@@ -75,10 +75,10 @@ std::optional<sim::DamageSite> DamagedDisk::choose_site(std::uint64_t key) {
   for (std::size_t i = 0; i < kFileKinds.size() && paths.empty(); ++i) {
     const std::string_view kind =
         kFileKinds.at((mix(key, 1) % kFileKinds.size() + i) % kFileKinds.size());
+    if (kind == spared_ || (kind == ".log" && may_synced_be_old_)) continue;
     for (const std::string& name : names) {
       const std::string path = directory_ + "/" + name;
-      if (kind != spared_ && name.find(kind) != std::string::npos && used_bytes(path) > 0)
-        paths.push_back(path);
+      if (name.find(kind) != std::string::npos && used_bytes(path) > 0) paths.push_back(path);
     }
   }
   if (paths.empty()) return std::nullopt;
@@ -119,6 +119,7 @@ void DamagedDisk::on_boot(bool keeps_state_file) {
 }
 
 bool DamagedDisk::on_opened() {
+  may_synced_be_old_ = false;
   const auto before = std::exchange(opened_, files_.look_up(directory_).directory);
   const bool is_rebuilt = before != nullptr && before != opened_;
   if (is_rebuilt) {

@@ -26,6 +26,10 @@ class DamagedDisk {
   void on_wiped();
   void on_put_back();
 
+  // A power failure can take the last writes of SYNCED, so the logs are spared until the next
+  // opening.
+  void on_power_failed() { may_synced_be_old_ = true; }
+
   // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if a
   // release that does not know that file had opened the store.
   void on_boot(bool keeps_state_file);
@@ -62,6 +66,7 @@ class DamagedDisk {
   bool is_damaged_ = false;
   bool was_ever_damaged_ = false;
   bool made_users_file_ = false;
+  bool may_synced_be_old_ = false;
 };
 
 }  // namespace holdfast::scenarios

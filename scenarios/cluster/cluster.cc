@@ -485,6 +485,7 @@ std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Fi
 
 void Cluster::power_failed(NodeId id) {
   machine(id).image.power_fail(mix(seed_, ++power_failures_));
+  if (machine(id).damage) machine(id).damage->on_power_failed();
 }
 
 void Cluster::wiped(NodeId id) {
