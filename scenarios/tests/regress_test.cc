@@ -39,11 +39,11 @@ TEST_P(Regress, StaysFixed) {
   for (const properties::Violation& violation : result.violations) {
     ADD_FAILURE() << violation.describe();
   }
-  const auto has = [&](const std::string& part) {
+  const auto mentions = [&](const std::string& part) {
     return text.str().find(part) != std::string::npos;
   };
-  if (has("# Undecided: ")) {
-    EXPECT_TRUE(has("# Undecided: " + result.note + "\n")) << result.note;
+  if (mentions("# Undecided: ")) {
+    EXPECT_TRUE(mentions("# Undecided: " + result.note + "\n")) << result.note;
   } else {
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << result.note;
   }
