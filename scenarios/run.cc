@@ -226,11 +226,17 @@ class Run {
       return run_until(done, limit - std::min(limit, world_.events()));
     };
     const NodeId machine = clients->machine();
-    LastFailure failure{"the operator's last commands do not end"};
+    const LastFailure unfinished{"the operator's last commands do not end"};
+    LastFailure failure = unfinished;
     while (within_limit([&] { return clients->are_all_running(); })) {
       last_commands_.reset();
+      const std::size_t passed = clients->last_steps_passed();
       clients->run_last_commands([this](LastFailure said) { last_commands_ = std::move(said); });
-      if (!within_limit([&] { return last_commands_.has_value(); })) break;
+      if (!within_limit([&] { return last_commands_.has_value(); })) {
+        // An earlier failure is not the cause if its step has passed since.
+        if (clients->last_steps_passed() != passed) failure = unfinished;
+        break;
+      }
       if (last_commands_->text.empty()) return;
       failure = *last_commands_;
       if (failure.is_final) break;

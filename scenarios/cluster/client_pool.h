@@ -64,6 +64,8 @@ class ClientPool final : public Process {
   // step of this process.
   void run_last_commands(NodeId newcomer, std::function<void(LastFailure)> done);
 
+  std::size_t last_steps_passed() const { return last_commands_.steps_passed(); }
+
   bool finds_name_of(NodeId member) const;
 
  private:

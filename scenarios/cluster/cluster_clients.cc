@@ -532,6 +532,10 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   world_.step(machine(), [&] { client_pool_->run_last_commands(newcomer, std::move(done)); });
 }
 
+std::size_t ClusterClients::last_steps_passed() const {
+  return client_pool_->last_steps_passed();
+}
+
 void ClusterClients::start(const std::function<void(ClientCalls&)>& client) {
   if (!world_.up(machine()) || world_.paused(machine())) return;
   world_.step(machine(), [&] { client_pool_->start_client(client); });

@@ -102,12 +102,15 @@ class ClusterClients {
   // and passes their result to `done`.  Requires: the clients' machine is up and not paused.
   void run_last_commands(std::function<void(LastFailure)> done);
 
-  // The cluster calls these two when the simulated world reports that a machine booted, paused or
-  // went down, or a fault began or ended.  The judges do not require the cluster to be available
-  // just after such events.
+  // Requires: the clients' machine is up.
+  std::size_t last_steps_passed() const;
+
   // True if all machines have finished their start, and none has been told to shut down.
   bool are_all_running() const;
 
+  // The cluster calls these two when the simulated world reports that a machine booted, paused or
+  // went down, or a fault began or ended.  The judges do not require the cluster to be available
+  // just after such events.
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 

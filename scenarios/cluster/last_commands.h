@@ -34,6 +34,8 @@ class LastCommands {
   // as a member, unless that is 0.  Blocks the calling fiber.
   LastFailure run(NodeId newcomer);
 
+  std::size_t steps_passed() const { return step_; }
+
  private:
   LastFailure change_settings();
   LastFailure write_natively();
