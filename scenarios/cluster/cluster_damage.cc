@@ -139,7 +139,7 @@ void Cluster::check_rebuild(NodeId id) {
   // Unlike an empty directory, this one may have been used, so it helps to found no log.
   if (options_.auto_initialise == AutoInitialise::kOn && voting().empty())
     beyond_promise_ = "a founder lost its state to damage before the log began";
-  if (own.damage->has_damaged_copy() && judge_set_.durability() != nullptr)
+  if (was_damaged(id) && own.damage->has_damaged_copy() && judge_set_.durability() != nullptr)
     judge_set_.durability()->on_files_set_aside(id);
   judge_set_.on_wipe(id);
   judge_set_.on_boot(id);

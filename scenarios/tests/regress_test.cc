@@ -43,6 +43,7 @@ TEST_P(Regress, StaysFixed) {
     return text.str().find(part) != std::string::npos;
   };
   if (mentions("# Undecided: ")) {
+    EXPECT_EQ(result.outcome, RunOutcome::kUndecided);
     EXPECT_TRUE(mentions("# Undecided: " + result.note + "\n")) << result.note;
   } else {
     EXPECT_EQ(result.outcome, RunOutcome::kPassed) << result.note;
