@@ -10,6 +10,24 @@ add_subdirectory(testing)
 if(HOLDFAST_HAS_SERVE)
   add_subdirectory(holdfastd)
 endif()
+
+# A member makes many small allocations that live for one batch, and the checker makes many to boot members.  jemalloc
+# is faster at both.  Sanitizers have their own allocator.
+find_library(HOLDFAST_JEMALLOC jemalloc)
+# A jemalloc that was built without aligned_alloc would be asked to free memory of the C library, and crash.
+if(HOLDFAST_JEMALLOC)
+  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${HOLDFAST_JEMALLOC}
+    OUTPUT_VARIABLE jemalloc_symbols ERROR_QUIET)
+endif()
+if(PROJECT_IS_TOP_LEVEL AND jemalloc_symbols MATCHES " aligned_alloc"
+    AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
+  foreach(program holdfastd holdfast-sim holdfast-run holdfast-upgrades)
+    if(TARGET ${program})
+      target_link_libraries(${program} PRIVATE ${HOLDFAST_JEMALLOC})
+    endif()
+  endforeach()
+endif()
+
 if(NOT HOLDFAST_DAEMON)
   return()
 endif()
@@ -34,22 +52,6 @@ foreach(page holdfast.1 holdfastd.8 holdfast-sim.1)
   list(APPEND pages ${manual}/${page}.gz)
 endforeach()
 add_custom_target(manuals ALL DEPENDS ${pages})
-
-# A member makes many small allocations that live for one batch, and the checker makes many to boot members.  jemalloc
-# is faster at both.  Sanitizers have their own allocator.
-find_library(HOLDFAST_JEMALLOC jemalloc)
-# A jemalloc that was built without aligned_alloc would be asked to free memory of the C library, and crash.
-if(HOLDFAST_JEMALLOC)
-  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${HOLDFAST_JEMALLOC}
-    OUTPUT_VARIABLE jemalloc_symbols ERROR_QUIET)
-endif()
-if(jemalloc_symbols MATCHES " aligned_alloc" AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
-  foreach(program holdfastd holdfast-sim holdfast-run holdfast-upgrades)
-    if(TARGET ${program})
-      target_link_libraries(${program} PRIVATE ${HOLDFAST_JEMALLOC})
-    endif()
-  endforeach()
-endif()
 
 holdfast_rest_is_for_developers()
 

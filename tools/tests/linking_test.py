@@ -317,6 +317,13 @@ def targets(build: pathlib.Path) -> set[str]:
     return {target["name"] for target in model["configurations"][0]["targets"]}
 
 
+def libraries(build: pathlib.Path, target: str) -> set[str]:
+    reply = build / ".cmake/api/v1/reply"
+    model = json.loads(next(reply.glob(f"target-{target}-*.json")).read_text())
+    return {each["fragment"] for each in model["link"]["commandFragments"]
+            if each["role"] == "libraries"}
+
+
 def configure_part(compiler: str, folder: pathlib.Path) -> pathlib.Path:
     text = PART.replace("@REPOSITORY@", str(repository(folder / "origin")))
     write(folder / "user", {"CMakeLists.txt": text, "client.cc": CLIENT,
@@ -389,6 +396,7 @@ def test_plain(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
     commands = json.loads((folder / "compile_commands.json").read_text())
     check(all(" -O2 " in each["command"] and "-Werror" not in each["command"]
               for each in commands), "it is optimised, and warnings pass")
+    beside_daemon = libraries(folder, "holdfast-run")
 
     refused = call(*configure, "-DBUILD_TESTING=ON", *without("fmt", "gRPC"))
     check(refused.returncode != 0 and all(
@@ -397,6 +405,9 @@ def test_plain(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
         f"all that is missing is named at once: {refused.stderr}")
     run(*configure, "-DHOLDFAST_DAEMON=OFF", *without("prometheus-cpp"),
         "-DCMAKE_DISABLE_FIND_PACKAGE_fmt=OFF")
+    differing = beside_daemon ^ libraries(folder, "holdfast-run")
+    check(not differing,
+          f"the simulator links the same without the daemon: {differing}")
 
 
 CASES = {"installed": test_installed, "part": test_part,
