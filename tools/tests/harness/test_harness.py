@@ -60,8 +60,9 @@ def test_entries_have_labels_and_slots(ctest):
                      "new.d": ({"pytest", "long"}, 4)}
 
 
-def test_a_long_test_gets_more_time_and_slots(ctest):
-    listed = ctest("@pytest.mark.long\ndef test_a(cluster): pass", "--show-only=json-v1")
+@pytest.mark.parametrize("mark, fixture", [("long", "cluster"), ("night('servers')", "simulator")])
+def test_a_slow_test_gets_more_time_and_slots(ctest, mark, fixture):
+    listed = ctest(f"@pytest.mark.{mark}\ndef test_a({fixture}): pass", "--show-only=json-v1")
     (test,) = json.loads(listed.stdout)["tests"]
     properties = {one["name"]: one["value"] for one in test["properties"]}
     assert (properties.get("TIMEOUT"), properties.get("PROCESSORS")) == (3600, 4)
