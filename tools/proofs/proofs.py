@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the proofs of a release, in slices, two at a time (docs/internals/releasing.md).
 
-All of them take about three hours on two cores, so use a checkout of their own.  Stop with Ctrl-C
+All of them take several hours on two cores, so use a checkout of their own.  Stop with Ctrl-C
 or --budget, and call this again.  Each slice that passes adds a line to the record; commit that
 file and the certificates, which are written again.  The output of the slices is in build/proofs/.
 
