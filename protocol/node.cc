@@ -140,7 +140,8 @@ void Node::receive(const Frame& frame, bool may_hold) {
   if (!envelope) return stop_if_of_another_log();
   replica_.hear_founding(envelope->founding);
   if (witness_.hear(*envelope)) {
-    if (const Frame held = witness_.take_held(*envelope)) receive(held, false);
+    for (const Witness::Held& held : witness_.take_held(*envelope))
+      receive(held.frame, false);
     return;
   }
   // The message is dropped if another member has shown that this data directory is an older copy,

@@ -201,8 +201,10 @@ void Witness::add_state(StateHash& hash) const {
   }
   for (const auto& [key, value] : returned_)
     add_to(hash, WriteRequest{key.second, key.first, value});
-  for (const auto& [id, held] : held_)
-    hash.add(*held.frame);
+  for (const auto& [id, frames] : held_) {
+    for (const Held& held : frames)
+      hash.add(*held.frame);
+  }
   add_to(hash, remembered_);
   hash.add(awaited_.size());
   for (const NodeId id : awaited_)

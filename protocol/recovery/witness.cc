@@ -16,13 +16,6 @@ constexpr std::int64_t kQuestions = 8;
 // members whose requests overtake their replies would ask each other forever.
 constexpr RequestId kInReturn{1};
 
-// Such a message soon comes again, whereas a lost write or vote costs a whole timeout.
-bool is_periodic(const Message& message) {
-  return std::holds_alternative<Heartbeat>(message) ||
-         std::holds_alternative<HeartbeatReply>(message) ||
-         std::holds_alternative<ChosenNotice>(message);
-}
-
 }  // namespace
 
 bool Witness::begin() {
@@ -145,16 +138,18 @@ bool Witness::admits(const Envelope& envelope, const Frame& frame) {
   if (is_checked(envelope)) return true;
   if (!frame) return false;
   w_.ports.tracer.reach(Point::kBootUnchecked);
-  const Held next{frame, is_periodic(envelope.body)};
-  Held& held = held_.try_emplace(envelope.sender, next).first->second;
-  if (held.is_periodic || !next.is_periodic) held = next;
+  // Holding a frame is safe, because a network may delay it too.  A lost write or vote would cost
+  // a timeout or a fetch, so no other kind of message replaces it.
+  std::vector<Held>& held = held_[envelope.sender];
+  std::erase_if(held, [&](const Held& each) { return each.kind == envelope.body.index(); });
+  held.push_back({frame, envelope.body.index()});
   recall(envelope.sender, RequestId{});
   return false;
 }
 
-Frame Witness::take_held(const Envelope& envelope) {
-  if (!held_.contains(envelope.sender) || !is_checked(envelope)) return nullptr;
-  return std::move(held_.extract(envelope.sender).mapped().frame);
+std::vector<Witness::Held> Witness::take_held(const Envelope& envelope) {
+  if (!held_.contains(envelope.sender) || !is_checked(envelope)) return {};
+  return std::move(held_.extract(envelope.sender).mapped());
 }
 
 bool Witness::mark(NodeId member, const Lineage& lineage) {

@@ -13,10 +13,12 @@
 // voters take only recalls from each other until each has checked the other's boot against its
 // mark, however long after the start they meet.
 
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "protocol/paxos/proposer.h"
 
@@ -45,12 +47,18 @@ class Witness {
   bool hear(const Envelope& envelope);
 
   // Returns true if a message that is not meant for this class may be handled.  Otherwise this asks
-  // for the sender's boot, and keeps the last such `frame` of each member for take_held().  A
-  // periodic message replaces only another one.  Pass null for a frame that has waited before.
+  // for the sender's boot, and keeps the sender's last `frame` of each kind of message for
+  // take_held().  Pass null for a frame that has waited before.
   bool admits(const Envelope& envelope, const Frame& frame);
 
-  // Returns the frame that waited for the check which `envelope` has just completed, or null.
-  Frame take_held(const Envelope& envelope);
+  struct Held {
+    Frame frame;
+    std::size_t kind = 0;  // the index of its type in Message
+  };
+
+  // Returns the frames that waited for the check which `envelope` has just completed, in the order
+  // of their arrival.
+  std::vector<Held> take_held(const Envelope& envelope);
 
   bool holds_frames() const { return !held_.empty(); }
 
@@ -98,11 +106,6 @@ class Witness {
     Instant until;
   };
 
-  struct Held {
-    Frame frame;
-    bool is_periodic = false;
-  };
-
   Proposer::Wiring w_;
   Watermarks remembered_;
   VoterMarks marks_;
@@ -112,7 +115,7 @@ class Witness {
   std::map<NodeId, Continuation> continuations_;
   // The votes that were returned while ask() waits for other members.
   std::map<std::pair<Position, Ballot>, Value> returned_;
-  std::map<NodeId, Held> held_;
+  std::map<NodeId, std::vector<Held>> held_;
   // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
   // A member that knows more than this directory shows, and what it knows.
