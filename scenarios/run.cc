@@ -15,6 +15,7 @@
 #include "properties/safety/repaired.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/disk_room.h"
+#include "scenarios/cluster/feed_check.h"
 #include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/rollout.h"
@@ -516,7 +517,14 @@ class Run {
       });
       return behind == nullptr;
     };
-    if (run_until(fed, plan_.liveness_events_max) || behind == nullptr || undecided_) return;
+    const auto starves = [&] {
+      return !run_until(fed, plan_.liveness_events_max) && behind != nullptr && !undecided_;
+    };
+    if (!starves()) return;
+    if (core_ != all_members() && are_places_taken(cluster_, core_)) {
+      heal(all_members());
+      if (!starves()) return;
+    }
     cluster_.judge_set().progress()->object(
         who,
         "a listener does not get the log: it has everything below " +

@@ -1,8 +1,8 @@
 # Members, listeners and clients in a simulated world.
 holdfast_layer(cluster
   HEADERS addresses.h application.h bad_requests.h certificates.h client_calls.h client_events.h client_pool.h cluster.h
-    cluster_clients.h conditions.h disk_room.h durable_state.h eager_disk.h fault_history.h first_attempts.h
-    foreign_frames.h copies/heard_votes.h last_commands.h link_watch.h member_dial.h membership_tracker.h
+    cluster_clients.h conditions.h disk_room.h durable_state.h eager_disk.h fault_history.h feed_check.h
+    first_attempts.h foreign_frames.h copies/heard_votes.h last_commands.h link_watch.h member_dial.h membership_tracker.h
     copies/older_copies.h operator.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h
   SOURCES
@@ -16,5 +16,5 @@ holdfast_layer(cluster
     NEXT_UNIT bad_requests.cc client_calls.cc client_pool.cc last_commands.cc operator.cc rpc_client.cc
     stream_dialer.cc
     # Judges.
-    NEXT_UNIT durable_state.cc first_attempts.cc
+    NEXT_UNIT durable_state.cc feed_check.cc first_attempts.cc
   DEPS catalog rpc sim_backups storage properties)
