@@ -521,7 +521,7 @@ class Run {
       return !run_until(fed, plan_.liveness_events_max) && behind != nullptr && !undecided_;
     };
     if (!starves()) return;
-    if (core_ != all_members() && are_places_taken(cluster_, core_)) {
+    if (are_places_taken(cluster_, core_, who)) {
       heal(all_members());
       if (!starves()) return;
     }

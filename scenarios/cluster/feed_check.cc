@@ -1,28 +1,27 @@
 #include "scenarios/cluster/feed_check.h"
 
-#include <algorithm>
 #include <cstddef>
-#include <set>
 
 namespace holdfast::scenarios {
 
-bool are_places_taken(Cluster& cluster, const sim::NodeSet& healed) {
-  // A place counts only while its listener is fed, so a place that was never freed excuses nothing.
-  std::set<DirectoryId> fed;
-  for_each_node(sim::NodeSet::first(cluster.members()), [&](NodeId id) {
-    const Node* const node = cluster.node(id);
-    if (node != nullptr && node->is_ready() && node->listener().is_fed())
-      fed.insert(node->image().metadata().directory);
-  });
+bool are_places_taken(Cluster& cluster, const sim::NodeSet& healed, NodeId waiting) {
+  // The feeder's own list of places is not read, because a leaked place would count too.
+  const auto cut_off_listeners_of = [&](const Node& feeder) {
+    std::size_t count = 0;
+    for_each_node(sim::NodeSet::first(cluster.members()) - healed, [&](NodeId id) {
+      const Node* const node = cluster.node(id);
+      if (node == nullptr || !node->is_ready() || cluster.world().linked(id, waiting)) return;
+      if (node->listener().upstream() == feeder.options().address) ++count;
+    });
+    return count;
+  };
   bool has_full = false;
   bool has_free = false;
   for_each_node(healed, [&](NodeId id) {
     const Node* const node = cluster.node(id);
     if (node == nullptr || !node->is_ready()) return;
     if (node->image().metadata().status != Status::kVoting && !node->listener().is_fed()) return;
-    const auto taken = std::ranges::count_if(
-        node->feeds().fed(), [&](const Feeds::Fed& each) { return fed.contains(each.directory); });
-    (static_cast<std::size_t>(taken) < node->options().feeds_max ? has_free : has_full) = true;
+    (cut_off_listeners_of(*node) < node->options().feeds_max ? has_free : has_full) = true;
   });
   return has_full && !has_free;
 }

@@ -8,7 +8,7 @@
 namespace holdfast::scenarios {
 
 // Returns true if some `healed` machines could feed a listener, but each of them feeds `feeds_max`
-// listeners already.  A further listener then needs a place below a machine that is not healed.
-bool are_places_taken(Cluster& cluster, const sim::NodeSet& healed);
+// listeners already, which an injected fault cuts off from the listener `waiting`.
+bool are_places_taken(Cluster& cluster, const sim::NodeSet& healed, NodeId waiting);
 
 }  // namespace holdfast::scenarios
