@@ -399,6 +399,31 @@ TEST_F(CatchUpTest, TheBackoffOfAFillEndsWhenItsPositionIsLearned) {
   EXPECT_TRUE((*read)->has_value());
 }
 
+TEST_F(CatchUpTest, TheBackoffOfAFetchEndsWhenItsEntriesHaveArrived) {
+  Cluster cluster(
+      {.change = [](NodeOptions& options) { options.backoff = Duration::seconds(60); }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.rule = [](const SentMessage& m) {
+    if (m.as<FetchRequest>()) return Fate::kDrop;
+    return m.as<WriteRequest>() && m.to.value == 3 ? Fate::kHold : Fate::kDeliver;
+  };
+  ASSERT_TRUE(cluster.append(1, "late").ok());
+  cluster.run_for(NodeOptions().election_deadline * 2);
+
+  // Member 3 is in its backoff, so it does not fetch the entry, although a fetch would succeed now.
+  cluster.rule =
+      test::drop([](const SentMessage& m) { return m.as<WriteRequest>() && m.to.value == 3; });
+  idle(cluster);
+  ASSERT_EQ(cluster.image(3).first_missing({}), Position{1});
+  cluster.release();
+  idle(cluster);
+  ASSERT_EQ(cluster.image(3).first_missing({}), Position{2});
+
+  ASSERT_TRUE(cluster.append(1, "fetched").ok());
+  idle(cluster);
+  EXPECT_EQ(cluster.image(3).first_missing({}), Position{3});
+}
+
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
   Cluster cluster;
   write_without_three(cluster, 20);

@@ -121,6 +121,26 @@ TEST(Recovery, EverythingIsFetchedOnceAndWithoutABallot) {
   EXPECT_LE(again, 1) << "what was on its way when the recovery began to ask";
 }
 
+TEST(Recovery, ThePauseAfterARequestToCloseEndsWhenTheEntriesHaveArrived) {
+  constexpr Duration kPause = Duration::seconds(20);
+  Cluster cluster({.change = [kPause](NodeOptions& options) {
+    options.resend_max = kPause;
+    options.close_deadline = kPause * 4;
+  }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.rule = test::hold([](const SentMessage& m) { return m.as<WriteReply>() != nullptr; });
+  const auto append = cluster.start_append(1, "open");
+  cluster.run_for(Duration::milliseconds(20));
+  cluster.wipe(3);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.reached(Point::kRecoveryCloses); }));
+
+  cluster.rule = {};
+  cluster.release();
+  ASSERT_TRUE(cluster.wait(append).ok());
+  cluster.run_for(kPause / 4);
+  EXPECT_EQ(metadata(cluster, 3).status, Status::kVoting);
+}
+
 TEST(Recovery, AMemberThatIsNotConfirmedDoesNotVote) {
   Cluster cluster;
   cluster.rule = without(announces);
