@@ -153,6 +153,23 @@ TEST(Listener, a_log_with_one_member_can_have_one) {
   EXPECT_EQ(cluster.node(1).listeners(), 1u);
 }
 
+TEST(Listener, waits_for_a_place_until_another_listener_has_gone) {
+  Cluster cluster({.members = 1, .newcomers = 2, .change = [](NodeOptions& node) {
+                     node.feeds_max = 1;
+                     if (node.newcomer) node.upstreams = {"1"};
+                   }});
+  cluster.crash(3);
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  ASSERT_TRUE(cluster.run_until([&] { return learned_by(cluster, 2).size() == 1; }));
+  cluster.boot(3);
+  cluster.run_for(Duration::seconds(30));
+  ASSERT_FALSE(cluster.node(3).listener().is_fed());
+
+  cluster.crash(2);
+  EXPECT_TRUE(cluster.run_until([&] { return learned_by(cluster, 3).size() == 1; }));
+}
+
 TEST(Listener, finds_another_upstream_when_its_own_dies) {
   Cluster cluster(with_a_newcomer());
   ASSERT_TRUE(cluster.elect(1).ok());
