@@ -10,6 +10,7 @@
 #include "protocol/client/causes.h"
 #include "protocol/client/change_progress.h"
 #include "protocol/client/codec.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/client/write_call.h"
 
 namespace holdfast::protocol_client {
@@ -226,7 +227,7 @@ std::optional<Failed> ClusterClient::refusal_of_large(std::size_t entry_bytes, D
     return std::nullopt;
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + patience;
-  const auto open = channel(at, deadline);
+  const auto open = channel(at, deadline, Urgent::kYes);
   if (!open) return open.error();
   if (!is_worth_asking_first(entry_bytes, (*open)->frame_bytes_max())) return std::nullopt;
   auto known = answer_of<MemberStatus>(
@@ -248,7 +249,7 @@ ClientResult<Response> ClusterClient::first_attempt(const Request& request,
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + call.patience(dialer_->now());
   after.reset();
-  const auto open = channel(at, deadline);
+  const auto open = channel(at, deadline, Urgent::kYes);
   if (!open) return tl::unexpected(open.error());
   if ((*open)->version() < kAgesVersion) return ask(at, request, deadline - dialer_->now());
   if (!chosen_.is_recent(options(), dialer_->now())) {
@@ -440,6 +441,13 @@ ClientResult<MemberStatus> ClusterClient::status(NodeId member, Duration patienc
   return status(address_of(member), patience);
 }
 
+ClientResult<MemberStatus> ClusterClient::urgent_status(NodeId member, Duration patience) {
+  const Instant deadline = dialer_->now() + patience;
+  const auto open = channel(address_of(member), deadline, Urgent::kYes);
+  if (!open) return tl::unexpected(open.error());
+  return status(member, deadline - dialer_->now());
+}
+
 ClientResult<std::optional<Position>> ClusterClient::catchup(NodeId member, Duration patience) {
   return catchup(address_of(member), patience);
 }
@@ -611,7 +619,8 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
                                           Duration grace,
                                           const WaitExtension& extension) {
   const Instant deadline = dialer_->now() + patience + grace;
-  const auto open = channel(at, deadline);
+  const bool changes = traits_of(request).effect != RequestTraits::Effect::kNone;
+  const auto open = channel(at, deadline, changes ? Urgent::kYes : Urgent::kNo);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
   request.forward = request.forward || route_.forwards();
@@ -630,17 +639,18 @@ NodeId ClusterClient::member_at(const Address& at) const {
   return route_.target().address == at ? route_.target().id : NodeId{};
 }
 
-ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
+ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline, Urgent urgent) {
   auto& open = channels_[at.text()];
   // No response is due between two requests, so a readable channel has been closed by the member.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
   if (visited_ && *visited_ != at.text()) channels_.erase(std::exchange(*visited_, at.text()));
   const NodeId member = member_at(at);
+  const Hello hello =
+      urgent == Urgent::kYes ? urgent_hello_of(options(), member) : hello_of(options(), member);
   const auto call = [&](const Address& address, Instant until) {
-    return dialer_->open(address,
-                         hello_of(options(), member),
-                         std::min(until, dialer_->now() + options().connect_deadline));
+    return dialer_->open(
+        address, hello, std::min(until, dialer_->now() + options().connect_deadline));
   };
   // If the member cannot be reached at `at`, its address from the client's configuration is tried.
   // Another member may have that address by now, but the handshake names the expected member.

@@ -121,6 +121,9 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(NodeId member, Duration patience);
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
 
+  // Like status(), but also gets past many readers that search for a place.  It is not for readers.
+  ClientResult<MemberStatus> urgent_status(NodeId member, Duration patience);
+
   // Returns the next entries starting at `from`, as soon as the member has any.  The member waits
   // at most `patience` for new entries, and the client waits an additional ClientOptions::silence
   // (options.h) for each reply, or longer while the reply is arriving.  After an error, continue at
@@ -248,7 +251,9 @@ class ClusterClient {
                                        std::optional<Position>& after,
                                        const WriteCall& call);
   std::optional<Failed> refusal_of_large(std::size_t entry_bytes, Duration patience);
-  ClientResult<Channel*> channel(const Address& at, Instant deadline);
+  // Says whether a new connection begins with urgent_hello_of().
+  enum class Urgent : bool { kNo, kYes };
+  ClientResult<Channel*> channel(const Address& at, Instant deadline, Urgent urgent = Urgent::kNo);
   // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
   // Sends one request to `at`.  The request carries the timeout `patience`, and the client waits

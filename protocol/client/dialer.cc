@@ -37,6 +37,12 @@ Hello hello_of(const ClientOptions& options, NodeId receiver) {
           .receiver = receiver};
 }
 
+Hello urgent_hello_of(const ClientOptions& options, NodeId receiver) {
+  Hello hello = hello_of(options, receiver);
+  hello.config = protocol_link::kUrgentClient;
+  return hello;
+}
+
 ClientResult<Response> exchange(Channel& channel,
                                 Request request,
                                 Instant now,

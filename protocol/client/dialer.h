@@ -83,6 +83,9 @@ class Dialer {
 // member `receiver`.  Receiver 0 accepts any machine.
 Hello hello_of(const ClientOptions& options, NodeId receiver);
 
+// Like hello_of(), with kUrgentClient (hello.h).  A reader must not send it.
+Hello urgent_hello_of(const ClientOptions& options, NodeId receiver);
+
 // Sets the timeout of `request` from `deadline`, sends the request and waits for the reply.  The
 // error kTooLarge means that the request exceeds the member's frame limit and was not sent.  The
 // error kBroken means that the request may have been carried out, and that the channel can no

@@ -159,7 +159,7 @@ std::optional<std::size_t> entry_limit_of(ClusterClient& client,
                                           Duration patience) {
   const auto channel = client.dialer().open(
       member.address,
-      hello_of(client.options(), member.id),
+      urgent_hello_of(client.options(), member.id),
       client.dialer().now() + std::min(patience, client.options().connect_deadline));
   if (!channel || (*channel)->frame_bytes_max() < kClientOverheadBytes) return std::nullopt;
   return (*channel)->frame_bytes_max() - kClientOverheadBytes;
@@ -439,7 +439,7 @@ ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
   Dialer& dialer = client.dialer();
   const Instant deadline = dialer.now() + patience;
   while (true) {
-    auto status = client.status(member, deadline - dialer.now());
+    auto status = client.urgent_status(member, deadline - dialer.now());
     if (status || !status.error().text.ends_with(verdict_text(Verdict::kFull))) return status;
     const Instant next = dialer.now() + drawn_pause(dialer.random(), client.options().pause);
     if (next >= deadline) return status;

@@ -51,6 +51,11 @@ inline constexpr std::uint16_t kLinksVersion = 6;
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;
 
+// The value of Hello::config with which a client says that it comes to write, to administer or to
+// report on the cluster.  A full member may still take it.  Older releases do not look at that
+// field of a client.
+inline constexpr std::uint64_t kUrgentClient = 1;
+
 enum class Party : std::uint8_t {
   kMember = 1,
   kClient = 2,
@@ -68,7 +73,8 @@ struct Hello {
   std::uint16_t version_max = kWireVersion;
   std::uint64_t cluster = 0;
   std::uint64_t log = 0;
-  // A member sends the digest of the member list with which the log began.  A client sends 0.
+  // A member sends the digest of the member list with which the log began.  A client sends 0 or
+  // kUrgentClient.
   std::uint64_t config = 0;
   // The caller's member id, even if the member connects as a client.  0 if the caller is not a
   // member.

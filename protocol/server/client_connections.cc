@@ -16,6 +16,11 @@ namespace {
 // long time.  Up to this many such connections do not count towards `connections_max`.
 constexpr std::size_t kMemberConnectionsMax = 16;
 
+// Readers that search for a place only ask questions, but many of them fill the places of writers
+// all the time.  So urgent clients may borrow this many of the places above.  They return a place
+// as soon as any client leaves.
+constexpr std::size_t kBorrowedConnectionsMax = 8;
+
 // A machine that lags far behind refuses a client's polls for new entries at most this often.
 // `holdfast tail` of releases up to 0.2.0 switches machines after one error, but exits if errors
 // continue.
@@ -94,6 +99,8 @@ class ClientConnections::Caller {
 
   bool says_it_is_member() const { return says_it_is_member_; }
 
+  bool is_urgent() const { return is_urgent_; }
+
   bool has_written() const { return has_written_; }
 
   void wrote() { has_written_ = true; }
@@ -133,6 +140,7 @@ class ClientConnections::Caller {
     if (!awaits_hello_) return port_.take(*this, frame);
     const auto hello = decode_hello(*frame);
     says_it_is_member_ = hello && hello->sender != NodeId{};
+    is_urgent_ = hello && hello->config == protocol_link::kUrgentClient;
     const Verdict verdict = port_.admit(number_, hello);
     const auto version = hello ? common_version(*hello, port_.options_.hello) : std::nullopt;
     const Welcome welcome{verdict,
@@ -170,6 +178,7 @@ class ClientConnections::Caller {
   const std::shared_ptr<const int> life_ = std::make_shared<const int>();
   bool awaits_hello_ = true;
   bool says_it_is_member_ = false;
+  bool is_urgent_ = false;
   bool has_written_ = false;
   // These two hold the start of the last read, and whether the last response was an empty page.
   std::optional<Position> read_from_;
@@ -233,14 +242,26 @@ Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello
   HOLDFAST_CHECK(pending_.contains(number), number);
   HOLDFAST_CHECK(pending_.size() <= callers_.size(), pending_.size(), callers_.size());
   if (const std::size_t clients = callers_.size() - pending_.size();
-      clients >= options_.connections_max) {
-    const auto lines = std::ranges::count_if(
-        callers_, [](const auto& caller) { return caller.second->says_it_is_member(); });
-    if (clients >= options_.connections_max + std::min<std::size_t>(lines, kMemberConnectionsMax))
-      return Verdict::kFull;
-  }
+      clients >= options_.connections_max &&
+      clients >= options_.connections_max + further_places_for(*callers_.at(number)))
+    return Verdict::kFull;
   pending_.erase(number);
   return verdict;
+}
+
+std::size_t ClientConnections::further_places_for(const Caller& newcomer) const {
+  if (newcomer.says_it_is_member()) return kMemberConnectionsMax;
+  std::size_t members = 0;
+  std::size_t asking = 0;
+  for (const auto& [number, caller] : callers_) {
+    if (caller->says_it_is_member()) {
+      ++members;
+    } else if (newcomer.is_urgent() && !caller->is_urgent() && !caller->has_written() &&
+               !readers_.contains(number) && !pending_.contains(number)) {
+      ++asking;
+    }
+  }
+  return std::min(members + std::min(asking, kBorrowedConnectionsMax), kMemberConnectionsMax);
 }
 
 bool ClientConnections::has_place_for(Caller& caller, const Request& request) {

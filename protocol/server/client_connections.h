@@ -34,6 +34,7 @@ struct ClientConnectionsOptions {
   std::size_t pending_max = 64;
   // The maximum number of established connections.  Clients that only read may use at most seven
   // eighths of them.  The rest is kept for writers, because any member may become the coordinator.
+  // Members that forward writes, and urgent clients (hello.h), may have up to 16 further ones.
   std::size_t connections_max = 1024;
   // The maximum number of unanswered requests on one connection.  At this limit, the member stops
   // reading from that connection.
@@ -103,6 +104,8 @@ class ClientConnections {
   // Decides whether the connection with this number is accepted, given its hello.  If the result is
   // kWelcome, the connection is established.
   Verdict admit(std::uint64_t number, const std::optional<Hello>& hello);
+  // Returns by how many connections `connections_max` may be exceeded with this one.
+  std::size_t further_places_for(const Caller& newcomer) const;
   void drop(std::uint64_t number);
 
   Loop& loop_;

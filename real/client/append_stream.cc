@@ -82,7 +82,7 @@ void AppendStream::connect() {
   if (queue_.search_if_due(Client(options).dialer())) return;
   const ClientOptions::Member& member = queue_.route().target();
   auto opened = ClientSocket::open(member.address,
-                                   hello_of(options, member.id),
+                                   urgent_hello_of(options, member.id),
                                    monotonic_now() + options.connect_deadline,
                                    options.tls);
   if (!opened) return queue_.disconnect(opened.error(), monotonic_now());

@@ -146,6 +146,35 @@ TEST_F(ClientPortTest, ReadersLeavePlacesToWriters) {
   EXPECT_TRUE(run([&] { return requests_.size() == 9; }));
 }
 
+TEST_F(ClientPortTest, UrgentClientsBorrowPlacesFromThoseWhoOnlyAsk) {
+  options_.connections_max = 16;
+  open();
+  Hello urgent = hello();
+  urgent.config = protocol_link::kUrgentClient;
+  Hello member = hello();
+  member.sender = NodeId{2};
+  std::vector<std::unique_ptr<Caller>> callers;
+  // Returns how many of 20 callers with this hello get in.
+  const auto welcomed = [&](const Hello& first) {
+    int count = 0;
+    for (int i = 0; i < 20; ++i) {
+      const Caller& caller = *callers.emplace_back(call({encode(first)}));
+      EXPECT_TRUE(run([&] { return !caller.frames.empty(); }));
+      count += decode_welcome(caller.frames.at(0))->verdict == Verdict::kWelcome ? 1 : 0;
+    }
+    return count;
+  };
+  EXPECT_EQ(welcomed(hello()), 16);
+  EXPECT_EQ(welcomed(urgent), 8);
+  EXPECT_EQ(welcomed(member), 8);
+  for (int i = 0; i < 14; ++i)
+    callers[i]->connection->close();
+  ASSERT_TRUE(run([&] { return port_->connections() == 18; }));
+  // Beside the members, 8 urgent clients and 2 that only ask have a place.
+  EXPECT_EQ(welcomed(urgent), 6 + 2);
+  EXPECT_EQ(welcomed(hello()), 0);
+}
+
 TEST_F(ClientPortTest, AnAnswerForWhoHasLeftGoesNowhere) {
   open();
   auto caller = call({encode(hello()), status_request(1), status_request(2)});

@@ -261,7 +261,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
     if (queue.is_due_to_connect(loop_.now())) {
       const auto to = queue.route().target();
       auto opened = dialer.open_stream(
-          to.address, hello_of(options, to.id), loop_.now() + options.connect_deadline);
+          to.address, urgent_hello_of(options, to.id), loop_.now() + options.connect_deadline);
       if (opened) channel = std::move(*opened);
       opened ? queue.on_connected(channel->frame_bytes_max(), channel->version())
              : queue.disconnect(opened.error(), loop_.now());

@@ -24,7 +24,7 @@ constexpr Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
 }
 
-// Counts the trace events and the outcomes of the clients' appends, until the simulator ends the
+// Counts the trace events and the outcomes of the clients' writes, until the simulator ends the
 // faults for the last phase of the run.
 class Tally final : public sim::Observer {
  public:
@@ -36,6 +36,8 @@ class Tally final : public sim::Observer {
     if (event.kind == EventKind::kMembersChanged)
       has_list_since.try_emplace(event.node, event.at - Instant());
     if (event.node != NodeId{4}) return;
+    if (event.kind == EventKind::kTruncateReturned)
+      ++truncations[static_cast<Outcome>(event.words.begin()[1])];
     if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
     if (event.kind != EventKind::kAppendReturned) return;
     // An append by a client that lacks the permission to append is recorded as failed at the
@@ -54,6 +56,7 @@ class Tally final : public sim::Observer {
 
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
+  std::map<Outcome, int> truncations;
   std::map<NodeId, Duration> has_list_since;
   // The operator's commands and their results, one per line.
   std::string commands;
@@ -142,6 +145,20 @@ TEST_F(ClientScenarios, WritersGetInWhileReadersClientPoolEveryMember) {
   expect_pass();
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
   EXPECT_GT(tally.events[EventKind::kReadEntry], 100);
+}
+
+TEST_F(ClientScenarios, WritersGetInWhileAThousandReadersSearchForAPlace) {
+  using enum OperationKind;
+  plan.world.length = Duration::seconds(3);
+  plan.world.network.delay_base = ms(2);
+  at(500, 1, kTail, 1000);
+  at(1200, 1, kCall, 3);
+  at(1500, 2, kStream, 10);
+  at(1800, 3, kCallTruncate, 2);
+  at(2900, 1, kLeave, 1000);
+  expect_pass();
+  EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
+  EXPECT_EQ(tally.truncations[Outcome::kOk], 1);
 }
 
 TEST_F(ClientScenarios, ACoordinatorWithALowDiskHandsOver) {

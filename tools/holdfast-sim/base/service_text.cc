@@ -329,8 +329,11 @@ void put_request(const protocol_client::Request& request, ServiceMessage& out) {
 void put_hello(const protocol_link::Hello& hello, ServiceMessage& out) {
   out.kind = ServiceMessage::Kind::kHello;
   std::string caller = fmt::format("member {}", hello.sender.value);
-  if (hello.party == protocol_link::Party::kClient)
-    caller = hello.sender == NodeId{} ? "a client" : caller + " as a client";
+  if (hello.party == protocol_link::Party::kClient) {
+    const std::string client =
+        hello.config == protocol_link::kUrgentClient ? "an urgent client" : "a client";
+    caller = hello.sender == NodeId{} ? client : caller + " as " + client;
+  }
   if (hello.party == protocol_link::Party::kNonVoter) caller = "a listener's connection";
   out.text = fmt::format(
       "from {} to {}, versions {} to {}",
