@@ -23,7 +23,10 @@ namespace {
 
 struct Debugged {
   scenarios::Cluster* cluster = nullptr;
+  // These three describe the run at the event.
   std::string event;
+  std::string state;
+  std::string fibers;
   // `answer` keeps the string alive that was last returned to gdb.
   std::string answer;
 };
@@ -100,8 +103,11 @@ HOLDFAST_FOR_GDB void holdfast_sim_break() {
   asm volatile("" : : : "memory");
 }
 
-HOLDFAST_FOR_GDB const char* holdfast_sim_event() {
-  return debugged.event.c_str();
+// At the event gdb only reads these, because gdb 13 can call no function on a processor with AMX.
+extern "C" {
+[[gnu::used, gnu::visibility("default")]] const char* holdfast_sim_event = "";
+[[gnu::used, gnu::visibility("default")]] const char* holdfast_sim_state_at_event = "";
+[[gnu::used, gnu::visibility("default")]] const char* holdfast_sim_fibers_at_event = "";
 }
 
 HOLDFAST_FOR_GDB const char* holdfast_sim_state() {
@@ -126,6 +132,11 @@ void BreakPoint::on_event(const sim::TraceEvent& event) {
   last_ = std::max(last_, event.sequence);
   if (event.sequence != event_) return;
   debugged.event = event_line(event, plan_);
+  debugged.state = holdfast_sim_state();
+  debugged.fibers = holdfast_sim_fibers();
+  holdfast_sim_event = debugged.event.c_str();
+  holdfast_sim_state_at_event = debugged.state.c_str();
+  holdfast_sim_fibers_at_event = debugged.fibers.c_str();
   holdfast_sim_break();
 }
 

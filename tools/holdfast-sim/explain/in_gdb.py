@@ -1,7 +1,7 @@
 """For gdb: stops holdfast-sim at an event of the protocol and shows what every fiber is doing.
 
 Nothing here reads a variable or a type of the program: the presets' debug information has neither.  What
-there is to know comes from the functions holdfast_sim_* (tools/holdfast-sim/explain/break.cc).
+there is to know comes from the symbols holdfast_sim_* (tools/holdfast-sim/explain/break.cc).
 """
 
 import gdb
@@ -19,8 +19,22 @@ USAGE_EXIT = 2
 CRASH_EXIT = 10
 
 
+def text_in(variable):
+    return gdb.parse_and_eval(f"*(const char **)&{variable}").string()
+
+
+def is_at_event():
+    return (gdb.newest_frame().name() or "").endswith(BREAK)
+
+
 def text_of(function):
-    return gdb.parse_and_eval(f"((const char *(*)()){function})()").string()
+    if is_at_event():
+        return text_in(f"{function}_at_event")
+    try:
+        return gdb.parse_and_eval(f"((const char *(*)()){function})()").string()
+    except gdb.error as error:
+        raise gdb.GdbError(f"gdb cannot call {function}: {error} On a processor with AMX, gdb 13 calls no function, "
+                           "so use a later gdb, or --break-at with a later event") from error
 
 
 def word_at(address):
@@ -190,7 +204,7 @@ class Start(gdb.Command):
             gdb.execute("run", to_string=True)
         except gdb.error as error:
             wrong = str(error)
-        if gdb.selected_inferior().pid and gdb.newest_frame().name().endswith(BREAK):
+        if gdb.selected_inferior().pid and is_at_event():
             self.stopped()
         elif gdb.selected_inferior().pid:
             gdb.write("the run stopped before it came to the event, here:\n")
@@ -209,12 +223,15 @@ class Start(gdb.Command):
             return
         if tell:
             show_frames("  ")
-            show_fibers()
+            try:
+                show_fibers()
+            except gdb.GdbError as error:
+                gdb.write(f"{error}\n", gdb.STDERR)
         gdb.execute(f"quit {code}")
 
     @staticmethod
     def stopped():
-        gdb.write(f"stopped at {text_of('holdfast_sim_event')}\n")
+        gdb.write(f"stopped at {text_in('holdfast_sim_event')}\n")
         if not holdfast_prompt:
             gdb.write(text_of("holdfast_sim_state"))
             show_fibers()
