@@ -106,6 +106,7 @@ ClientResult<Answered> ClusterClient::query(std::string question,
                                             Consistency consistency) {
   Request request{.body = QueryRequest{std::move(question), consistency}};
   const Instant deadline = dialer_->now() + patience;
+  begin_reading();
   QueryCall query(*dialer_, deadline, options().silence);
   const auto attempt = [&](const WriteCall& call) -> ClientResult<Response> {
     const Address at = route_.target().address;
@@ -143,6 +144,7 @@ ClientResult<Response> ClusterClient::watch_once(const Address& at,
   const Duration silence = options().silence;
   const Request request{.body =
                             WatchRequest{question, previous.position, hash_bytes(previous.answer)}};
+  begin_reading();
   const auto open = channel(at, std::min(deadline, dialer_->now() + silence));
   if (!open) return tl::unexpected(open.error());
   if (auto refusal = too_new_for((*open)->version(), request)) {
@@ -194,6 +196,7 @@ ClientResult<MemberStatus> ClusterClient::administer(const Address& at,
 
 template <typename Answer, typename Body>
 ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
+  is_reader_ = false;
   const bool is_keyed = body.key != IdempotencyKey{};
   const bool is_repeat = body.after.has_value();
   const std::size_t bytes = bytes_of(body);
@@ -227,7 +230,7 @@ std::optional<Failed> ClusterClient::refusal_of_large(std::size_t entry_bytes, D
     return std::nullopt;
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + patience;
-  const auto open = channel(at, deadline, Urgent::kYes);
+  const auto open = channel(at, deadline);
   if (!open) return open.error();
   if (!is_worth_asking_first(entry_bytes, (*open)->frame_bytes_max())) return std::nullopt;
   auto known = answer_of<MemberStatus>(
@@ -249,7 +252,7 @@ ClientResult<Response> ClusterClient::first_attempt(const Request& request,
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + call.patience(dialer_->now());
   after.reset();
-  const auto open = channel(at, deadline, Urgent::kYes);
+  const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   if ((*open)->version() < kAgesVersion) return ask(at, request, deadline - dialer_->now());
   if (!chosen_.is_recent(options(), dialer_->now())) {
@@ -371,7 +374,8 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
   // give this address to another member.
   const Duration grace = options().silence;
   const Instant deadline = dialer_->now() + patience + grace;
-  const auto open = dialer_->open(at, hello_of(options(), NodeId{}), dialer_->now() + patience);
+  const auto open =
+      dialer_->open(at, urgent_hello_of(options(), NodeId{}), dialer_->now() + patience);
   if (!open) return tl::unexpected(open.error());
   return answer_of<ListOfMembers>(
       exchange(**open, {.id = 1, .body = request}, dialer_->now() + grace, deadline));
@@ -439,13 +443,6 @@ ClientResult<Entries> ClusterClient::read(NodeId member,
 
 ClientResult<MemberStatus> ClusterClient::status(NodeId member, Duration patience) {
   return status(address_of(member), patience);
-}
-
-ClientResult<MemberStatus> ClusterClient::urgent_status(NodeId member, Duration patience) {
-  const Instant deadline = dialer_->now() + patience;
-  const auto open = channel(address_of(member), deadline, Urgent::kYes);
-  if (!open) return tl::unexpected(open.error());
-  return status(member, deadline - dialer_->now());
 }
 
 ClientResult<std::optional<Position>> ClusterClient::catchup(NodeId member, Duration patience) {
@@ -619,8 +616,10 @@ ClientResult<Response> ClusterClient::ask(const Address& at,
                                           Duration grace,
                                           const WaitExtension& extension) {
   const Instant deadline = dialer_->now() + patience + grace;
-  const bool changes = traits_of(request).effect != RequestTraits::Effect::kNone;
-  const auto open = channel(at, deadline, changes ? Urgent::kYes : Urgent::kNo);
+  const RequestTraits traits = traits_of(request);
+  if (traits.counts_as == RequestTraits::CountsAs::kReader) begin_reading();
+  if (traits.effect != RequestTraits::Effect::kNone) is_reader_ = false;
+  const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
   request.id = ++last_id_;
   request.forward = request.forward || route_.forwards();
@@ -639,15 +638,14 @@ NodeId ClusterClient::member_at(const Address& at) const {
   return route_.target().address == at ? route_.target().id : NodeId{};
 }
 
-ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline, Urgent urgent) {
+ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
   auto& open = channels_[at.text()];
   // No response is due between two requests, so a readable channel has been closed by the member.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
   if (visited_ && *visited_ != at.text()) channels_.erase(std::exchange(*visited_, at.text()));
   const NodeId member = member_at(at);
-  const Hello hello =
-      urgent == Urgent::kYes ? urgent_hello_of(options(), member) : hello_of(options(), member);
+  const Hello hello = is_reader_ ? hello_of(options(), member) : urgent_hello_of(options(), member);
   const auto call = [&](const Address& address, Instant until) {
     return dialer_->open(
         address, hello, std::min(until, dialer_->now() + options().connect_deadline));

@@ -121,9 +121,6 @@ class ClusterClient {
   ClientResult<std::optional<Position>> catchup(NodeId member, Duration patience);
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
 
-  // Like status(), but also gets past many readers that search for a place.  It is not for readers.
-  ClientResult<MemberStatus> urgent_status(NodeId member, Duration patience);
-
   // Returns the next entries starting at `from`, as soon as the member has any.  The member waits
   // at most `patience` for new entries, and the client waits an additional ClientOptions::silence
   // (options.h) for each reply, or longer while the reply is arriving.  After an error, continue at
@@ -202,11 +199,16 @@ class ClusterClient {
   // Closes all connections except the one to `at`.
   void keep_only(const Address& at);
 
+  // Says that the next questions are those of a reader, so their connections are not urgent
+  // (hello.h).  A read or a query has the same effect, and a write or a change ends it.
+  void begin_reading() { is_reader_ = true; }
+
   // Returns what `search` returns.  Each connection that it opens closes the one that it opened
   // before.  Otherwise readers who wait for a silent machine hold places at all other members, and
   // many such readers keep the writers out.
   template <typename Search>
   auto visit_one_at_a_time(const Search& search) {
+    begin_reading();
     const bool is_outermost = !visited_;
     if (is_outermost) visited_.emplace();
     auto found = search();
@@ -251,9 +253,7 @@ class ClusterClient {
                                        std::optional<Position>& after,
                                        const WriteCall& call);
   std::optional<Failed> refusal_of_large(std::size_t entry_bytes, Duration patience);
-  // Says whether a new connection begins with urgent_hello_of().
-  enum class Urgent : bool { kNo, kYes };
-  ClientResult<Channel*> channel(const Address& at, Instant deadline, Urgent urgent = Urgent::kNo);
+  ClientResult<Channel*> channel(const Address& at, Instant deadline);
   // Returns the id of the member at that address, or 0 if no member is known there.
   NodeId member_at(const Address& at) const;
   // Sends one request to `at`.  The request carries the timeout `patience`, and the client waits
@@ -280,6 +280,7 @@ class ClusterClient {
   std::map<std::string, std::unique_ptr<Channel>> channels_;
   // Set during visit_one_at_a_time(): the key of the connection that it has opened last.
   std::optional<std::string> visited_;
+  bool is_reader_ = false;
 
   // A connection on which the answer to read_ahead() is due.
   struct Ahead {

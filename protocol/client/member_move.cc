@@ -53,7 +53,7 @@ class MoveAll {
     const auto at = Address::parse(member.client_address);
     if (!at) return std::nullopt;
     const Instant deadline = dialer.now() + ChangeWait(dialer, control_).request_timeout();
-    const auto channel = dialer.open(*at, hello_of(client_.options(), member.id), deadline);
+    const auto channel = dialer.open(*at, urgent_hello_of(client_.options(), member.id), deadline);
     while (channel && dialer.now() < deadline) {
       const auto response =
           exchange(**channel, {.id = 1, .body = StatusRequest{}}, dialer.now(), deadline);

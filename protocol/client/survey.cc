@@ -219,7 +219,7 @@ bool is_renumbered(ClusterClient& client, const Survey& found) {
     const ClientOptions& options = client.options();
     return row.status && fallback_of(options, row.member.id) != nullptr &&
            !client.dialer().open(row.member.address,
-                                 hello_of(options, row.member.id),
+                                 urgent_hello_of(options, row.member.id),
                                  client.dialer().now() + options.connect_deadline);
   };
   return std::ranges::none_of(found.rows, knows_coordinator) &&
@@ -231,7 +231,7 @@ std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& 
   Dialer& dialer = client.dialer();
   const Instant began = dialer.now();
   const Instant deadline = began + client.options().connect_deadline;
-  const auto channel = dialer.open(at, hello_of(client.options(), NodeId{}), deadline);
+  const auto channel = dialer.open(at, urgent_hello_of(client.options(), NodeId{}), deadline);
   if (!channel) return std::nullopt;
   // The answer takes a round trip, and the connection has taken at least two.
   const Duration grace = (dialer.now() - began) / 2;
@@ -439,7 +439,7 @@ ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
   Dialer& dialer = client.dialer();
   const Instant deadline = dialer.now() + patience;
   while (true) {
-    auto status = client.urgent_status(member, deadline - dialer.now());
+    auto status = client.status(member, deadline - dialer.now());
     if (status || !status.error().text.ends_with(verdict_text(Verdict::kFull))) return status;
     const Instant next = dialer.now() + drawn_pause(dialer.random(), client.options().pause);
     if (next >= deadline) return status;

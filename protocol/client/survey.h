@@ -90,7 +90,7 @@ Survey survey_with_holds(ClusterClient& client, Duration patience);
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag);
 
 // Asks a member for its status, as survey() does.  A member without room for another connection is
-// running, and writers may get in by retrying.  So this retries too, until `patience` is over.
+// running, and writers get in by retrying.  So this retries as well, until `patience` is over.
 ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
                                                NodeId member,
                                                Duration patience);

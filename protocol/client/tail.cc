@@ -7,6 +7,7 @@
 namespace holdfast::protocol_client {
 
 ClientResult<Address> TailSource::choose() {
+  client_.begin_reading();
   if (at_ && client_.dialer().now() < check_at_) return *at_;
   if (fixed_) return check(*fixed_);
   if (at_ && check(Address(*at_)) && warning_.empty()) {

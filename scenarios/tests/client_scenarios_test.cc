@@ -155,10 +155,14 @@ TEST_F(ClientScenarios, WritersGetInWhileAThousandReadersSearchForAPlace) {
   at(1200, 1, kCall, 3);
   at(1500, 2, kStream, 10);
   at(1800, 3, kCallTruncate, 2);
+  at(2000, 1, kHold);
+  at(2400, 2, kHandOver);
   at(2900, 1, kLeave, 1000);
   expect_pass();
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
   EXPECT_EQ(tally.truncations[Outcome::kOk], 1);
+  EXPECT_THAT(tally.commands, testing::HasSubstr("upgrade --finish"));
+  EXPECT_THAT(tally.answers, testing::Not(testing::HasSubstr("failed")));
 }
 
 TEST_F(ClientScenarios, ACoordinatorWithALowDiskHandsOver) {
