@@ -476,7 +476,11 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (progress_of(request, members()) == ChangeProgress::kUnderWay && may_be_repeat &&
       std::ranges::all_of(request.remove, was_member))
     return members();
-  auto goal = wanted_members(now, request, host_.founders);
+  const bool finishes = request.purpose == ChangeMembersRequest::Purpose::kFinishUpgrade;
+  // A finish that is typed again has nothing to write, so an unfinished change is no obstacle.
+  if (finishes && !now.goal.empty() && progress_of(request, members()) == ChangeProgress::kDone)
+    return members();
+  auto goal = wanted_members(now, request, host_.founders, node_.change_waits_for());
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
       request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
@@ -484,7 +488,6 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
                                              now.version,
                                              deadline - node_.scheduler().now(),
                                              replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
-  const bool finishes = request.purpose == ChangeMembersRequest::Purpose::kFinishUpgrade;
   if (result.ok() && finishes && node_.members().list())
     result = raise_format(node_, request.format, deadline);
   if (auto refusal = refusal_in(result)) return std::move(*refusal);

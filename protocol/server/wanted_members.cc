@@ -114,14 +114,19 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
 
 Wanted wanted_members(const MemberList& now,
                       const ChangeMembersRequest& request,
-                      const std::vector<ListedMember>& founders) {
+                      const std::vector<ListedMember>& founders,
+                      const std::string& waits_for) {
   if (request.version && *request.version != now.members_version()) {
     return refuse(
         "the members have changed since you looked: run `holdfast member list`, and "
         "decide again");
   }
-  if (request.purpose == ChangePurpose::kFinishUpgrade)
-    return now.version == 0 ? founders : now.members;
+  if (request.purpose == ChangePurpose::kFinishUpgrade) {
+    if (now.goal.empty()) return now.version == 0 ? founders : now.members;
+    return refuse("another change of the members is under way: " + change_text(now) +
+                  (waits_for.empty() ? "" : " (" + waits_for + ")") +
+                  "; wait for it or cancel it, and then finish the upgrade");
+  }
   if (now.version == 0) {
     return refuse(
         "the members' directories still have the format of release 0.1.0, which knows no changes "

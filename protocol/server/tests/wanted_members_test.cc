@@ -68,6 +68,15 @@ TEST(WantedMembers, the_formats_of_old_releases_are_given_up_on_purpose_only) {
   EXPECT_THAT(addresses_of(*goal), ElementsAre("from the file:1"));
 }
 
+TEST(WantedMembers, a_finish_during_a_change_is_told_what_the_change_waits_for) {
+  MemberList now = three();
+  now.goal = {at(1, "a:1")};
+  const auto goal =
+      wanted_members(now, {.purpose = ChangePurpose::kFinishUpgrade}, {}, "member 1 is silent");
+  ASSERT_FALSE(goal);
+  EXPECT_THAT(goal.error(), HasSubstr("leaves (member 1 is silent); wait for it or cancel it"));
+}
+
 TEST(WantedMembers, a_member_moves_to_another_address) {
   const auto goal = wanted_members(three(), {.moved = ListedClient{{2}, "x:1", "x:2"}}, {});
   ASSERT_TRUE(goal) << goal.error();

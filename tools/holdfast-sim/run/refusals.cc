@@ -70,6 +70,7 @@ constexpr GatedRefusal kRefusals[] = {
     {"the members have changed since you looked"},
     {"which knows no changes", kRare},
     {"another change is under way", kRare},
+    {"and then finish the upgrade", kRare},
     {"a log needs at least one member"},
     {"two members survive no loss"},
     {"the age must be between"},
