@@ -46,8 +46,9 @@ class ShortenedFile : public leveldb::SequentialFile {
   std::uint64_t left_;
 };
 
-// Reports a short read of a table as corruption, because LevelDB 1.23 decodes a table's footer
-// without checking how many bytes it got.
+// Reports two kinds of damage that LevelDB 1.23 does not survive.  It decodes a table's footer
+// without checking how many bytes it got.  And it allocates as many bytes for the index as the
+// footer says, which has no checksum.
 class Table : public leveldb::RandomAccessFile {
  public:
   Table(std::unique_ptr<leveldb::RandomAccessFile> file, std::string name)
@@ -59,8 +60,12 @@ class Table : public leveldb::RandomAccessFile {
                        leveldb::Slice* result,
                        char* scratch) const override {
     const leveldb::Status status = file_->Read(at, n, result, scratch);
-    if (!status.ok() || result->size() == n) return status;
-    return leveldb::Status::Corruption(name_, "the end of the table is missing");
+    if (!status.ok()) return status;
+    if (result->size() != n)
+      return leveldb::Status::Corruption(name_, "the end of the table is missing");
+    if (is_footer_with_excess({result->data(), n}, at))
+      return leveldb::Status::Corruption(name_, "the footer of the table is damaged");
+    return status;
   }
 
  private:

@@ -40,7 +40,7 @@ struct DatabaseOptions {
 
 // An Env that makes chosen files appear shorter than they are, to hide an unfinished write at their
 // end from LevelDB.  The files themselves are not changed.  It also reports a short read from a
-// table as corruption.
+// table, and impossible numbers in its footer, as corruption.
 class ShortenedFilesEnv : public leveldb::EnvWrapper {
  public:
   explicit ShortenedFilesEnv(leveldb::Env& base) : EnvWrapper(&base) {}

@@ -9,6 +9,7 @@
 
 #include "sim/disk/sim_files.h"
 #include "storage/durable_store.h"
+#include "storage/files/file_checks.h"
 #include "storage/inspect.h"
 #include "storage/survivor.h"
 #include "storage/test_records.h"
@@ -240,6 +241,17 @@ TEST_F(DamagedStore, AScrubFindsAFooterWhoseLastNumberTakesInAZero) {
   const auto found = scrub_round();
   ASSERT_FALSE(found);
   EXPECT_THAT(found.error().text, testing::HasSubstr("the footer of the table is damaged"));
+}
+
+TEST_F(DamagedStore, AFooterThatNamesAHugeIndexIsDamage) {
+  fill();
+  stop();
+  // The first three numbers are 0, and the size of the index is 2^56 - 1.
+  const std::string numbers = std::string(3, '\0') + std::string(7, '\xff') + '\x7f';
+  for (const std::string& path : named(".ldb"))
+    bytes(path).replace(bytes(path).size() - storage::kFooterBytes, numbers.size(), numbers);
+  EXPECT_EQ(exit_code(check()), 3);
+  EXPECT_THAT(start(), testing::HasSubstr("the footer of the table is damaged"));
 }
 
 TEST_F(DamagedStore, AMissingTableIsDamage) {

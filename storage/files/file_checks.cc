@@ -150,6 +150,15 @@ std::string table_file(leveldb::Env& env, const std::string& directory, std::uin
   return env.FileExists(old) ? old : numbered_file(directory, number, ".ldb");
 }
 
+bool is_footer_with_excess(std::string_view bytes, std::uint64_t at) {
+  if (bytes.size() != kFooterBytes) return false;
+  std::string_view places = bytes.substr(0, kFooterBytes - kTableMagicBytes);
+  if (little_endian(bytes.substr(places.size())) != kTableMagic) return false;
+  for (int i = 0; i < 4; ++i)
+    if (const auto number = take_varint(places); !number || *number > at) return true;
+  return false;
+}
+
 Status check_table_end(leveldb::Env& env,
                        const std::string& name,
                        std::uint64_t size,

@@ -96,6 +96,10 @@ leveldb::Status check_synced_bytes(const std::string& name,
 // Returns the path of a table.  Old versions of LevelDB gave tables another ending.
 std::string table_file(leveldb::Env& env, const std::string& directory, std::uint64_t number);
 
+// Returns true if `bytes`, found at the offset `at` of a table, are a footer with an offset or a
+// size that cannot be right, because it is larger than `at`.
+bool is_footer_with_excess(std::string_view bytes, std::uint64_t at);
+
 // Verifies the two indexes and the footer, which follow the records in a table of `size` bytes.
 // LevelDB reads them only when it opens the table.  Subtracts the bytes read from `budget`.
 // `index`, if not null, gets the index of the records, with its trailer.
