@@ -16,9 +16,9 @@ namespace {
 // long time.  Up to this many such connections do not count towards `connections_max`.
 constexpr std::size_t kMemberConnectionsMax = 16;
 
-// Readers that search for a place only ask questions, but many of them fill the places of writers
-// all the time.  So urgent clients may borrow this many of the places above.  They return a place
-// as soon as any client leaves.
+// Readers that search for a place, and commands that wait, neither read nor write, but may fill the
+// places of writers all the time.  For each of them an urgent client may borrow one of the places
+// above, up to this number.  A place is returned as soon as any client leaves.
 constexpr std::size_t kBorrowedConnectionsMax = 8;
 
 // A machine that lags far behind refuses a client's polls for new entries at most this often.
@@ -256,8 +256,8 @@ std::size_t ClientConnections::further_places_for(const Caller& newcomer) const 
   for (const auto& [number, caller] : callers_) {
     if (caller->says_it_is_member()) {
       ++members;
-    } else if (newcomer.is_urgent() && !caller->is_urgent() && !caller->has_written() &&
-               !readers_.contains(number) && !pending_.contains(number)) {
+    } else if (newcomer.is_urgent() && !caller->has_written() && !readers_.contains(number) &&
+               !pending_.contains(number)) {
       ++asking;
     }
   }

@@ -167,12 +167,16 @@ TEST_F(ClientPortTest, UrgentClientsBorrowPlacesFromThoseWhoOnlyAsk) {
   EXPECT_EQ(welcomed(hello()), 16);
   EXPECT_EQ(welcomed(urgent), 8);
   EXPECT_EQ(welcomed(member), 8);
-  for (int i = 0; i < 14; ++i)
-    callers[i]->connection->close();
-  ASSERT_TRUE(run([&] { return port_->connections() == 18; }));
-  // Beside the members, 8 urgent clients and 2 that only ask have a place.
-  EXPECT_EQ(welcomed(urgent), 6 + 2);
-  EXPECT_EQ(welcomed(hello()), 0);
+  for (const auto& caller : callers)
+    caller->connection->close();
+  callers.clear();
+  ASSERT_TRUE(run([&] { return port_->connections() == 0; }));
+  EXPECT_EQ(welcomed(urgent), 20) << "urgent clients that only ask also lend their places";
+  const AppendRequest append{std::make_shared<const std::string>("x"), {}};
+  for (const auto& caller : callers)
+    say(*caller, {encode(Request{1, Duration::seconds(1), append})});
+  ASSERT_TRUE(run([&] { return requests_.size() == 20; }));
+  EXPECT_EQ(welcomed(urgent), 0) << "writers do not";
 }
 
 TEST_F(ClientPortTest, AnAnswerForWhoHasLeftGoesNowhere) {
