@@ -1,6 +1,8 @@
 // The production store on a simulated disk finds damage, remembers it, and raises no false alarm.
 
+#include <cstdlib>
 #include <memory>
+#include <new>
 #include <string>
 #include <vector>
 
@@ -250,8 +252,11 @@ TEST_F(DamagedStore, AFooterThatNamesAHugeIndexIsDamage) {
   const std::string numbers = std::string(3, '\0') + std::string(7, '\xff') + '\x7f';
   for (const std::string& path : named(".ldb"))
     bytes(path).replace(bytes(path).size() - storage::kFooterBytes, numbers.size(), numbers);
+  // An exception would leave LevelDB's mutex locked, and the test would hang instead of failing.
+  const std::new_handler before = std::set_new_handler([] { std::abort(); });
   EXPECT_EQ(exit_code(check()), 3);
   EXPECT_THAT(start(), testing::HasSubstr("the footer of the table is damaged"));
+  std::set_new_handler(before);
 }
 
 TEST_F(DamagedStore, AMissingTableIsDamage) {
