@@ -19,8 +19,8 @@ pytestmark = pytest.mark.real
 def new(programs, tmp_path):
     made = []
 
-    def make(*flags):
-        made.append(Wardens(programs, tmp_path, *flags))
+    def make(*flags, members=MEMBERS):
+        made.append(Wardens(programs, tmp_path, *flags, members=members))
         return made[-1]
 
     yield make
@@ -298,6 +298,26 @@ def test_the_finish_waits_while_no_quorum_agrees(new):
     for flag in ("--check", "--finish"):
         assert "differs from other members" in warden.run("upgrade", flag, code=REFUSED)
     assert warden.status(1)["service"]["version"] == 1
+
+
+def test_the_finish_during_a_change_of_the_members_waits_for_every_program(new):
+    """With member 2 down, only one of the members 3 and 4 can leave."""
+    warden = new(members=(1, 2, 3, 4)).found("release=1")
+    warden.roll("release=2")
+    warden.kill(2)
+    remove = ("member", "remove", 3, 4, "--two")
+
+    def has_begun():
+        warden.run(*remove, code=None, deadline="2s")
+        return json.loads(warden.run("member", "list", "--json"))["goal"]
+
+    warden.wait(has_begun, "the change begins")
+    assert "member 2: does not answer" in warden.run("upgrade", "--finish", code=REFUSED)
+    assert warden.status(1)["service"]["version"] == 1
+    warden.launch(2, "release=2")
+    warden.await_ready(2)
+    warden.run(*remove)
+    assert "the service uses version 2" in warden.run("upgrade", "--finish")
 
 
 def test_a_restore_that_changes_the_state_is_noticed(new):

@@ -1,4 +1,4 @@
-"""Three members of warden.cc on loopback, with the files that `holdfast new-cluster` writes."""
+"""Members of warden.cc on loopback, with the files that `holdfast new-cluster` writes."""
 
 import json
 import re
@@ -14,19 +14,20 @@ MEMBERS = (1, 2, 3)
 
 
 class Wardens:
-    def __init__(self, programs, folder, *flags):
+    def __init__(self, programs, folder, *flags, members=MEMBERS):
+        self.members = members
         self.programs, self.folder, self.name = programs, folder, "w"
         self.program = programs.parent / "test/test_warden"
-        self.port = free_block([100 * kind + member for kind in range(4) for member in range(3)])
+        self.port = free_block([100 * kind + each - 1 for kind in range(4) for each in members])
         self.processes = {}
         self.offline("new-cluster", "--name", "w", "--port", self.port, "--data", folder, *flags,
-                     *["127.0.0.1"] * 3)
+                     *["127.0.0.1"] * len(members))
 
     def found(self, *flags):
-        for member in MEMBERS:
+        for member in self.members:
             self.offline("init", "--config", self.config(member))
             self.launch(member, *flags)
-        self.await_ready(*MEMBERS)
+        self.await_ready(*self.members)
         return self
 
     def config(self, member):
@@ -57,7 +58,7 @@ class Wardens:
         self.launch(member, *flags)
 
     def roll(self, *flags):
-        for member in MEMBERS:
+        for member in self.members:
             self.restart(member, *flags)
             self.await_ready(member)
 
@@ -66,7 +67,7 @@ class Wardens:
 
     def wipe(self):
         self.kill(*self.processes)
-        for member in MEMBERS:
+        for member in self.members:
             shutil.rmtree(self.data(member))
 
     def line(self, *arguments):
