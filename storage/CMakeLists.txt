@@ -23,6 +23,7 @@ holdfast_rest_is_for_developers()
 
 holdfast_test(storage_format_test PROGRAM storage_tests
   SOURCES tests/key_format_test.cc tests/log_file_test.cc tests/log_sectors_test.cc memory_file_fixture.h tests/env_test.cc
+    tests/table_block_test.cc
   DEPS storage LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(leveldb_store_test PROGRAM storage_tests
   SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)

@@ -3,11 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include <leveldb/iterator.h>
-#include <leveldb/options.h>
-#include <leveldb/table.h>
-
 #include "storage/files/file_checks.h"
+#include "storage/files/table_block.h"
 
 namespace holdfast::storage {
 namespace {
@@ -20,67 +17,15 @@ std::string key_above(std::string key) {
   return key += '\0';
 }
 
+KeyVersion entry_of(const TableBlock& block) {
+  const std::string_view key = block.key();
+  const std::uint64_t suffix = little_endian(key.substr(key.size() - kKeySuffixBytes));
+  KeyVersion version{key.substr(0, key.size() - kKeySuffixBytes), suffix >> 8};
+  if ((suffix & 0xff) != 0) version.value = block.value();
+  return version;
+}
+
 }  // namespace
-
-// Walks over one block.  LevelDB decodes and uncompresses blocks only as parts of a table, so the
-// block gets an index and a footer of its own.
-class TableScan::Block final : private leveldb::RandomAccessFile {
- public:
-  // `bytes` include the block's trailer.
-  explicit Block(std::string bytes) : bytes_(std::move(bytes)) {
-    const std::size_t index_at = bytes_.size();
-    std::string place(1, '\0');
-    put_varint(index_at - kBlockTrailerBytes, place);
-    bytes_.append(2, '\0').append(1, static_cast<char>(place.size())).append(place);
-    put_little_endian(std::uint64_t{1} << 32, bytes_);
-    std::string footer(2, '\0');
-    put_varint(index_at, footer);
-    put_varint(bytes_.size() - index_at, footer);
-    footer.resize(kFooterBytes - sizeof kTableMagic);
-    put_little_endian(kTableMagic, footer);
-    bytes_.append(kBlockTrailerBytes, '\0').append(footer);
-    leveldb::Table* table = nullptr;
-    const leveldb::Status opened = leveldb::Table::Open({}, this, bytes_.size(), &table);
-    table_.reset(table);
-    leveldb::ReadOptions verified;
-    verified.verify_checksums = true;
-    entries_.reset(opened.ok() ? table_->NewIterator(verified) : leveldb::NewErrorIterator(opened));
-  }
-
-  // Goes to the next entry.  Returns false at the end, and at damage.
-  bool advance() {
-    std::exchange(has_begun_, true) ? entries_->Next() : entries_->SeekToFirst();
-    return entries_->Valid() && entries_->key().size() >= kKeySuffixBytes;
-  }
-
-  // Requires: advance() has returned false.
-  bool was_whole() const { return !entries_->Valid() && entries_->status().ok(); }
-
-  // These two require that advance() has returned true.
-  std::string_view value() const { return {entries_->value().data(), entries_->value().size()}; }
-
-  KeyVersion entry() const {
-    const std::string_view key(entries_->key().data(), entries_->key().size());
-    const std::uint64_t suffix = little_endian(key.substr(key.size() - kKeySuffixBytes));
-    KeyVersion version{key.substr(0, key.size() - kKeySuffixBytes), suffix >> 8};
-    if ((suffix & 0xff) != 0) version.value = value();
-    return version;
-  }
-
- private:
-  leveldb::Status Read(std::uint64_t at,
-                       std::size_t count,
-                       leveldb::Slice* result,
-                       char*) const override {
-    *result = {bytes_.data() + at, count};
-    return {};
-  }
-
-  std::string bytes_;
-  std::unique_ptr<leveldb::Table> table_;
-  std::unique_ptr<leveldb::Iterator> entries_;
-  bool has_begun_ = false;
-};
 
 TableScan::TableScan(leveldb::Env& env,
                      const std::string& name,
@@ -112,14 +57,14 @@ bool TableScan::read(std::uint64_t at, std::uint64_t count, std::string& bytes) 
 }
 
 bool TableScan::take_index(std::string bytes, std::uint64_t size) {
-  Block index(std::move(bytes));
+  TableBlock index(std::move(bytes));
   std::uint64_t end = 0;
   while (index.advance()) {
     std::string_view place = index.value();
     const auto offset = take_varint(place);
     const auto count = take_varint(place);
     if (offset != end || !count || *count > size - std::min(size, end)) return false;
-    places_.push_back({end, *count, std::min(std::string(index.entry().key), keys_.last)});
+    places_.push_back({end, *count, std::min(std::string(entry_of(index).key), keys_.last)});
     end += *count + kBlockTrailerBytes;
   }
   return index.was_whole();
@@ -166,7 +111,7 @@ bool TableScan::open_next_block() {
     std::string bytes;
     if (!damage_.blocks.contains(place.offset) && read(place.offset, count, bytes) &&
         bytes.size() == count) {
-      block_ = std::make_unique<Block>(std::move(bytes));
+      block_ = std::make_unique<TableBlock>(std::move(bytes));
       return true;
     }
     hide_block();
@@ -179,8 +124,8 @@ bool TableScan::open_next_block() {
 const KeyVersion* TableScan::next() {
   do {
     if (block_ == nullptr) continue;
-    if (block_->advance() && !(block_->entry().key < last_key_)) {
-      version_ = block_->entry();
+    if (block_->advance() && !(entry_of(*block_).key < last_key_)) {
+      version_ = entry_of(*block_);
       last_key_ = version_.key;
       has_used_block_ = true;
       return &version_;

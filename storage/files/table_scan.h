@@ -17,6 +17,8 @@
 
 namespace holdfast::storage {
 
+class TableBlock;
+
 // One write of one key.
 struct KeyVersion {
   std::string_view key;
@@ -57,8 +59,6 @@ class TableScan {
   const Damage& damage() const { return damage_; }
 
  private:
-  class Block;
-
   struct Place {
     std::uint64_t offset = 0;
     // Without the trailer.
@@ -78,7 +78,7 @@ class TableScan {
   std::vector<Place> places_;
   // The number of places that have been opened.
   std::size_t opened_ = 0;
-  std::unique_ptr<Block> block_;
+  std::unique_ptr<TableBlock> block_;
   KeyVersion version_;
   // The key of the last version that was returned.
   std::optional<std::string> last_key_;
