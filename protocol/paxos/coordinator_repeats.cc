@@ -8,6 +8,13 @@
 #include "protocol/paxos/coordinator.h"
 
 namespace holdfast {
+namespace {
+
+bool is_large(std::size_t window_bytes) {
+  return window_bytes >= Links::kWindowBytesMin / 4;
+}
+
+}  // namespace
 
 // Returns true if bytes move to a member whose vote the oldest write needs.
 bool Coordinator::is_front_moving() const {
@@ -43,6 +50,16 @@ void Coordinator::resend(NodeId member, const std::vector<std::size_t>& due, Ins
   for (const std::size_t i : due)
     if (window_[i].awaits(member)) lacking.push_back(i);
   if (lacking.empty() || !may_resend(member, window_[lacking.back()], now)) return;
+  // The pause after a large repeat holds back all writes to this member.  So such a repeat has each
+  // write that has ever been due, or else other writes could use up its turns until its deadline.
+  if (Links(w_).to(member).is_paced && is_large(window_bytes_)) {
+    lacking.clear();
+    for (std::size_t i = 0; i < window_.size(); ++i) {
+      const Slot& slot = window_[i];
+      const bool has_been_due = slot.resend_at > slot.sent_at + slot.resend;
+      if (has_been_due && !slot.chosen && slot.awaits(member)) lacking.push_back(i);
+    }
+  }
   for (std::size_t first = 0, end = 0; first < lacking.size() && elected();) {
     for (end = std::max(end, first + 1); end < lacking.size(); ++end)
       if (lacking[end] != lacking[end - 1] + 1) break;
@@ -71,8 +88,8 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
   }
   if (now < repeats.not_before) return false;
   // A member whose disk stalls answers no copy, so the pauses between large copies grow fourfold.
-  const bool is_large = window_bytes_ >= Links::kWindowBytesMin / 4;
-  if (is_large && now - repeats.last < (repeats.last - slot.sent_at) * 3) return false;
+  if (is_large(window_bytes_) && now - repeats.last < (repeats.last - slot.sent_at) * 3)
+    return false;
   repeats.last = now;
   return true;
 }

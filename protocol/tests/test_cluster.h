@@ -205,6 +205,8 @@ struct ClusterOptions {
   // Creates a member's store at each boot, for tests that prepare the data directories themselves.
   // If this is empty, each member keeps its records in an initialised in-memory ToyImage.
   std::function<std::shared_ptr<ReplicaStore>(NodeId)> store{};
+  // What each member is told about its links to the other members.
+  LinkView links{};
 };
 
 class Cluster {
@@ -262,6 +264,8 @@ class Cluster {
       Port(Cluster& cluster, NodeId self) : cluster_(cluster), self_(self) {}
 
       void send(NodeId to, Frame frame) override { cluster_.post(self_, to, std::move(frame)); }
+
+      LinkView view_of(NodeId) override { return cluster_.options_.links; }
 
      private:
       Cluster& cluster_;
