@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Measures a replicated service: service.py BUILD [--megabytes N] [--steps A,B] [--dir DIR]
 
 The service is the ledger of tools/tests/services, on three members.
