@@ -88,11 +88,8 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
   }
   if (now < repeats.not_before) return false;
   // A member whose disk stalls answers no copy, so the pauses between large copies grow fourfold.
-  // But an overloaded member drops copies, so it gets one more shortly before the write's deadline.
-  const Instant late = slot.sent_at + w_.options.write_deadline * 7 / 10;
-  const bool is_last_chance = repeats.last < late && late <= now;
-  const bool is_paused = now - repeats.last < (repeats.last - slot.sent_at) * 3;
-  if (is_large(window_bytes_) && is_paused && !is_last_chance) return false;
+  if (is_large(window_bytes_) && now - repeats.last < (repeats.last - slot.sent_at) * 3)
+    return false;
   repeats.last = now;
   return true;
 }

@@ -140,18 +140,6 @@ TEST(Together, ALargeRepeatHasAllOverdueWrites) {
   }
 }
 
-TEST(Together, ALargeWriteIsRepeatedBeforeItsDeadline) {
-  for (const std::int64_t dropped_s : {1, 2, 3, 4, 5, 6}) {
-    Cluster cluster({.links = {.is_paced = true}});
-    ASSERT_TRUE(cluster.elect(1).ok());
-    cluster.rule = drop([](const SentMessage& m) { return m.as<WriteRequest>() != nullptr; });
-    const auto later = cluster.start_append(1, std::string(300'000, 'x'));
-    cluster.run_for(Duration::seconds(dropped_s));
-    cluster.rule = [](const SentMessage&) { return Fate::kDeliver; };
-    ASSERT_EQ(cluster.wait(later).failure, Failure::kNone) << "dropped for " << dropped_s << " s";
-  }
-}
-
 TEST(Together, OnePositionOfAFrameMayBeRefused) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
