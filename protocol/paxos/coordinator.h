@@ -255,12 +255,16 @@ class Coordinator {
     std::shared_ptr<Pending> pending;
 
     bool awaits(NodeId member) const { return !votes[member.value] && !ignored[member.value]; }
+
+    bool has_been_due() const { return resend_at > sent_at + resend; }
   };
 
   // When writes were last repeated to a member, and the earliest time for the next repeat.
   struct Repeats {
     Instant last;
     Instant not_before;
+    // The request by which probe() asks whether the member has dropped writes.
+    RequestId probe;
   };
 
   // A write that is under way, or its result.
@@ -292,6 +296,10 @@ class Coordinator {
   WriteRequest run_of(std::size_t from, std::size_t end) const;
   bool may_resend(NodeId member, const Slot& slot, Instant now);
   void resend(NodeId member, const std::vector<std::size_t>& due, Instant now);
+  void send_again(NodeId member, const std::vector<std::size_t>& lacking);
+  std::vector<std::size_t> unanswered_by(NodeId member, Instant sent_by) const;
+  void probe(NodeId member, Instant now);
+  void on_probe_reply(NodeId member, Instant sent_by);
   bool is_front_moving() const;
   void on_write_reply(NodeId from, WriteReply& reply);
   void on_ignored(NodeId from, Position first, Position last);
@@ -342,6 +350,8 @@ class Coordinator {
   Duration resend_delay_;
   // Only members with a paced link have an entry.
   std::map<NodeId, Repeats> repeats_;
+  // The last check at which the window was large.
+  Instant last_large_;
   // The stamp (time and cumulative size) of the last entry in the window or, if the window has
   // none, in the log.
   Stamp stamp_;

@@ -34,6 +34,9 @@ void Coordinator::resend_overdue(Instant now) {
     slot.resend_at = now + slot.resend;
     due.push_back(i);
   }
+  if (is_large(window_bytes_)) last_large_ = now;
+  for (const NodeId id : w_.members.now().members)
+    probe(id, now);
   if (due.empty()) return;
   w_.ports.tracer.reach(Point::kWriteResent);
   last_broadcast_ = now;
@@ -44,22 +47,16 @@ void Coordinator::resend_overdue(Instant now) {
 }
 
 // Repeats to `member` the writes that it has not answered among the slots with the indexes `due`.
-// Consecutive positions go as one run.
 void Coordinator::resend(NodeId member, const std::vector<std::size_t>& due, Instant now) {
   std::vector<std::size_t> lacking;
   for (const std::size_t i : due)
     if (window_[i].awaits(member)) lacking.push_back(i);
-  if (lacking.empty() || !may_resend(member, window_[lacking.back()], now)) return;
-  // The pause after a large repeat holds back all writes to this member.  So such a repeat has each
-  // write that has ever been due, or else other writes could use up its turns until its deadline.
-  if (Links(w_).to(member).is_paced && is_large(window_bytes_)) {
-    lacking.clear();
-    for (std::size_t i = 0; i < window_.size(); ++i) {
-      const Slot& slot = window_[i];
-      const bool has_been_due = slot.resend_at > slot.sent_at + slot.resend;
-      if (has_been_due && !slot.chosen && slot.awaits(member)) lacking.push_back(i);
-    }
-  }
+  if (!lacking.empty() && may_resend(member, window_[lacking.back()], now))
+    send_again(member, lacking);
+}
+
+// Sends the slots with the indexes `lacking`.  Consecutive positions go as one run.
+void Coordinator::send_again(NodeId member, const std::vector<std::size_t>& lacking) {
   for (std::size_t first = 0, end = 0; first < lacking.size() && elected();) {
     for (end = std::max(end, first + 1); end < lacking.size(); ++end)
       if (lacking[end] != lacking[end - 1] + 1) break;
@@ -91,7 +88,48 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
   if (is_large(window_bytes_) && now - repeats.last < (repeats.last - slot.sent_at) * 3)
     return false;
   repeats.last = now;
+  // An answer to an earlier probe says nothing about this copy.
+  w_.requests.close(repeats.probe);
   return true;
+}
+
+// Returns the indexes of the open slots that were first sent by `sent_by`, and that `member` has not
+// answered.
+std::vector<std::size_t> Coordinator::unanswered_by(NodeId member, Instant sent_by) const {
+  std::vector<std::size_t> lacking;
+  for (std::size_t i = 0; i < window_.size() - unsent_ && window_[i].sent_at <= sent_by; ++i)
+    if (!window_[i].chosen && window_[i].awaits(member)) lacking.push_back(i);
+  return lacking;
+}
+
+// Finds out whether `member` has dropped overdue writes of a large window, or only waits for its
+// disk.  An overloaded member also drops a request for its status.  Any other member answers that
+// request after all writes that it has taken, so the writes that are then unanswered were dropped.
+void Coordinator::probe(NodeId member, Instant now) {
+  if (window_.empty() || !window_.front().has_been_due() || window_.front().sent_at > last_large_)
+    return;
+  const LinkView link = Links(w_).to(member);
+  if (!link.is_paced) return;
+  // The request is urgent, so it says nothing about the copies that it may overtake.
+  const Instant sent_by = now + link.queued_for * -2;
+  Repeats& repeats = repeats_[member];
+  if (repeats.last > sent_by || unanswered_by(member, sent_by).empty()) return;
+  if (!w_.requests.is_open(repeats.probe)) {
+    repeats.probe = w_.requests.open(
+        [this, member, sent_by](const ReplySender&, Message&) { on_probe_reply(member, sent_by); },
+        [](NodeId) {},
+        [] {});
+  }
+  w_.peers.ask(member, repeats.probe, RecoverRequest{});
+}
+
+void Coordinator::on_probe_reply(NodeId member, Instant sent_by) {
+  Repeats& repeats = repeats_[member];
+  w_.requests.close(repeats.probe);
+  const std::vector<std::size_t> dropped = unanswered_by(member, sent_by);
+  if (dropped.empty()) return;
+  repeats.last = w_.scheduler.now();
+  send_again(member, dropped);
 }
 
 }  // namespace holdfast

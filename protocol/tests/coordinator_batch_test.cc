@@ -121,22 +121,31 @@ TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   EXPECT_THAT(cluster.trace.disagreements, IsEmpty());
 }
 
-// Overloaded members drop writes.  These writes are due at different moments, but share the growing
-// pause between the large repeats to a member.
-TEST(Together, ALargeRepeatHasAllOverdueWrites) {
-  for (const std::int64_t gap_ms : {10, 30, 60, 90}) {
-    Cluster cluster({.links = {.is_paced = true}});
-    ASSERT_TRUE(cluster.elect(1).ok());
-    cluster.rule = drop([](const SentMessage& m) { return m.as<WriteRequest>() != nullptr; });
-    std::vector<Later<WriteResult>> all;
-    for (int i = 0; i < 8; ++i) {
-      all.push_back(cluster.start_append(1, std::string(300'000, 'x')));
-      cluster.run_for(Duration::milliseconds(gap_ms));
+// Overloaded members drop writes and requests for their status.  The writes are due at different
+// moments, but share the growing pause between the large repeats to a member.
+TEST(Together, LargeWritesAreRepeatedWhenAnOverloadEnds) {
+  for (const std::int64_t gap_ms : {0, 10, 30, 60, 90}) {
+    for (const std::int64_t overload_ms : {300, 2000, 4000, 6000, 8500}) {
+      SCOPED_TRACE(testing::Message() << "gap " << gap_ms << ", overload " << overload_ms);
+      Cluster cluster({.links = {.is_paced = true}});
+      ASSERT_TRUE(cluster.elect(1).ok());
+      std::size_t copies = 0;
+      cluster.rule = drop([&](const SentMessage& m) {
+        const auto* const write = m.as<WriteRequest>();
+        if (write && m.to.value == 2 && write->position == Position{1}) ++copies;
+        return write != nullptr || m.as<RecoverRequest>() != nullptr;
+      });
+      std::vector<Later<WriteResult>> all;
+      for (int i = 0; i < 8; ++i) {
+        all.push_back(cluster.start_append(1, std::string(300'000, 'x')));
+        cluster.run_for(Duration::milliseconds(gap_ms));
+      }
+      cluster.run_for(Duration::milliseconds(overload_ms));
+      EXPECT_LE(copies, 5u);
+      cluster.rule = [](const SentMessage&) { return Fate::kDeliver; };
+      for (const auto& later : all)
+        ASSERT_EQ(cluster.wait(later).failure, Failure::kNone);
     }
-    cluster.run_for(Duration::milliseconds(300));
-    cluster.rule = [](const SentMessage&) { return Fate::kDeliver; };
-    for (const auto& later : all)
-      ASSERT_EQ(cluster.wait(later).failure, Failure::kNone) << gap_ms << " ms between the writes";
   }
 }
 

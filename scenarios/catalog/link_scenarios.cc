@@ -1,6 +1,7 @@
 #include "scenarios/catalog/link_scenarios.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -83,6 +84,21 @@ class LinkPlan {
     at_ = at_ + ms(8000) + trip() * 80;
   }
 
+  // The disks of both followers stall.  The first entry overloads them, so they drop the others.
+  void add_overload() {
+    plan_.cluster.preferred = 1;
+    ++plan_.cluster.elections_max;
+    plan_.cluster.unwritten_bytes_max = 64 << 10;
+    at_ = at_ + ms(8000);
+    const Duration time = ms(sim::uniform(key_.at("overloaded").draw(), 500, 7000));
+    stall_disks(at_, time, {2, 3});
+    const Duration gap = draw("gap", ms(1), ms(100));
+    const auto kib = static_cast<std::uint32_t>(draw<std::int64_t>("kib", 130, 400));
+    for (std::int64_t i = draw<std::int64_t>("count", 3, 7); i > 0; --i)
+      add(at_ + gap * i, OperationKind::kAppendLarge, kib);
+    at_ = at_ + time + time_for(kib_) * 10 + ms(3000) + trip() * 70;
+  }
+
   void add_transfers() {
     if (has("listener", 35)) add_listener();
     if (has("one_slow", 25)) plan_.world.network.bandwidth_node = draw<std::int64_t>("slow", 1, 3);
@@ -152,8 +168,10 @@ class LinkPlan {
                             .target = sim::Role::kCoordinator});
   }
 
-  void stall_disks(Duration at, Duration time) {
-    for (const std::uint8_t id : {1, 2, 3}) {
+  void stall_disks(Duration at,
+                   Duration time,
+                   std::initializer_list<std::uint8_t> members = {1, 2, 3}) {
+    for (const std::uint8_t id : members) {
       plan_.faults.push_back(
           {.kind = sim::FaultKind::kDiskStall, .at = at, .duration = time, .target = NodeId{id}});
     }
@@ -237,6 +255,9 @@ RunPlan draw_slow_links(std::uint64_t seed, sim::Profile profile) {
   } else if (plan.has("burst", 35)) {
     plan.set_links(plan.draw("kbit", 100 * kSlowestKbit, kFastestKbit), distant);
     plan.add_burst();
+  } else if (plan.has("overload", 25)) {
+    plan.set_links(plan.draw("kbit", 20 * kSlowestKbit, kFastestKbit), any);
+    plan.add_overload();
   } else {
     plan.set_links(plan.draw("kbit", kSlowestKbit, kFastestKbit), any);
     plan.add_kills(3);
