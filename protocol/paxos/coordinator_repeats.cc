@@ -93,8 +93,8 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
   return true;
 }
 
-// Returns the indexes of the open slots that were first sent by `sent_by`, and that `member` has not
-// answered.
+// Returns the indexes of the open slots that were first sent by `sent_by`, and that `member` has
+// not answered.
 std::vector<std::size_t> Coordinator::unanswered_by(NodeId member, Instant sent_by) const {
   std::vector<std::size_t> lacking;
   for (std::size_t i = 0; i < window_.size() - unsent_ && window_[i].sent_at <= sent_by; ++i)
