@@ -84,7 +84,7 @@ class LinkPlan {
     at_ = at_ + ms(8000) + trip() * 80;
   }
 
-  // The disks of both followers stall.  The first entry overloads them, so they drop the others.
+  // The disks of both followers stall.  Two entries overload them, so they drop the later ones.
   void add_overload() {
     plan_.cluster.preferred = 1;
     ++plan_.cluster.elections_max;
