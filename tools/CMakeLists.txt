@@ -7,6 +7,11 @@ add_subdirectory(source_hash)
 add_subdirectory(common)
 add_subdirectory(holdfast-sim)
 add_subdirectory(testing)
+# With sanitizers GCC warns about the code of <regex>.
+if(TARGET holdfast-sim-exec AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
+  set_source_files_properties(testing/exec/test_file.cc TARGET_DIRECTORY holdfast-sim-exec
+    PROPERTIES COMPILE_OPTIONS -Wno-maybe-uninitialized)
+endif()
 if(HOLDFAST_HAS_SERVE)
   add_subdirectory(holdfastd)
 endif()

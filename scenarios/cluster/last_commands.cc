@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/successor.h"
 #include "protocol/client/survey.h"
@@ -92,9 +93,11 @@ LastFailure LastCommands::run(NodeId newcomer) {
   if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
   for (; step_ < std::size(kSteps); ++step_) {
-    LastFailure failure = (this->*kSteps[step_].run)();
+    // Under UBSan, GCC 12 leaves the index uninitialized if the call contains the subscript.
+    const Step step = kSteps[step_];
+    LastFailure failure = (this->*step.run)();
     if (failure.text.empty()) continue;
-    failure.is_final = !kSteps[step_].may_repeat;
+    failure.is_final = !step.may_repeat;
     if (failure.is_final && failure.property == &properties::kProgress)
       failure.property = &properties::kFirstAttempt;
     return failure;

@@ -3,7 +3,8 @@ holdfast_schedule_tests()
 # All that earlier releases offered is still there (docs/reference/compatibility.md).  Debian's python3, because that is
 # whose protobuf is there.
 set(topics changed commands configuration exit_codes format3 format4 python running simulator sources)
-if(HOLDFAST_HAS_PROGRAM)
+# A Program needs the C library's malloc.
+if(HOLDFAST_HAS_PROGRAM AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "sanitize")
   list(APPEND topics exec)
 endif()
 foreach(topic ${topics})

@@ -146,6 +146,8 @@ def test_slow_query_holds_up_one_member(service, tmp_path):
 @pytest.mark.parametrize("question", ["abort", "recurse"])
 def test_crashing_query_stops_one_machine(service, question):
     cause = {"abort": signal.SIGABRT, "recurse": signal.SIGSEGV}[question]
+    # ASan would turn the signal into an exit status.
+    service.environment["ASAN_OPTIONS"] = "handle_segv=0"
     service.found(lambda bearer: CALM)
     service.up(4)
     service.fails(REFUSED, "query() crashed", "query", question, *WAIT)
