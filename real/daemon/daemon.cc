@@ -33,6 +33,7 @@
 #include "real/endpoints/service.h"
 #include "real/member/first_start.h"
 #include "real/member/member.h"
+#include "real/member/stop_signals.h"
 #include "real/record/flight_record.h"
 
 namespace holdfast::real {
@@ -179,10 +180,14 @@ class Daemon final : public MemberPorts {
 
   bool end_for_restart(Config& config) override {
     config.repairs_at_start = false;
+    config.roles = reloaded_roles_;
+    // The text must go on to differ from the file while another key waits for a real restart.
+    if (std::ranges::all_of(changed_keys(config.text, reloaded_text_), is_reloaded))
+      config.text = reloaded_text_;
     if (member_.end() != ExitCode::kDone) return member_.needs_repair() && !signal_;
     if (const auto id = member_.invited()) {
       config.give_id(*id);
-      return true;
+      return !signal_;
     }
     if (!first_start_.needs_restart() || signal_) return false;
     journal_.say(
@@ -442,6 +447,7 @@ class Daemon final : public MemberPorts {
           {{"why", "roles: the old ones stay, since the certificates were refused"}});
     }
     reloaded_text_ = config->text;
+    reloaded_roles_ = config->roles;
     if (!is_about_roles) return;
     server_.set_roles(config->roles);
     journal_.say(Level::kInfo, "roles_read", {{"roles", config->roles ? "on" : "off"}});
@@ -473,6 +479,7 @@ class Daemon final : public MemberPorts {
   std::optional<int> signal_;
   // The configuration file as of the start, or of the last SIGHUP that accepted it.
   std::string reloaded_text_ = config_.text;
+  std::optional<Roles> reloaded_roles_ = config_.roles;
   Metrics metrics_;
   CertificateKeeper certificates_;
   Ballast ballast_;
@@ -504,6 +511,7 @@ void raise_limits(Journal& journal) {
 std::optional<ExitCode> run_member(Config& config,
                                    Journal& journal,
                                    const Signals& signals,
+                                   StopSignals& stop,
                                    const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return member.error();
@@ -519,7 +527,7 @@ std::optional<ExitCode> run_member(Config& config,
   const auto daemon = std::make_unique<Daemon>(config, options, journal, **member);
   const ExitCode code = daemon->run_alone(signals);
   const bool may_go_on = code == ExitCode::kDone || (*member)->needs_repair();
-  if (may_go_on && daemon->end_for_restart(config)) return std::nullopt;
+  if (may_go_on && !stop.arrived() && daemon->end_for_restart(config)) return std::nullopt;
   journal.say(Level::kInfo, "ended", {{"exit_code", std::to_string(static_cast<int>(code))}});
   return code;
 }
@@ -541,6 +549,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
   // stop.
   const Signals signals;
   signals.hold_back();
+  StopSignals stop({SIGTERM, SIGINT});
   Config own = with_given_id(config);
   DaemonOptions of_boot = options;
   for (int boots = 2;; ++boots) {
@@ -551,7 +560,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
          {"member", own.self->id == NodeId{} ? "none" : std::to_string(int{own.self->id.value})},
          {"data_directory", own.self->data_directory}});
     raise_limits(journal);
-    if (const auto code = run_member(own, journal, signals, of_boot)) return *code;
+    if (const auto code = run_member(own, journal, signals, stop, of_boot)) return *code;
     // Each boot gets its own trace file and recording, so that none is overwritten.
     const std::string suffix = "." + std::to_string(boots);
     if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;

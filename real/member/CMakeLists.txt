@@ -4,6 +4,7 @@ holdfast_layer(real_member
           overflow_line.h service_mark.h
   SOURCES data_directory.cc event_text.cc first_start.cc first_start.h founders_inquiry.cc
           founders_inquiry.h frame_kind.cc hosted_member.cc member.cc noted_damage.cc repair_log.cc overflow_line.cc service_mark.cc
+          stop_signals.h
   DEPS real_disk real_record storage
   LIBS protobuf::libprotobuf-lite)
 

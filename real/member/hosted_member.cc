@@ -3,8 +3,11 @@
 #include <csignal>
 #include <string>
 
+#include <unistd.h>
+
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
+#include "real/member/stop_signals.h"
 
 namespace holdfast::real {
 
@@ -64,6 +67,9 @@ bool HostedMemberBase::run_once() {
 }
 
 ExitCode HostedMemberBase::run() {
+  const std::shared_ptr<StopSignals> signals(ports_ == nullptr
+                                                 ? new StopSignals({SIGTERM, SIGINT})
+                                                 : new StopSignals({SIGTERM, SIGINT, SIGHUP}));
   while (run_once()) {
     ports_ = nullptr;
     host_.reset();
@@ -75,6 +81,10 @@ ExitCode HostedMemberBase::run() {
       end();
       return booted.error();
     }
+    // The new loop runs this task when it catches signals itself.
+    member_->loop().post([signals] {
+      if (const auto number = signals->arrived()) ::kill(::getpid(), *number);
+    });
   }
   return end();
 }

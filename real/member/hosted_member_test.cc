@@ -1,6 +1,7 @@
 #include "real/member/hosted_member.h"
 
 #include <atomic>
+#include <csignal>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -151,6 +152,46 @@ TEST_F(HostedMemberTest, AMachineThatStopsEndsTheRun) {
   });
   EXPECT_EQ(hosted->run(), ExitCode::kStorage);
   caller.join();
+}
+
+// These ports ask for one restart.  The signal kSignal arrives while they are opened again.
+template <int kSignal>
+struct RestartingPorts final : MemberPorts {
+  static OpenedPorts open(const Config& config, Journal& /*journal*/, Member& member) {
+    const bool is_first = config.cluster_name != "restarted";
+    if (!is_first) std::raise(kSignal);
+    return std::make_unique<RestartingPorts>(member, is_first);
+  }
+
+  RestartingPorts(Member& given, bool first) : member(given), is_first(first) {}
+
+  ~RestartingPorts() override { member.end(); }
+
+  Member::Callbacks callbacks() override { return {}; }
+
+  void run() override {
+    member.loop().catch_signals({SIGTERM, SIGINT, SIGHUP}, [this](int number) { got = number; });
+    if (is_first) return;
+    member.run_for(Duration::seconds(30), [this] { return got != 0; });
+    EXPECT_EQ(got, kSignal);
+  }
+
+  bool end_for_restart(Config& config) override {
+    member.end();
+    config.cluster_name = "restarted";
+    return is_first;
+  }
+
+  Member& member;
+  bool is_first;
+  int got = 0;
+};
+
+TEST_F(HostedMemberTest, ASignalDuringARestartReachesTheNewPorts) {
+  for (const OpenPorts ports : {RestartingPorts<SIGTERM>::open, RestartingPorts<SIGHUP>::open}) {
+    const auto hosted = HostedMember<Scribe>::open(ports, config_, journal_, &diary_).value();
+    EXPECT_EQ(hosted->run(), ExitCode::kDone);
+  }
 }
 
 }  // namespace

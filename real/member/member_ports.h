@@ -27,7 +27,8 @@ class MemberPorts {
   virtual void run() = 0;
 
   // Ends the member.  Returns true if it has to be opened again, with `config` as this call has
-  // changed it: after an invitation, or after `holdfast init --running`.
+  // changed it: after an invitation, or after `holdfast init --running`.  `config` keeps the roles
+  // that SIGHUP has loaded.
   virtual bool end_for_restart(Config& config) = 0;
 };
 

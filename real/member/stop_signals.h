@@ -1,0 +1,41 @@
+#pragma once
+
+// A member that starts again within its process gets a new event loop.  A signal that the old loop
+// has not handled would be lost, and one that arrives between the loops would kill the process.
+
+#include <csignal>
+#include <initializer_list>
+#include <optional>
+#include <utility>
+
+#include "real/ports/event_loop.h"
+
+namespace holdfast::real {
+
+// Catches signals for as long as it exists.  The loops of members still get them too.
+class StopSignals {
+ public:
+  explicit StopSignals(std::initializer_list<int> signals) {
+    loop_.catch_signals(signals, [this](int number) {
+      has_more_ = true;
+      if (number != SIGHUP) stop_ = number;
+    });
+  }
+
+  // Returns a signal other than SIGHUP, if one has arrived.  Does not wait.
+  std::optional<int> arrived() {
+    do {
+      bool is_over = false;
+      loop_.defer([&is_over] { is_over = true; });
+      loop_.run_until([&is_over] { return is_over; });
+    } while (std::exchange(has_more_, false));
+    return stop_;
+  }
+
+ private:
+  EventLoop loop_;
+  bool has_more_ = false;
+  std::optional<int> stop_;
+};
+
+}  // namespace holdfast::real
