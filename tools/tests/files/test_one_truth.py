@@ -137,3 +137,21 @@ def test_files_from_a_mac_are_passed_over(shell):
     shell.must("holdfast new-cluster --name t --tls --data $PWD --output f 127.0.0.1")
     shell.must(r"printf '\0\5' >f/member1/._t.toml")
     shell.must("holdfastd --check --config f/member1 && holdfast renew-certificates f")
+
+
+@pytest.mark.parametrize("waits", ["", "store.on_damage"])
+def test_only_changes_that_wait_for_a_restart_are_named_after_a_machine_has_joined(remote, waits):
+    remote.running()
+    remote.must(f"holdfast new-member t {REMOTE}")
+    remote.script([finding(remote, "member4 is no member, and does not answer")["commands"]])
+    remote.until("holdfast doctor t | grep 'member4 runs as a listener'")
+    remote.must("""printf '[log]\\nlevel = "info"\\n' >>etc/t-4.toml""")
+    if waits:
+        remote.must("sed -i s/repair/stop/ etc/t-4.toml")
+    remote.must("systemctl reload holdfastd@t-4")
+    remote.until("grep certificates_read t-4.log")
+    remote.must(f"holdfast member add {REMOTE}:{remote.port + 3} {WAIT}")
+    remote.until("holdfast status | grep '^4 *VOTING'")
+    found = json.loads(remote.must("holdfast doctor t --json"))["findings"]
+    texts = [each["text"] for each in found if "runs without the changes" in each["text"]]
+    assert [waits in text for text in texts] == ([True] if waits else [])

@@ -256,7 +256,9 @@ def hosted(cluster):
     check(not [each for each in findings if "start it" in each["next_step"]],
           f"doctor finds all members: {findings}", cluster)
     cluster.processes[1].send_signal(signal.SIGHUP)
-    check(set(cluster.stop_all().values()) == {DONE}, "all machines end cleanly", cluster)
+    # One signal each: once its HostedMember is destroyed, a program catches no second one.
+    codes = {cluster.stop(machine) for machine in list(cluster.processes)}
+    check(codes == {DONE}, "all machines end cleanly", cluster)
 
 
 if __name__ == "__main__":
