@@ -228,7 +228,7 @@ def main():
             saved = kill_coordinator(store, load)
             wipe(store, load, saved % MEMBERS + 1)
             history = load.end()
-            # One signal each: once its HostedMember is destroyed, the program catches no second one.
+            # One signal each: once its HostedMember is destroyed, a program catches no second one.
             check({store.stop(member) for member in EVERYBODY} == {0}, "all members end cleanly")
             test_damaged_file(store, saved)
         except SystemExit:
