@@ -311,6 +311,7 @@ class Replicator final : public StateMachine {
   void exchange_reports();
   void note_difference(Interval positions, std::string_view from);
   void note_votes();
+  void note_dispute(const ServiceReport& report);
   void write_trail();
   std::optional<std::string> name_of_others() const;
   void refuse_name(std::string_view name, std::string_view whose);
@@ -418,6 +419,8 @@ class Replicator final : public StateMachine {
   // The check at which this machine last saw a differing vote, and whether no vote had a quorum.
   Position disputed_;
   bool is_split_ = false;
+  // The answers that wait to be written to answers.txt.
+  std::string unwritten_trail_;
   bool has_warned_of_name_ = false;
   Instant next_check_;
   // The time of the log at which the service last worked, and the number of outages before that

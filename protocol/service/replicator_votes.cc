@@ -47,6 +47,7 @@ void Replicator::take_report(NodeId member, std::string_view bytes) {
     worked_ms_ = report->worked_ms;
     outages_ = 0;
   }
+  note_dispute(*report);
   reports_.take(member, std::move(*report), host_.scheduler().now());
 }
 
@@ -154,12 +155,23 @@ void Replicator::note_difference(Interval positions, std::string_view from) {
        {"to", std::to_string(positions.last.value)},
        {"why", "this machine's answers or state differ from " + std::string(from)},
        {"next", "see `holdfast status`, and docs/operate/services.md, \"When answers differ\""}});
+  unwritten_trail_ = answers_.trail();
   write_trail();
+}
+
+// Every member keeps its answers when it sees another vote, so that two files can be compared.  It
+// copies them at once, because the next report replaces the vote, and the next check drops them.
+void Replicator::note_dispute(const ServiceReport& report) {
+  const ServiceVote own = answers_.check();
+  if (differs_ || report.standing != Standing::kAgrees) return;
+  if (report.check.at == own.at && report.check != own &&
+      std::exchange(disputed_, own.at) != own.at)
+    unwritten_trail_ = answers_.trail();
 }
 
 // The file only helps to find the cause, so an error is no reason to stop.
 void Replicator::write_trail() {
-  if (std::string trail = answers_.trail(); !trail.empty())
+  if (std::string trail = std::exchange(unwritten_trail_, {}); !trail.empty())
     maybe(host_.files().write("answers.txt", std::move(trail)).has_value());
 }
 
@@ -168,7 +180,6 @@ Votes Replicator::votes_on_check() const {
   return reports_.count(voters(), own_report(), &ServiceReport::check);
 }
 
-// Every member keeps its answers when it sees another vote, so that two files can be compared.
 void Replicator::note_votes() {
   const ServiceVote own = answers_.check();
   const Votes votes = votes_on_check();
@@ -182,14 +193,12 @@ void Replicator::note_votes() {
   }
   if (votes == Votes::kOutvoted && may_lead())
     return note_difference(answers_.unagreed_upto(own.at), "a quorum");
-  const auto disputes = [&](NodeId id) {
-    const ServiceReport* const report = reports_.of(id, host_.scheduler().now());
-    return report != nullptr && report->standing == Standing::kAgrees &&
-           report->check.at == own.at && report->check != own;
-  };
-  if (!differs_ && std::ranges::any_of(voters().members.members, disputes) &&
-      std::exchange(disputed_, own.at) != own.at)
-    write_trail();
+  // A vote may have arrived before this member had its own.
+  for (const NodeId id : voters().members.members) {
+    if (const ServiceReport* const report = reports_.of(id, host_.scheduler().now()))
+      note_dispute(*report);
+  }
+  write_trail();
 }
 
 void Replicator::append_check() {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest-spi.h>
@@ -61,7 +62,12 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
                                                           .retry_interval = kTenth * 10,
                                                           .stuck_after = kTenth * 4},
                      &*queue_);
-    service_->surround({.journal = this, .room = [this] { return room(); }});
+    service_->surround({.journal = this,
+                        .room = [this] { return room(); },
+                        .send_report =
+                            [this](NodeId to, const std::string& bytes) {
+                              last_report = {to, bytes};
+                            }});
     changed_.notify_all();
     host_.scheduler().spawn([this] { run_jobs(); });
     service_->run();
@@ -108,6 +114,19 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     return answered ? answered->answer : std::string(error_name(answered.error().kind));
   }
 
+  void reach_format_4() {
+    Node& node = host_.node();
+    std::vector<ListedMember> members;
+    for (const NodeId id : node.members().now().members)
+      members.push_back({.id = id, .client_address = "member:" + std::to_string(id.value)});
+    ASSERT_TRUE(node.change_members(members, std::nullopt, kTenth * 10).ok());
+    const auto raise = [](MemberList& list) {
+      list.format = kFormat4;
+      return std::string();
+    };
+    ASSERT_TRUE(node.change_settings(raise, host_.scheduler().now() + kTenth * 10).ok());
+  }
+
   Position append_plain() {
     return host_.log().current_writer().append(std::make_shared<const std::string>("x")).position;
   }
@@ -125,6 +144,8 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
   std::function<std::int64_t()> room = [] { return 3000; };
   // The log events are collected here, with their fields.
   std::string said;
+  // The last report of the service, and the member for which it is meant.
+  std::pair<NodeId, std::string> last_report;
 
  private:
   void submit(Lane, Job job, Done done) override {
@@ -259,6 +280,25 @@ TEST(Replicator, PausesSnapshotsAcrossAChangeOfTheCoordinator) {
     EXPECT_EQ(bench.count(Record::Kind::kMark), 1);
     bench.wait(kTenth * 7);
     EXPECT_EQ(bench.count(Record::Kind::kMark), 2);
+  });
+}
+
+TEST(Replicator, KeepsItsAnswersThoughADifferingVoteIsReplacedAtOnce) {
+  play_script([](Bench& bench) {
+    bench.reach_format_4();
+    bench.wait(kTenth * 5);
+    EXPECT_EQ(bench.submit("abc"), "3");
+    bench.wait(kTenth * 10);
+    const NodeId other = bench.last_report.first;
+    auto report = protocol_service::decode_report(bench.last_report.second).value();
+    ASSERT_NE(report.check.at, Position{});
+    ++report.check.answers;
+    bench.service().take_report(other, encode_report(report));
+    report.standing = protocol_service::ServiceReport::Standing::kDiffers;
+    bench.service().take_report(other, encode_report(report));
+    bench.wait(kTenth * 10);
+    EXPECT_THAT(bench.host().files().read("answers.txt").value().value_or(""),
+                HasSubstr(R"("abc" -> "3")"));
   });
 }
 
