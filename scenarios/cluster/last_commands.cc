@@ -181,7 +181,7 @@ LastFailure LastCommands::write_by_seed() {
 
 // Appends more entries than a member remembers idempotency keys for, and then repeats the first
 // append.  It must not be appended twice, because it names a position from before its first
-// attempt.
+// attempt, nor refused, because the stream's keys form one span of the table of keys.
 LastFailure LastCommands::repeat_old_append() {
   const ClusterOptions& options = calls_.host().options;
   if (options.clients.forgets_keys == 0 || options.key_positions > kStreamEntriesMax) return {};
@@ -190,13 +190,20 @@ LastFailure LastCommands::repeat_old_append() {
   entries.push_back(entries.front());
   SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kWriter);
   const Position after = calls_.acknowledged();
-  for (const Notebook::Attempt& entry : entries) {
+  for (std::uint64_t own = 0; own < entries.size(); ++own) {
+    const Notebook::Attempt& entry = entries[own];
     const ClientCalls::Append append = calls_.called(entry);
     const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
     calls_.returned(append, result);
-    if (!result)
-      return {"an append of a stream fails with " + error_text(result.error()),
-              &properties::kOncePerKey};
+    if (result) continue;
+    // Earlier calls may still append.  Each of their entries can be a span, and can split this
+    // stream's span.  If those spans can have filled the table, a new stream must succeed instead.
+    const std::uint64_t others_to_fill = (options.key_positions + 1) / 2;
+    const Position end = calls_.host().judges.facts().chosen().frontier();
+    if (result.error().is_too_old && end > after + (own + others_to_fill))
+      return repeat_old_append();
+    return {"an append of a stream fails with " + error_text(result.error()),
+            &properties::kOncePerKey};
   }
   return {};
 }
