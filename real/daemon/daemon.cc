@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "protocol/env/check.h"
 
@@ -173,6 +174,8 @@ class Daemon final : public MemberPorts {
     return member_.end();
   }
 
+  void use(StopSignals& signals) override { of_process_ = &signals; }
+
   void run() override {
     catch_signals();
     run_until_stopped();
@@ -215,10 +218,18 @@ class Daemon final : public MemberPorts {
  private:
   void catch_signals() {
     member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
-      if (number == SIGHUP) return reload();
-      signal_ = number;
+      if (number != SIGHUP) {
+        signal_ = number;
+        return;
+      }
+      maybe(take_hangup());
+      reload();
     });
+    // The loop of the previous start may have ended before it handled a SIGHUP.
+    if (take_hangup()) ::kill(::getpid(), SIGHUP);
   }
+
+  bool take_hangup() { return of_process_ != nullptr && of_process_->take_hangup(); }
 
   void run_until_stopped() {
     member_.run_until([this] { return signal_ || first_start_.needs_restart(); });
@@ -476,6 +487,7 @@ class Daemon final : public MemberPorts {
   const DaemonOptions options_;
   Journal& journal_;
   Member& member_;
+  StopSignals* of_process_ = nullptr;
   std::optional<int> signal_;
   // The configuration file as of the start, or of the last SIGHUP that accepted it.
   std::string reloaded_text_ = config_.text;
@@ -525,6 +537,7 @@ std::optional<ExitCode> run_member(Config& config,
   }
   if (!pause_in_crash_loop((*member)->flight(), signals, journal)) return (*member)->end();
   const auto daemon = std::make_unique<Daemon>(config, options, journal, **member);
+  daemon->use(stop);
   const ExitCode code = daemon->run_alone(signals);
   const bool may_go_on = code == ExitCode::kDone || (*member)->needs_repair();
   if (may_go_on && !stop.arrived() && daemon->end_for_restart(config)) return std::nullopt;
@@ -549,7 +562,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
   // stop.
   const Signals signals;
   signals.hold_back();
-  StopSignals stop({SIGTERM, SIGINT});
+  StopSignals stop(Signals::kNumbers);
   Config own = with_given_id(config);
   DaemonOptions of_boot = options;
   for (int boots = 2;; ++boots) {

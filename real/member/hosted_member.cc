@@ -56,8 +56,9 @@ tl::expected<void, ExitCode> HostedMemberBase::boot() {
 }
 
 // Returns true if the member is to be started again.
-bool HostedMemberBase::run_once() {
+bool HostedMemberBase::run_once(StopSignals& signals) {
   if (ports_ != nullptr) {
+    ports_->use(signals);
     ports_->run();
     return ports_->end_for_restart(config_);
   }
@@ -70,7 +71,7 @@ ExitCode HostedMemberBase::run() {
   const std::shared_ptr<StopSignals> signals(ports_ == nullptr
                                                  ? new StopSignals({SIGTERM, SIGINT})
                                                  : new StopSignals({SIGTERM, SIGINT, SIGHUP}));
-  while (run_once()) {
+  while (run_once(*signals)) {
     ports_ = nullptr;
     host_.reset();
     {

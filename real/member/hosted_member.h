@@ -66,7 +66,7 @@ class HostedMemberBase {
 
  private:
   tl::expected<void, ExitCode> boot();
-  bool run_once();
+  bool run_once(StopSignals& signals);
   void spawn_posted();
 
   Config config_;

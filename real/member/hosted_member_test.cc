@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "real/client/retry.h"
+#include "real/member/stop_signals.h"
 #include "real/ports/test_machine.h"
 #include "real/wire/test_folder.h"
 
@@ -192,6 +193,18 @@ TEST_F(HostedMemberTest, ASignalDuringARestartReachesTheNewPorts) {
     const auto hosted = HostedMember<Scribe>::open(ports, config_, journal_, &diary_).value();
     EXPECT_EQ(hosted->run(), ExitCode::kDone);
   }
+}
+
+TEST(StopSignals, FindsASignalAfterEarlierLooks) {
+  StopSignals signals({SIGTERM, SIGHUP});
+  for (int round = 0; round < 3; ++round) {
+    EXPECT_FALSE(signals.take_hangup());
+    std::raise(SIGHUP);
+    EXPECT_EQ(signals.arrived(), std::nullopt);
+    EXPECT_TRUE(signals.take_hangup());
+  }
+  std::raise(SIGTERM);
+  EXPECT_EQ(signals.arrived(), SIGTERM);
 }
 
 }  // namespace

@@ -13,6 +13,8 @@
 
 namespace holdfast::real {
 
+class StopSignals;
+
 // The ports of one Member, which must outlive them.  They belong to the member's thread.
 class MemberPorts {
  public:
@@ -21,6 +23,10 @@ class MemberPorts {
 
   // Returns the callbacks for Member::boot().
   virtual Member::Callbacks callbacks() = 0;
+
+  // Is called before run().  `signals` outlives run(), and has the signals that the ports of an
+  // earlier start in this process have missed.
+  virtual void use(StopSignals& /*signals*/) {}
 
   // Runs the member until it fails, has to start again, or has handed over after SIGTERM or SIGINT.
   // SIGHUP reloads certificates and roles.

@@ -18,23 +18,40 @@ class StopSignals {
   explicit StopSignals(std::initializer_list<int> signals) {
     loop_.catch_signals(signals, [this](int number) {
       has_more_ = true;
-      if (number != SIGHUP) stop_ = number;
+      if (number == SIGHUP) {
+        has_hangup_ = true;
+      } else {
+        stop_ = number;
+      }
     });
   }
 
   // Returns a signal other than SIGHUP, if one has arrived.  Does not wait.
   std::optional<int> arrived() {
-    do {
-      bool is_over = false;
-      loop_.defer([&is_over] { is_over = true; });
-      loop_.run_until([&is_over] { return is_over; });
-    } while (std::exchange(has_more_, false));
+    poll();
     return stop_;
   }
 
+  // Returns true if a SIGHUP has arrived since the last call.  Does not wait.
+  bool take_hangup() {
+    poll();
+    return std::exchange(has_hangup_, false);
+  }
+
  private:
+  // A deferred task runs after the callbacks that are ready, but only in a turn that a callback has
+  // begun.
+  void poll() {
+    do {
+      bool is_over = false;
+      loop_.post([&] { loop_.defer([&is_over] { is_over = true; }); });
+      loop_.run_until([&is_over] { return is_over; });
+    } while (std::exchange(has_more_, false));
+  }
+
   EventLoop loop_;
   bool has_more_ = false;
+  bool has_hangup_ = false;
   std::optional<int> stop_;
 };
 
