@@ -59,7 +59,8 @@ class AppendStream {
 
   // Sends and receives until an append completes, or until the time `until` on the monotonic clock
   // (real/wire/monotonic.h).  If it has to connect, it may return up to
-  // ClientOptions::connect_deadline later, or twice that if it has to ask a distant seed.
+  // ClientOptions::connect_deadline later, or twice that if it has to ask a distant seed.  Without
+  // an outstanding append it returns at once.
   void wait(Instant until);
 
   // For programs with their own event loop: wait until the poll events in events() occur on the

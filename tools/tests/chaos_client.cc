@@ -29,6 +29,7 @@
 
 #include "real/client/append_stream.h"
 #include "real/client/client.h"
+#include "real/client/retry.h"
 #include "real/wire/monotonic.h"
 
 #include "tools/common/interrupt.h"
@@ -122,7 +123,7 @@ class Writers {
         if (!writer.busy && writer.due <= now) append(writer);
         if (!writer.busy) wake = std::min(wake, writer.due);
       }
-      stream_.wait(wake);
+      stream_.outstanding() == 0 ? real::sleep_until(wake) : stream_.wait(wake);
     }
     while (stream_.outstanding() > 0)
       stream_.wait(Instant::never());
