@@ -26,7 +26,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: sweep
-          image: registry.example.org/holdfast:0.4.0
+          image: registry.example.org/holdfast:0.5.0
           env:
             - name: SHARDS
               value: "8"

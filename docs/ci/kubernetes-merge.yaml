@@ -15,7 +15,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: merge
-          image: registry.example.org/holdfast:0.4.0
+          image: registry.example.org/holdfast:0.5.0
           env:
             - name: FOLDER
               value: /sweeps/12
