@@ -13,6 +13,7 @@
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/setup/additions.h"
 #include "tools/holdfast/setup/layout.h"
+#include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/renewal.h"
 #include "tools/holdfast/setup/restored.h"
 
@@ -61,14 +62,18 @@ int prepare_restore(const ClusterFolder& folder,
       }));
 }
 
-void warn_of_clock(const ClusterFolder& folder) {
+// Certificates are valid from a day before they are signed, which covers a smaller difference.
+SetupResult<void> check_clock(const ClusterFolder& folder) {
   constexpr std::uint64_t kHourMs = 3'600'000;
+  constexpr std::uint64_t kAheadMaxMs = 12 * kHourMs;
   const std::uint64_t now = real::wall_clock_ms();
-  if (!folder.model().config.tls || folder.clock_ms == 0 || now < folder.clock_ms + kHourMs) return;
-  warn(fmt::format(
-      "this machine's clock is {} h ahead of the members', which may refuse its certificates as "
-      "not yet valid; correct the clocks, and repeat the command before you run its steps",
-      (now - folder.clock_ms) / kHourMs));
+  if (!folder.model().config.tls || folder.clock_ms == 0 || now < folder.clock_ms + kAheadMaxMs)
+    return {};
+  return tl::unexpected(SetupError{
+      fmt::format("this machine's clock is {} h ahead of the members', which may refuse its "
+                  "certificates as not yet valid; correct the clocks, and repeat the command",
+                  (now - folder.clock_ms) / kHourMs),
+      real::ExitCode::kRefused});
 }
 
 using FolderCommand = std::function<int(const ClusterFolder&)>;
@@ -91,8 +96,8 @@ CLI::App* add_folder_command(CLI::App& app,
     // Two commands at once would give out one number twice, or mix their keys and certificates.
     const FolderLock lock(common->config, FolderLock::kWait);
     const auto folder = ClusterFolder::open(common->config, *patience);
-    if (folder) warn_of_clock(*folder);
-    done(folder ? run(*folder) : complain(folder.error().text, folder.error().code));
+    const auto code = folder.and_then(check_clock).map([&] { return run(*folder); });
+    done(code ? *code : complain(code.error().text, code.error().code));
   });
   return command;
 }
@@ -110,7 +115,9 @@ void add_new_machine_command(CLI::App& app,
                          [=](const ClusterFolder& folder) {
                            return report_steps(write_new_machine(folder, *machine));
                          });
-  command->add_option("HOST", machine->host, "Its machine: a name or an IP address")->required();
+  command->add_option("HOST", machine->host, "Its machine: a name or an IP address")
+      ->transform(short_host)
+      ->required();
   const auto add_port = [&](const char* flag, unsigned& port, const char* what) {
     command->add_option(flag, port, what)->check(CLI::Range(1, 65'535));
   };
@@ -124,22 +131,9 @@ void add_new_machine_command(CLI::App& app,
   add_port("--grpc-port", machine->grpc_port, "The port for gRPC clients");
 }
 
-}  // namespace
-
-void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
-  add_new_machine_command(app, "member", done);
-  add_new_machine_command(app, "listener", done);
-
-  const auto client = std::make_shared<std::string>();
-  CLI::App* command = add_folder_command(
-      app, "new-client", "Write the files of a new client", done, [=](const ClusterFolder& folder) {
-        return report_steps(write_new_client(folder, *client));
-      });
-  command->add_option("CLIENT", *client, "NAME:ROLE,ROLE; only NAME if the cluster has no roles")
-      ->required();
-
+void add_renewal_command(CLI::App& app, const std::function<void(int)>& done) {
   const auto renewal = std::make_shared<RenewalArguments>();
-  command = add_folder_command(
+  CLI::App* const command = add_folder_command(
       app,
       "renew-certificates",
       "Renew the certificates in a cluster's folder, reissue one, or change the authorities",
@@ -166,6 +160,28 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
       ->check(CLI::Range(1, 3))
       ->excludes(names)
       ->excludes(authorities);
+  command
+      ->add_flag("--yes",
+                 renewal->cuts_off_silent,
+                 "Go on with round 2 or 3 although a machine does not answer, and may be cut off")
+      ->needs("--change-authority");
+}
+
+}  // namespace
+
+void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
+  add_new_machine_command(app, "member", done);
+  add_new_machine_command(app, "listener", done);
+
+  const auto client = std::make_shared<std::string>();
+  CLI::App* command = add_folder_command(
+      app, "new-client", "Write the files of a new client", done, [=](const ClusterFolder& folder) {
+        return report_steps(write_new_client(folder, *client));
+      });
+  command->add_option("CLIENT", *client, "NAME:ROLE,ROLE; only NAME if the cluster has no roles")
+      ->required();
+
+  add_renewal_command(app, done);
 
   const auto restored = std::make_shared<RestoredArguments>();
   const auto limit = std::make_shared<LimitArguments>();
@@ -203,6 +219,13 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
                    arguments->clients,
                    "NAME:ROLE,ROLE: also make a client with only these of the roles read, append, "
                    "truncate and administer; may be repeated")
+      ->allow_extra_args(false)
+      ->needs(tls);
+  command
+      ->add_option("--also-name",
+                   arguments->further_names,
+                   "A further name for the certificates of all members, such as that of a load "
+                   "balancer, or *.example.net; may be repeated")
       ->allow_extra_args(false)
       ->needs(tls);
   command->add_option("--port", arguments->port, "The first port at which members call each other")

@@ -246,7 +246,29 @@ class Comparison {
             path_of(client)));
   }
 
+  // Returns false, and notes a problem, if the machines would refuse the holder's certificate.
+  bool is_accepted(const Holder& holder) {
+    const auto& tls = folder_.model().config.tls;
+    if (!tls) return true;
+    const std::string why = why_refused(
+        read_setup_file(holder.config.tls->files.certificate).value_or(""),
+        read_setup_file(holder.is_machine() ? tls->files.authority : tls->client_authority)
+            .value_or(""),
+        holder.bearer());
+    if (why.empty()) return true;
+    findings_.push_back(
+        {kProblem,
+         "certificate",
+         fmt::format("the machines refuse the certificate of {}: {}", holder.name, why),
+         fmt::format("Run `holdfast renew-certificates {} {} --reissue`. If the problem stays, "
+                     "change the authority (docs/operate/change-authority.md).",
+                     path_,
+                     for_shell(holder.name))});
+    return false;
+  }
+
   void examine_certificate(const Holder& holder) {
+    if (!is_accepted(holder)) return;
     const std::string kind = holder.is_machine() ? "members" : "clients";
     const auto authority = folder_.signer(kind);
     if (!authority || folder_.is_changing_authority(kind)) return;

@@ -102,7 +102,9 @@ SetupResult<std::vector<File>> files_of(const Subject& subject,
           "the authority expires today, or has expired; run `holdfast renew-certificates " +
           for_shell(folder.path) + " --authorities` first");
     }
-    const auto made = authority->sign(subject.common_name, subject.host);
+    const auto made = subject.host.empty()
+                          ? authority->sign(subject.common_name)
+                          : authority->sign(subject.common_name, folder.names_for(subject.host));
     if (!made) return bad_usage(made.error());
     const auto members = read_setup_file(model.tls->files.authority);
     const auto clients = read_setup_file(model.tls->client_authority);

@@ -25,6 +25,10 @@ struct Release {
   void operator()(BIGNUM* number) const { BN_free(number); }
 
   void operator()(BIO* memory) const { BIO_free(memory); }
+
+  void operator()(X509_STORE_CTX* check) const { X509_STORE_CTX_free(check); }
+
+  void operator()(STACK_OF(X509) * chain) const { sk_X509_pop_free(chain, X509_free); }
 };
 
 template <typename T>
@@ -114,12 +118,24 @@ PemBlock next_certificate(std::string_view text, std::size_t from) {
           block.size()};
 }
 
-// Returns the subjectAltName for `host`, which gRPC clients compare with the host that they call.
-std::string alternative_name(const std::string& host) {
-  std::array<char, sizeof(in6_addr)> address{};
-  const bool is_numeric = ::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
-                          ::inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
-  return (is_numeric ? "IP:" : "DNS:") + host;
+Owned<STACK_OF(X509)> certificates_in(std::string_view text) {
+  Owned<STACK_OF(X509)> all(sk_X509_new_null());
+  for (PemBlock block = next_certificate(text, 0); all && block.certificate;
+       block = next_certificate(text, block.at + 1))
+    sk_X509_push(all.get(), block.certificate.release());
+  return all;
+}
+
+// Returns the subjectAltName for `hosts`, which gRPC clients compare with the host that they call.
+std::string alternative_names(const std::vector<std::string>& hosts) {
+  std::string names;
+  for (const std::string& host : hosts) {
+    std::array<char, sizeof(in6_addr)> address{};
+    const bool is_numeric = ::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
+                            ::inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
+    names += std::string(names.empty() ? "" : ",") + (is_numeric ? "IP:" : "DNS:") + host;
+  }
+  return names;
 }
 
 Owned<EVP_PKEY> key_in(const std::string& text) {
@@ -142,6 +158,28 @@ bool is_authority(const std::string& chain) {
   const PemBlock block = next_certificate(chain, 0);
   return block.certificate &&
          (X509_get_key_usage(block.certificate.get()) & KU_DIGITAL_SIGNATURE) == 0;
+}
+
+std::string why_refused(const std::string& chain, const std::string& bundle, Bearer bearer) {
+  // This is the level of Debian and Ubuntu, which refuses RSA keys below 2048 bits.
+  constexpr int kSecurityLevel = 2;
+  const Owned<STACK_OF(X509)> sent = certificates_in(chain);
+  const Owned<STACK_OF(X509)> trusted = certificates_in(bundle);
+  if (sk_X509_num(sent.get()) < 1) return "it cannot be read";
+  for (const int purpose : {X509_PURPOSE_SSL_CLIENT, X509_PURPOSE_SSL_SERVER}) {
+    if (purpose == X509_PURPOSE_SSL_SERVER && bearer == Bearer::kClient) break;
+    const Owned<X509_STORE_CTX> check(X509_STORE_CTX_new());
+    X509* const own = sk_X509_value(sent.get(), 0);
+    if (!check || X509_STORE_CTX_init(check.get(), nullptr, own, sent.get()) != 1)
+      return real::last_tls_error();
+    X509_STORE_CTX_set0_trusted_stack(check.get(), trusted.get());
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_CTX_set_purpose(check.get(), purpose);
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
+    if (X509_verify_cert(check.get()) != 1)
+      return X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+  }
+  return "";
 }
 
 struct Authority::Pair {
@@ -226,6 +264,10 @@ bool Authority::has_signed(const std::string& chain) const {
   return block.certificate && X509_verify(block.certificate.get(), pair_->key.get()) == 1;
 }
 
+bool Authority::has_name_of(const Authority& other) const {
+  return X509_subject_name_cmp(pair_->certificate.get(), other.pair_->certificate.get()) == 0;
+}
+
 bool Authority::is_in(const std::string& bundle) const {
   return removed_from(bundle) != bundle;
 }
@@ -260,12 +302,13 @@ tl::expected<Credentials, std::string> Authority::own() const {
 }
 
 tl::expected<Credentials, std::string> Authority::sign(const std::string& name,
-                                                       const std::string& host,
+                                                       const std::vector<std::string>& hosts,
                                                        const std::string& key) const {
-  Extensions extensions{{NID_basic_constraints, "critical,CA:FALSE"},
-                        {NID_key_usage, "critical,digitalSignature"},
-                        {NID_ext_key_usage, host.empty() ? "clientAuth" : "serverAuth,clientAuth"}};
-  if (!host.empty()) extensions.emplace_back(NID_subject_alt_name, alternative_name(host));
+  Extensions extensions{
+      {NID_basic_constraints, "critical,CA:FALSE"},
+      {NID_key_usage, "critical,digitalSignature"},
+      {NID_ext_key_usage, hosts.empty() ? "clientAuth" : "serverAuth,clientAuth"}};
+  if (!hosts.empty()) extensions.emplace_back(NID_subject_alt_name, alternative_names(hosts));
   Pair pair;
   if (!key.empty()) pair.key = key_in(key);
   if (!pair.key) return tl::unexpected<std::string>("holds no key, or one with a passphrase");

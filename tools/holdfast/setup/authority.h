@@ -2,9 +2,11 @@
 
 // A small certificate authority that issues and renews the certificates of a cluster.
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <tl/expected.hpp>
 
@@ -22,6 +24,12 @@ bool is_for_host(const std::string& chain, const std::string& host);
 
 // Returns true if the first certificate in the PEM text may only sign other certificates.
 bool is_authority(const std::string& chain);
+
+enum class Bearer : std::uint8_t { kMachine, kClient };
+
+// Returns why a machine that trusts the authorities in `bundle` refuses the PEM text `chain` from
+// such a bearer, or "" if it accepts it.
+std::string why_refused(const std::string& chain, const std::string& bundle, Bearer bearer);
 
 // New keys use the curve P-256.  Error texts come from OpenSSL.
 class Authority {
@@ -62,11 +70,14 @@ class Authority {
   // Like renew(), for a certificate that another authority has signed.  Returns it alone.
   tl::expected<std::string, std::string> adopt(const std::string& chain) const;
 
-  // Issues a certificate with the common name `name`.  With a `host`, it is a member's certificate
-  // for that host, valid for both TLS servers and TLS clients.  Without one, it is a client's
+  // Returns true if both have the same subject, so that a verifier cannot tell them apart.
+  bool has_name_of(const Authority& other) const;
+
+  // Issues a certificate with the common name `name`.  With `hosts`, it is a member's certificate
+  // for these hosts, valid for both TLS servers and TLS clients.  Without any, it is a client's
   // certificate.  It is for the private `key`, or for a new one if that is empty.
   tl::expected<Credentials, std::string> sign(const std::string& name,
-                                              const std::string& host = {},
+                                              const std::vector<std::string>& hosts = {},
                                               const std::string& key = {}) const;
 
  private:

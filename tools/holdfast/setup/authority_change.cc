@@ -82,6 +82,31 @@ struct Change {
            !folder.is_revoked(holder);
   }
 
+  // Signs each certificate on trial, and verifies the result as a machine would.
+  SetupResult<void> check_next() const {
+    const auto own = next.own();
+    if (!own) return bad_usage(own.error());
+    const auto unfit = [this](const std::string& why) {
+      return bad_usage(fmt::format(
+          "{} is no fit authority: {}; no file of a machine or client was changed; replace it and "
+          "its key, or delete both",
+          folder.authority_file(kind + ClusterFolder::kNew).string(),
+          why));
+    };
+    if (next.has_name_of(old) && !old.is_in(own->certificate))
+      return unfit("it has the name of the old one");
+    for (const Holder& holder : folder.holders) {
+      if (!signs_for(holder)) continue;
+      const std::string text = read_setup_file(holder.config.tls->files.certificate).value_or("");
+      if (!old.has_signed(text) && !next.has_signed(text)) continue;
+      const auto trial = next.adopt(text);
+      if (!trial) return unfit(trial.error());
+      const std::string why = why_refused(*trial, own->certificate, holder.bearer());
+      if (!why.empty()) return unfit("its certificate for " + holder.name + " is refused: " + why);
+    }
+    return {};
+  }
+
   SetupResult<void> trust_both(Edits& edits) const {
     const auto own = next.own();
     if (!own) return bad_usage(own.error());
@@ -159,11 +184,11 @@ bool takes_part(const ClusterFolder& folder, const Holder& holder) {
   return holder.config.tls && !holder.is_gone && !folder.is_revoked(holder);
 }
 
-// Fails if a machine lacks the round before `round`.  Returns a warning for each that cannot tell.
-SetupResult<std::string> check_machines(const ClusterFolder& folder,
-                                        int round,
-                                        const std::vector<Change>& changes) {
-  std::string warnings;
+// Fails if a machine lacks the round before, or may lack it.
+SetupResult<void> check_machines(const ClusterFolder& folder,
+                                 const RenewalArguments& arguments,
+                                 const std::vector<Change>& changes) {
+  const int round = arguments.round;
   for (const Holder& holder : folder.holders) {
     if (!holder.is_machine() || !takes_part(folder, holder)) continue;
     const auto in_use = folder.files_at(holder);
@@ -174,19 +199,22 @@ SetupResult<std::string> check_machines(const ClusterFolder& folder,
     const std::string trusted = read_setup_file(holder.config.tls->files.authority).value_or("");
     if (round == 3 && !changes.front().old.is_in(trusted)) continue;
     if (!in_use) {
-      warnings += fmt::format(
-          "Warning: {} does not say what it uses: {}.\nIf it runs without round {}, these steps "
-          "cut it off.\n",
-          holder.name,
-          in_use.error().text,
-          round - 1);
-    } else if (round == 2 ? in_use->authorities != (*own)->hash_of_authorities()
-                          : in_use->certificate != (*own)->hash_of_own()) {
+      if (arguments.cuts_off_silent) continue;
+      return tl::unexpected(SetupError{
+          fmt::format("{} does not say whether it has round {}, so nothing was changed: {}; start "
+                      "it, or add --yes to cut it off until it has the files of this round",
+                      holder.name,
+                      round - 1,
+                      in_use.error().text),
+          real::ExitCode::kRefused});
+    }
+    if (round == 2 ? in_use->authorities != (*own)->hash_of_authorities()
+                   : in_use->certificate != (*own)->hash_of_own()) {
       return lacks_round(
           folder, holder.name + " does not use the files of its folder yet", round - 1);
     }
   }
-  return warnings;
+  return {};
 }
 
 std::string steps_of(const ClusterFolder& folder, int round) {
@@ -264,7 +292,9 @@ bool uses_other_certificates(const Holder& machine, const real::MachineFiles& in
                  in_use.authorities != (*own)->hash_of_authorities());
 }
 
-SetupResult<std::string> change_authorities(const ClusterFolder& folder, int round) {
+SetupResult<std::string> change_authorities(const ClusterFolder& folder,
+                                            const RenewalArguments& arguments) {
+  const int round = arguments.round;
   if (!folder.model().config.tls)
     return bad_usage("these files have no [tls], so they have no authority");
   const auto changes = changes_of(folder, round);
@@ -277,16 +307,19 @@ SetupResult<std::string> change_authorities(const ClusterFolder& folder, int rou
   }
   Edits edits;
   for (const Change& change : *changes) {
+    if (const auto fit = change.check_next(); !fit) return tl::unexpected(fit.error());
     const auto done = round == 1   ? change.trust_both(edits)
                       : round == 2 ? change.sign_all(edits)
                                    : change.drop_old(edits);
     if (!done) return tl::unexpected(done.error());
   }
-  const auto warnings = round == 1 ? std::string() : check_machines(folder, round, *changes);
-  if (!warnings) return warnings;
+  if (round != 1) {
+    if (const auto ready = check_machines(folder, arguments, *changes); !ready)
+      return tl::unexpected(ready.error());
+  }
   const auto written =
       round == 3 ? put_in_force(*changes, edits.files()) : replace_files(edits.files());
-  return written.map([&] { return *warnings + steps_of(folder, round); });
+  return written.map([&] { return steps_of(folder, round); });
 }
 
 }  // namespace holdfast::tools

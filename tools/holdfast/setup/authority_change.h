@@ -6,12 +6,15 @@
 #include <string>
 
 #include "tools/holdfast/setup/cluster_folder.h"
+#include "tools/holdfast/setup/renewal.h"
 
 namespace holdfast::tools {
 
 // Writes the files of round 1, 2 or 3, and returns the steps that distribute them.  A round can be
-// repeated.  It fails with kRefused while the folder or a machine lacks the round before.
-SetupResult<std::string> change_authorities(const ClusterFolder& folder, int round);
+// repeated.  It fails with kRefused while the folder or a machine lacks the round before,
+// or a machine does not answer.
+SetupResult<std::string> change_authorities(const ClusterFolder& folder,
+                                            const RenewalArguments& arguments);
 
 // Returns true if the machine uses other certificates, or trusts other authorities, than its folder
 // has.

@@ -270,6 +270,14 @@ real::ClientResult<real::MachineFiles> ClusterFolder::files_at(const Holder& mac
       [](const real::Branch& told) { return told.files.value_or(real::MachineFiles()); });
 }
 
+std::vector<std::string> ClusterFolder::names_for(const std::string& host) const {
+  std::istringstream lines(read_setup_file(path / kFurtherNamesFile).value_or(""));
+  std::vector<std::string> names{host};
+  for (std::string name; lines >> name;)
+    names.push_back(name);
+  return names;
+}
+
 bool ClusterFolder::is_changing_authority(const std::string& kind) const {
   std::error_code ignored;
   return fs::exists(authority_file(kind + kNew), ignored);

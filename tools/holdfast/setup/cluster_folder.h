@@ -27,6 +27,8 @@ struct Holder {
 
   bool is_machine() const { return config.self.has_value(); }
 
+  Bearer bearer() const { return is_machine() ? Bearer::kMachine : Bearer::kClient; }
+
   bool is_listener() const { return name.starts_with("listener") && listed_as == NodeId{}; }
 
   // `mark` is kToPrepare or kPrepared.
@@ -48,6 +50,9 @@ struct Holder {
 
 // `prepare-restore` leaves this file in the folder that it writes.
 inline constexpr const char* kRestorePlanFile = ".restore";
+
+// This file has a line for each name that the machines' certificates have besides their hosts.
+inline constexpr const char* kFurtherNamesFile = "authorities/members.names";
 
 struct ClusterFolder {
   std::filesystem::path path;
@@ -97,6 +102,9 @@ struct ClusterFolder {
 
   // Asks a machine what it uses.  It fails with kBadRequest at release 0.3.0 or older.
   real::ClientResult<real::MachineFiles> files_at(const Holder& machine) const;
+
+  // Returns the names for a new certificate of the machine at `host`.
+  std::vector<std::string> names_for(const std::string& host) const;
 
   // `kind` is "members" or "clients".  While an authority is being changed, there is also one whose
   // kind ends with kNew.

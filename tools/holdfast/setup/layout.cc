@@ -14,6 +14,7 @@
 #include "real/wire/os_random.h"
 
 #include "tools/holdfast/setup/authority.h"
+#include "tools/holdfast/setup/cluster_folder.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/setup/steps.h"
 #include "tools/holdfast/setup/table.h"
@@ -82,6 +83,10 @@ std::string problem_of(const NewClusterArguments& arguments) {
     return fmt::format("{} hosts are too many; 3 or 5 are usual", arguments.hosts.size());
   for (const std::string& host : arguments.hosts) {
     if (std::string problem = problem_of_host(host); !problem.empty()) return problem;
+  }
+  for (const std::string& name : arguments.further_names) {
+    if (const std::string problem = problem_of_further_name(name); !problem.empty())
+      return "--also-name: " + problem;
   }
   if (std::string problem = problem_of_ports(arguments); !problem.empty()) return problem;
   return problem_of_clients(arguments.clients);
@@ -180,8 +185,12 @@ class Layout {
       const std::string member = fmt::format("{} member {}", name_, i + 1);
       add(folder / (name_ + "-members"), of_members->own(), false);
       add(folder / (name_ + "-clients"), of_clients->own(), false);
-      add(folder / stem_of(i), of_members->sign(member, arguments_.hosts[i]), true);
+      std::vector<std::string> hosts = arguments_.further_names;
+      hosts.insert(hosts.begin(), arguments_.hosts[i]);
+      add(folder / stem_of(i), of_members->sign(member, hosts), true);
     }
+    if (const auto& names = arguments_.further_names; !names.empty())
+      files.push_back({kFurtherNamesFile, fmt::format("{}\n", fmt::join(names, "\n"))});
     if (!problem.empty()) return tl::unexpected(problem);
     return files;
   }
@@ -322,7 +331,8 @@ std::string steps_of(const NewClusterArguments& arguments,
 
 }  // namespace
 
-SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments) {
+SetupResult<std::string> write_new_cluster(NewClusterArguments arguments) {
+  std::ranges::transform(arguments.hosts, arguments.hosts.begin(), short_host);
   if (const std::string problem = problem_of(arguments); !problem.empty())
     return bad_usage(problem);
   const Layout layout(arguments);

@@ -23,6 +23,8 @@ struct NewClusterArguments {
   bool public_http = false;
   // NAME:ROLE,ROLE
   std::vector<std::string> clients;
+  // Each member's certificate has these names besides its host.
+  std::vector<std::string> further_names;
 
   unsigned first_client_port() const { return client_port != 0 ? client_port : port + 100; }
 
@@ -30,6 +32,6 @@ struct NewClusterArguments {
 };
 
 // Returns the steps that start the cluster.
-SetupResult<std::string> write_new_cluster(const NewClusterArguments& arguments);
+SetupResult<std::string> write_new_cluster(NewClusterArguments arguments);
 
 }  // namespace holdfast::tools

@@ -1,7 +1,9 @@
 #include "tools/holdfast/setup/names.h"
 
 #include <algorithm>
+#include <array>
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <strings.h>
@@ -14,7 +16,7 @@ namespace {
 // These three spellings count as one host, because localhost may resolve to either address.  Other
 // loopback addresses, such as 127.0.0.2, do not share their ports with it.
 bool is_localhost(const std::string& host) {
-  return host == "localhost" || host == "127.0.0.1" || host == "::1";
+  return host == "localhost" || host == "127.0.0.1" || short_host(host) == "::1";
 }
 
 }  // namespace
@@ -37,8 +39,15 @@ bool consists_of(const std::string& text, std::string_view others) {
   });
 }
 
+std::string short_host(const std::string& host) {
+  in6_addr address{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (::inet_pton(AF_INET6, host.c_str(), &address) != 1) return host;
+  return ::inet_ntop(AF_INET6, &address, text.data(), text.size());
+}
+
 bool is_loopback_address(const std::string& host) {
-  return host == "::1" ||
+  return short_host(host) == "::1" ||
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
 
@@ -53,10 +62,16 @@ std::string for_shell(const std::string& path) {
 std::string problem_of_host(const std::string& host) {
   if (!consists_of(host, "_-.:") || std::ranges::count(host, ':') == 1 || host.size() > 253)
     return "'" + host + "' is not a host; give a name or an IP address, and the port with --port";
-  if (host == "0.0.0.0" || host == "::")
+  if (host == "0.0.0.0" || short_host(host) == "::")
     return "'" + host +
            "' cannot be called; give the address at which the others reach the machine";
   return "";
+}
+
+std::string problem_of_further_name(const std::string& name) {
+  if (name.starts_with("*.") ? consists_of(name.substr(2), "_-.") : problem_of_host(name).empty())
+    return "";
+  return "'" + name + "' is not a name; give a host, or a pattern such as *.example.net";
 }
 
 bool is_this_machine(const std::string& host) {
@@ -64,7 +79,7 @@ bool is_this_machine(const std::string& host) {
 }
 
 bool is_same_host(const std::string& one, const std::string& other) {
-  return ::strcasecmp(one.c_str(), other.c_str()) == 0 ||
+  return ::strcasecmp(short_host(one).c_str(), short_host(other).c_str()) == 0 ||
          (is_localhost(one) && is_localhost(other));
 }
 

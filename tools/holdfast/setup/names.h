@@ -17,6 +17,12 @@ std::string for_shell(const std::string& path);
 
 std::string problem_of_host(const std::string& host);
 
+// A further name in a certificate is a host, or *. and a domain.
+std::string problem_of_further_name(const std::string& name);
+
+// Returns an IPv6 address in its short form, and any other host as it is.
+std::string short_host(const std::string& host);
+
 bool is_loopback_address(const std::string& host);
 
 // Returns true for a loopback address, and for the name localhost.

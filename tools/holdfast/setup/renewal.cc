@@ -135,9 +135,10 @@ class Renewal {
     if (!key || (!arguments_.new_key && key->empty()))
       return bad_usage(paths.key + ": holds no key; add --new-key");
     const auto old = holder.certificate();
-    const std::string host = holder.is_machine() ? host_in_certificate(holder) : "";
+    const auto hosts = holder.is_machine() ? folder_.names_for(host_in_certificate(holder))
+                                           : std::vector<std::string>();
     const auto made =
-        authority.sign(old && !old->name.empty() ? old->name : usual_name(holder), host, *key);
+        authority.sign(old && !old->name.empty() ? old->name : usual_name(holder), hosts, *key);
     if (!made) return bad_usage(paths.key + ": " + made.error() + "; add --new-key");
     if (arguments_.new_key) note_old_keys(holder);
     // The key comes first, so that the old certificate still names the old key after a kill.
@@ -205,7 +206,7 @@ SetupResult<std::string> renew_certificates(const ClusterFolder& folder,
     return tl::unexpected(current.error());
   for (const std::string& name : arguments.names)
     if (const auto found = folder.find(name); !found) return tl::unexpected(found.error());
-  if (arguments.round != 0) return change_authorities(folder, arguments.round);
+  if (arguments.round != 0) return change_authorities(folder, arguments);
   return Renewal(folder, arguments).run();
 }
 

@@ -20,6 +20,8 @@ struct RenewalArguments {
   bool new_key = false;
   // The round of a change of the authorities, or 0.
   int round = 0;
+  // The round goes on although a machine does not say whether it has the round before.
+  bool cuts_off_silent = false;
 };
 
 // Returns the steps that put the certificates in use.

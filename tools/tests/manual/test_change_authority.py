@@ -49,12 +49,13 @@ def test_rounds(shell):
 def test_round_3_after_a_kill(shell):
     """It was killed between the key and the certificate of an authority."""
     shell.must("holdfast new-cluster --name t --tls --data $PWD/data 127.0.0.1")
-    shell.must(f"{ROUNDS[0]} && {ROUNDS[1]} && cp -r t/authorities before && {ROUNDS[2]}")
+    last = f"{ROUNDS[2]} --yes"
+    shell.must(f"{ROUNDS[0]} && {ROUNDS[1]} --yes && cp -r t/authorities before && {last}")
     done = shell.must("cat t/*/*.pem t/*/*.key")
     shell.must("cp before/* t/authorities && cp before/members-new.key t/authorities/members.key")
     shell.must("touch t/authorities/.members.key.part-killed")
-    shell.must(ROUNDS[2])
+    shell.must(last)
     assert shell.must("cat t/*/*.pem t/*/*.key") == done
     # It was killed before it had removed the last file.
-    shell.must(f"cp before/clients-new.key t/authorities && {ROUNDS[2]}")
+    shell.must(f"cp before/clients-new.key t/authorities && {last}")
     shell.must("ls -A t/authorities | xargs", "clients.key clients.pem members.key members.pem")
