@@ -22,6 +22,8 @@ struct BackupRange {
   // The other settings, which are empty too if `retention` is, and the format of the log.
   Access access{};
   std::uint32_t format = kFormat2;
+  // The positions that earlier restores have left out.
+  RestoreGaps gaps{};
 };
 
 struct BackupControl {

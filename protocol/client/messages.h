@@ -18,6 +18,7 @@
 #include "protocol/link/peer.h"
 #include "protocol/model/action.h"
 #include "protocol/model/founding.h"
+#include "protocol/model/restore_gaps.h"
 #include "protocol/model/text.h"
 #include "protocol/model/types.h"
 
@@ -105,6 +106,9 @@ struct Failed {
   std::optional<Position> after{};
   // For kUnknown, from ClusterClient::submit(): pass this key too.
   IdempotencyKey key{};
+  // For kTruncated: set if a restore has lost `position`, with all others in this range.  The
+  // backup ended just below the range, and the log goes on just above it.
+  std::optional<Interval> gap{};
 
   bool operator==(const Failed&) const = default;
 };
@@ -534,6 +538,10 @@ struct MemberStatus {
   bool is_repairing = false;
   // By how much the time of the log's last entry is ahead of the member's clock; 0 below 10 s.
   std::uint64_t log_time_ahead_ms = 0;
+  // The positions that restores have left out.
+  RestoreGaps gaps{};
+  // Why the machine refuses every client that needs a role, and what to do; empty if it does not.
+  std::string refuses_clients{};
 
   bool operator==(const MemberStatus&) const = default;
 };

@@ -195,6 +195,9 @@ bool Parser::list(const log::MemberList& in, std::string_view where, MemberListP
   auto access = decode_access(in.access());
   if (!access) return fail(where, "list.access", "is not understood");
   read.access = std::move(*access);
+  auto gaps = RestoreGaps::of_numbers({in.gaps().data(), in.gaps().data() + in.gaps_size()});
+  if (!gaps) return fail(where, "list.gaps", "are not ascending ranges");
+  read.gaps = std::move(*gaps);
   out = MemberListPtr(std::move(read));
   return true;
 }

@@ -86,6 +86,8 @@ void print_list(const MemberList& list, log::MemberList& out) {
   print_known(list.known, out);
   if (list.format != kFormat2) out.set_format(list.format);
   if (list.access != Access()) out.set_access(encode_access(list.access));
+  for (const std::uint64_t number : list.gaps.numbers())
+    out.add_gaps(number);
   if (list.retention_changes == 0) return;
   log::Retention& retention = *out.mutable_retention();
   retention.set_changes(list.retention_changes);

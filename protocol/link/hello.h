@@ -34,6 +34,8 @@ inline constexpr std::uint16_t kFormat3Version = 4;
 inline constexpr std::uint16_t kPacedVersion = 5;
 // From this version on, members read format 4, and their services exchange reports (mesh.h).
 inline constexpr std::uint16_t kFormat4Version = 5;
+// From this version on, members read format 5.
+inline constexpr std::uint16_t kFormat5Version = 6;
 
 // Versions of the protocol between clients and members.  kClientVersion is the newest.  From
 // kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
@@ -41,12 +43,13 @@ inline constexpr std::uint16_t kFormat4Version = 5;
 // changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
 // such as a machine's age in its status.  From kLinksVersion on, a member's status includes its
 // links to the other members, a member reports the progress of slow requests, and services have
-// watches and versions.
-inline constexpr std::uint16_t kClientVersion = 6;
+// watches and versions.  From kGapsVersion on, clients know the gaps that a restore leaves.
+inline constexpr std::uint16_t kClientVersion = 7;
 inline constexpr std::uint16_t kDiskStatusVersion = 3;
 inline constexpr std::uint16_t kMembersVersion = 4;
 inline constexpr std::uint16_t kAgesVersion = 5;
 inline constexpr std::uint16_t kLinksVersion = 6;
+inline constexpr std::uint16_t kGapsVersion = 7;
 
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;

@@ -1,8 +1,8 @@
 # The values everything else is about: the codec, storage and the judges need no more than these.
 holdfast_layer(model
   HEADERS access.h access_codec.h action.h events.h founding.h incarnations.h interval_set.h key_table.h lineage.h non_voter_messages.h member_list.h membership.h messages.h
-    metadata.h points.h position_map.h quorum.h read_error.h replica_store.h run.h store_notes.h text.h types.h watermark.h
-  SOURCES access_codec.cc action.cc events.cc founding.cc interval_set.cc key_table.cc member_list.cc points.cc read_error.cc run.cc text.cc
+    metadata.h points.h position_map.h quorum.h read_error.h replica_store.h restore_gaps.h run.h store_notes.h text.h types.h watermark.h
+  SOURCES access_codec.cc action.cc events.cc founding.cc interval_set.cc key_table.cc member_list.cc points.cc read_error.cc restore_gaps.cc run.cc text.cc
   DEPS env
   LIBS tl::expected)
 

@@ -42,6 +42,8 @@ std::uint64_t MemberList::digest() const {
   }
   if (format != kFormat2) digest = mix(digest, format);
   if (access != Access()) digest = mix(digest, hash_bytes(encode_access(access)));
+  for (const std::uint64_t number : gaps.numbers())
+    digest = mix(digest, number);
   if (retention_changes == 0) return digest;
   digest = mix(mix(digest, retention_changes), mix(retention.age_ms, retention.bytes));
   for (const Retention::Hold& hold : retention.holds)
@@ -58,7 +60,7 @@ std::size_t MemberList::size() const {
   }
   for (const Retention::Hold& hold : retention.holds)
     bytes += sizeof(hold) + hold.name.size();
-  return bytes + encode_access(access).size();
+  return bytes + gaps.list().size() * sizeof(Interval) + encode_access(access).size();
 }
 
 }  // namespace holdfast

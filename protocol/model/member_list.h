@@ -12,6 +12,7 @@
 
 #include "protocol/model/access.h"
 #include "protocol/model/incarnations.h"
+#include "protocol/model/restore_gaps.h"
 #include "protocol/model/types.h"
 
 namespace holdfast {
@@ -75,10 +76,11 @@ struct Retention {
 };
 
 // The format of what members store and send (docs/operate/upgrading.md).  Release 0.2.0 reads
-// format 2 only, and release 0.3.0 also format 3.
+// format 2 only, release 0.3.0 also format 3, and release 0.4.0 also format 4.
 inline constexpr std::uint32_t kFormat2 = 2;
 inline constexpr std::uint32_t kFormat3 = 3;
 inline constexpr std::uint32_t kFormat4 = 4;
+inline constexpr std::uint32_t kFormat5 = 5;
 inline constexpr std::uint32_t kNewestFormat = kFormat4;
 
 struct MemberList {
@@ -103,6 +105,8 @@ struct MemberList {
   // Never falls, and rises only after every member has confirmed that it reads the new format.
   std::uint32_t format = kFormat2;
   Access access{};
+  // From format 5 on.  A restore sets them, and they never change.
+  RestoreGaps gaps{};
 
   // Returns the version that operators see, which does not count changes of settings.
   std::uint64_t members_version() const { return version - retention_changes; }

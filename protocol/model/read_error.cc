@@ -1,5 +1,7 @@
 #include "protocol/model/read_error.h"
 
+#include "protocol/model/restore_gaps.h"
+
 namespace holdfast {
 
 std::string_view read_error_text(ReadError::Kind kind) {
@@ -26,6 +28,7 @@ std::string_view read_error_text(ReadError::Kind kind) {
 }
 
 std::string ReadError::text() const {
+  if (gap) return lost_position_text(position, *gap);
   return std::string(read_error_text(kind)) + " (position " + std::to_string(position.value) + ")";
 }
 

@@ -4,9 +4,11 @@
 // such as catchup() or barrier() that determines up to which position the log can be read.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "protocol/model/interval_set.h"
 #include "protocol/model/types.h"
 
 namespace holdfast {
@@ -28,6 +30,9 @@ struct ReadError {
   Kind kind;
   // The first position that caused the error.
   Position position;
+  // For kTruncated: set if a restore has lost `position`, with all others in this range.  The
+  // backup ended just below the range, and the log goes on just above it.
+  std::optional<Interval> gap{};
 
   // Returns a human-readable message with the error, the position, and advice if there is any.
   std::string text() const;

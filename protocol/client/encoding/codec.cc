@@ -268,6 +268,10 @@ void print(const Failed& in, client::Failed& failed) {
   if (in.position) failed.set_position(in.position->value);
   if (in.coordinator) failed.set_coordinator(in.coordinator->value);
   if (in.is_too_old) failed.set_is_too_old(true);
+  if (in.gap) {
+    failed.add_gap(in.gap->first.value);
+    failed.add_gap(in.gap->last.value);
+  }
   print_members(in.members, [&] { return failed.add_members(); });
 }
 
@@ -354,6 +358,10 @@ void print(const MemberStatus& in, client::Response& out) {
   if (in.damage_found_ms != 0) status.set_damage_found_ms(in.damage_found_ms);
   if (in.is_repairing) status.set_is_repairing(true);
   if (in.log_time_ahead_ms != 0) status.set_log_time_ahead_ms(in.log_time_ahead_ms);
+  for (const std::uint64_t number : in.gaps.numbers())
+    status.add_gaps(number);
+  if (!in.refuses_clients.empty())
+    status.set_refuses_clients(in.refuses_clients.substr(0, kTextMax));
   if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
@@ -444,6 +452,9 @@ bool parse(const client::Failed& in, Response& out) {
   Failed failed{
       .kind = static_cast<ErrorKind>(in.kind()), .text = in.text(), .is_too_old = in.is_too_old()};
   if (in.has_position()) failed.position = Position{in.position()};
+  const auto gaps = gaps_of(in.gap());
+  if (!gaps || gaps->list().size() > 1) return false;
+  if (!gaps->empty()) failed.gap = gaps->list().front();
   if (in.has_coordinator()) {
     if (!is_member(in.coordinator())) return false;
     failed.coordinator = NodeId{static_cast<std::uint8_t>(in.coordinator())};
@@ -559,8 +570,11 @@ bool parse(const client::MemberStatus& in, Response& out) {
   status.log_time_ahead_ms = in.log_time_ahead_ms();
   status.is_repairing = in.is_repairing();
   const auto founding = Founding::of_bytes(in.founding());
-  if (!founding) return false;
+  const auto gaps = gaps_of(in.gaps());
+  if (!founding || !gaps || in.refuses_clients().size() > kTextMax) return false;
+  status.refuses_clients = in.refuses_clients();
   status.founding = *founding;
+  status.gaps = *gaps;
   for (const std::uint32_t id : in.unheard())
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
   for (const client::LinkStatus& link : in.links())
@@ -606,6 +620,19 @@ bool parse_body(client::Response& in, Response& out) {
     return whole(in.found()) && is_position(in.found().position());
   }
   return parse(in.caught_up(), out);
+}
+
+void leave_out_version_7(client::Response& message) {
+  if (message.has_status()) {
+    message.mutable_status()->clear_gaps();
+    message.mutable_status()->clear_refuses_clients();
+  }
+  // An older client would take a lost position for one that is just being truncated, and would ask
+  // again for ever.
+  if (message.failed().gap_size() != 0) {
+    message.mutable_failed()->clear_gap();
+    message.mutable_failed()->set_kind(static_cast<std::uint32_t>(ErrorKind::kBadRange));
+  }
 }
 
 void leave_out_version_6(const Response& response, client::Response& message) {
@@ -710,6 +737,7 @@ std::string encode(const Response& response, std::uint16_t version) {
     message.mutable_status()->clear_disk();
     message.mutable_status()->clear_refuses_appends();
   }
+  if (version < kGapsVersion) leave_out_version_7(message);
   if (version < kLinksVersion) leave_out_version_6(response, message);
   if (version < kAgesVersion) leave_out_version_5(message);
   if (version < kMembersVersion) leave_out_news(message);

@@ -75,6 +75,11 @@ inline bool is_position(std::uint64_t value) {
   return Position{value} <= Position::max();
 }
 
+inline std::optional<RestoreGaps> gaps_of(
+    const google::protobuf::RepeatedField<std::uint64_t>& in) {
+  return RestoreGaps::of_numbers({in.data(), in.data() + in.size()});
+}
+
 inline bool is_member(std::uint32_t value) {
   return value >= 1 && value <= 255;
 }

@@ -1,0 +1,70 @@
+#pragma once
+
+// A restored log goes on far above all positions of the old cluster, and its restored entries keep
+// their positions.  The positions in between are a *gap*
+// (docs/internals/adr/0014-restored-clusters.md).
+//
+// Paxos and the store know no gaps.  They number the log densely, and such a number is called a
+// *slot* here.  Above the last gap, a position is its own slot.  The older positions have the slots
+// directly below.  Log and Follower translate, so their callers see only positions.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "protocol/model/interval_set.h"
+
+namespace holdfast {
+
+class RestoreGaps {
+ public:
+  // Every slot of a restored log is at least this high.
+  static constexpr Position kSlotMin{std::uint64_t{1} << 48};
+
+  // numbers() returns the first and the last position of each gap.  of_numbers() returns nullopt if
+  // its argument is no such result.
+  static std::optional<RestoreGaps> of_numbers(std::span<const std::uint64_t> numbers);
+  std::vector<std::uint64_t> numbers() const;
+
+  // In ascending order, and never adjacent.
+  const std::vector<Interval>& list() const { return gaps_; }
+
+  bool empty() const { return gaps_.empty(); }
+
+  // Requires: `gap` lies above all others, with a position in between, and does not contain 0.
+  void add(Interval gap);
+
+  // Returns the gaps that a reader of the positions from `begin` to `end` can meet.  Requires:
+  // `end` is in no gap.
+  RestoreGaps within(Position begin, Position end) const;
+
+  // A position in a gap gets the slot of the first position after that gap.
+  Position slot_of(Position position) const;
+  // The slots below that of position 0 also give 0.
+  Position position_of(Position slot) const;
+
+  // Returns `position`, or the first position after the gap that contains it.
+  Position skip(Position position) const { return position_of(slot_of(position)); }
+
+  // Returns how many positions outside the gaps are at least `from` and below `to`.
+  std::uint64_t count(Position from, Position to) const;
+
+  // Returns the gap that contains `position`.
+  std::optional<Interval> around(Position position) const;
+
+  // Like around(), for the first position that somebody still needs.  The first position of a gap
+  // is allowed there, because whoever goes on from it has seen only entries of the backup.
+  std::optional<Interval> around_start(Position from) const;
+
+  bool operator==(const RestoreGaps&) const = default;
+
+ private:
+  std::vector<Interval> gaps_;
+};
+
+// Says that `position` is lost, where the backup ended, and where the log goes on.
+std::string lost_position_text(Position position, Interval gap);
+
+}  // namespace holdfast
