@@ -6,6 +6,7 @@
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
 #include "protocol/replica/learner.h"
+#include "protocol/replica/member_lists.h"
 
 namespace holdfast {
 namespace {
@@ -584,14 +585,10 @@ WriteBatch initial_batch(const NodeOptions& options,
                             .list = {},
                             .directory = {},
                             .rounds_reserved = 0};
-  // The first member list has no addresses, so that all founders (the initial members) create the
-  // same one.  A founder without this list cannot get a different first list chosen, because that
-  // needs a confirmation by every founder.
+  // A founder without this list cannot get a different first list chosen, because that needs a
+  // confirmation by every founder.
   if (options.first_format > kFormat2) {
-    MemberList list = Members(options.membership).describe();
-    list.version = 1;
-    list.format = options.first_format;
-    batch.metadata->list = MemberListPtr(std::move(list));
+    batch.metadata->list = founding_list(options.membership, options.first_format);
     if (random)
       batch.metadata->founding = {options.self, *random, options.membership.founders().quorum()};
   }

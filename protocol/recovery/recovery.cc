@@ -7,6 +7,7 @@
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
+#include "protocol/replica/member_lists.h"
 #include "protocol/replica/state_names.h"
 
 namespace holdfast {
@@ -23,6 +24,20 @@ std::size_t count(const std::vector<Proposer::PeerStatus>& heard, Status status)
 bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer::PeerStatus& t) {
   const auto before = std::ranges::find(first, t.member, &Proposer::PeerStatus::member);
   return before != first.end() && before->boot == t.boot;
+}
+
+// Returns false if the member list shows that the log has had a coordinator.  The list with which a
+// log begins shows that only together with a complete founding.
+bool is_unused(const Members& members) {
+  const Founding& founding = members.founding();
+  return members.version() == 0 ||
+         (members.version() == 1 && !founding.empty() && !founding.is_complete());
+}
+
+// Adds this founder's random number to the founding (protocol/model/founding.h).
+void draw_founding(const Proposer::Wiring& w) {
+  const auto number = static_cast<std::uint32_t>(w.ports.random.draw(RandomStream::kBootNonce));
+  w.replica.hear_founding({w.options.self, number, w.options.membership.founders().quorum()});
 }
 
 void add_testimonies(StateHash& hash, const std::vector<Proposer::PeerStatus>& heard) {
@@ -326,6 +341,7 @@ void Recovery::attend_first_start() {
   // member has lost may then have voted, so the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
+    if (w_.members.list()) draw_founding(w_);
     w_.replica.become_voting();
     return;
   }
@@ -334,13 +350,17 @@ void Recovery::attend_first_start() {
     return;
   }
   const bool nobody = voting == 0 && count(heard, Status::kRecovering) == 0;
-  // A log whose member list has changed already has entries, so this cannot be its first start,
-  // whatever the members report.
+  // If the log has had a coordinator, this cannot be its first start, whatever the members report.
   const bool first_start = w_.options.auto_initialise == AutoInitialise::kOn && all && nobody &&
-                           !outnumbered() && w_.members.version() == 0;
+                           !outnumbered() && is_unused(w_.members);
   using Wait = RecoveryReport::Wait;
   if (first_start && starting && count(heard, Status::kEmpty) == 0) {
     w_.ports.tracer.reach(Point::kVotingFirst);
+    // The list is stored no later than the status, so the log never works in an older format.
+    if (w_.options.first_format > kFormat2) {
+      draw_founding(w_);
+      w_.replica.take_over(founding_list(w_.options.membership, w_.options.first_format));
+    }
     w_.replica.become_voting();
     return;
   }

@@ -1,6 +1,9 @@
 #include "protocol/replica/member_lists.h"
 
 #include <bitset>
+#include <utility>
+
+#include "protocol/replica/members.h"
 
 namespace holdfast {
 namespace {
@@ -54,6 +57,13 @@ std::optional<std::vector<NodeId>> find_members(std::uint64_t digest, const Conf
   for (const NodeId id : near.members)
     set.set(id.value);
   return two_flips(digest, set);
+}
+
+MemberListPtr founding_list(const Membership& founders, std::uint32_t format) {
+  MemberList list = Members(founders).describe();
+  list.version = 1;
+  list.format = format;
+  return MemberListPtr(std::move(list));
 }
 
 std::string to_text(const std::vector<NodeId>& members) {

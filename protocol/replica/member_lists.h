@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/model/member_list.h"
 #include "protocol/model/membership.h"
 
 namespace holdfast {
@@ -18,6 +19,10 @@ namespace holdfast {
 // candidates are all lists of the form 1..n, and all lists that differ from `near` by adding or
 // removing up to two ids in total.
 std::optional<std::vector<NodeId>> find_members(std::uint64_t digest, const Configuration& near);
+
+// Returns the list with which these founders begin a log in `format`.  It has no addresses, so that
+// all founders create the same one.
+MemberListPtr founding_list(const Membership& founders, std::uint32_t format);
 
 // Returns text such as "1, 2, 5".
 std::string to_text(const std::vector<NodeId>& members);

@@ -172,5 +172,22 @@ INSTANTIATE_TEST_SUITE_P(Logs,
                          FoundedAgain,
                          ::testing::Values(Case{1, false}, Case{20, false}, Case{1, true}));
 
+TEST(FirstStart, members_that_initialise_themselves_never_vote_in_an_older_format) {
+  Cluster cluster({.members = 3, .empty = {1, 2, 3}, .change = [](NodeOptions& o) {
+                     o.auto_initialise = AutoInitialise::kOn;
+                     o.first_format = kNewestFormat;
+                   }});
+  for (int step = 0; step < 5000; ++step) {
+    cluster.run_for(Duration::milliseconds(1));
+    for (const std::uint8_t id : {1, 2, 3}) {
+      if (cluster.image(id).metadata().status != Status::kVoting) continue;
+      ASSERT_EQ(cluster.node(id).members().format(), kNewestFormat);
+    }
+  }
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "first").ok());
+  EXPECT_TRUE(cluster.node(1).members().founding().is_complete());
+}
+
 }  // namespace
 }  // namespace holdfast::test

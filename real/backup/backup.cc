@@ -265,7 +265,8 @@ StoreResult<void> fill_store(BackupReader& reader,
                              ReplicaStore& store,
                              const BackupProgress& at) {
   const BackupHead& head = reader.head();
-  BackupRestorer restorer(store, {head.begin, head.end, head.retention, head.access, head.format});
+  BackupRestorer restorer(store,
+                          {head.begin, head.end, head.retention, head.access, kNewestFormat});
   for (bool is_first = true;; is_first = false) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());

@@ -188,12 +188,15 @@ TEST_F(BackupTest, LimitsAndHoldsReachTheNewClusterButNotItsId) {
             (Retention{.bytes = 1 << 20, .holds = {{"a", {4}}, {"b", kHead.end.next()}}}));
 }
 
-TEST_F(BackupTest, WithoutLimitsAndHoldsTheDirectoryHasNoList) {
+TEST_F(BackupTest, AnOldBackupMakesALogInTheNewestFormat) {
   write({entry(4, "four")}, head_with({}));
   const Config made = config(survey_backup(file_)->restored_cluster);
   ASSERT_TRUE(restore(file_, made).has_value());
   const auto directory = DataDirectory::take(made);
-  EXPECT_FALSE(make_store(*directory, made)->open().value().metadata.list);
+  const Metadata metadata = make_store(*directory, made)->open().value().metadata;
+  ASSERT_TRUE(metadata.list);
+  EXPECT_EQ(metadata.list->format, kNewestFormat);
+  EXPECT_FALSE(metadata.founding.empty());
 }
 
 TEST_F(BackupTest, AnInvalidRetentionIsDamage) {

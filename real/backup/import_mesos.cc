@@ -2,10 +2,13 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <random>
 #include <system_error>
 
 #include <fcntl.h>
 #include <unistd.h>
+
+#include "protocol/node.h"
 
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
@@ -85,6 +88,18 @@ StoreResult<void> copy_files(const std::string& source, const std::string& targe
               target + ": " + source + " cannot be copied there: " + error.message());
 }
 
+// Gives the copied log the metadata of a new directory, and with it the newest format.  The status
+// and the promise remain those of the replica.
+StoreResult<void> adopt(const DataDirectory& directory, const Config& config) {
+  const auto store = make_store(directory, config);
+  const auto found = store->open();
+  if (!found) return tl::unexpected(found.error());
+  WriteBatch batch = initial_batch(config.member_options(), Position{}, std::random_device()());
+  batch.metadata->status = found->metadata.status;
+  batch.metadata->promised = found->metadata.promised;
+  return store->write(batch);
+}
+
 }  // namespace
 
 StoreResult<void> import_mesos(const std::string& source, const Config& config) {
@@ -97,7 +112,11 @@ StoreResult<void> import_mesos(const std::string& source, const Config& config) 
         Kind::kForeign,
         directory->path() + ": already holds a log; import into a directory that does not exist");
   }
-  return directory->fill([&] { return copy_files(source, directory->log_path()); });
+  return directory->fill([&] {
+    return copy_files(source, directory->log_path()).and_then([&] {
+      return adopt(*directory, config);
+    });
+  });
 }
 
 }  // namespace holdfast::real

@@ -76,6 +76,8 @@ TEST_F(ImportMesosTest, TheDirectoryHoldsTheLog) {
   ASSERT_TRUE(opened.has_value()) << opened.error().text;
   EXPECT_EQ(opened->metadata.status, Status::kVoting);
   EXPECT_EQ(opened->metadata.promised, Ballot{5});
+  EXPECT_EQ(opened->metadata.stored_format(), kNewestFormat);
+  EXPECT_FALSE(opened->metadata.founding.empty());
   const auto records = store->read(Position{1}, Position{1}, 100);
   ASSERT_EQ(records->size(), 1u);
   EXPECT_EQ(*records->at(0).value->bytes, "of Mesos");

@@ -39,12 +39,32 @@ bool is_web_origin(std::string_view text) {
   return !host.empty() && host.find_first_of("/*? ") == std::string_view::npos;
 }
 
+// Returns the decimal number that begins at this place of `text`, without the underscores that TOML
+// allows between digits.  Printing the parsed number would turn 19.99 into 19.989999999999998.
+std::string decimal_at(std::string_view text, toml::source_position place) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  for (toml::source_index line = 1; line < place.line; ++line)
+    text.remove_prefix(text.find('\n') + 1);
+  // A column is a character of UTF-8, whose further bytes begin with the bits 10.
+  for (toml::source_index column = 1; column < place.column;) {
+    text.remove_prefix(1);
+    if ((static_cast<unsigned char>(text.front()) & 0xC0U) != 0x80U) ++column;
+  }
+  std::string number(text.substr(0, text.find_first_not_of("0123456789_+-.eEinfa")));
+  std::erase(number, '_');
+  return number;
+}
+
 // Reads a member's configuration: the tables that ConfigReader reads for clients, and the rest.
 class Loader : public ConfigReader {
  public:
-  Loader(const toml::table& root, const std::string& file) : ConfigReader(root, file) {
+  // `root` is the result of parsing `text`.
+  Loader(const toml::table& root, std::string_view text, const std::string& file)
+      : ConfigReader(root, file) {
     config_.node = Setting::defaults(Setting::Place::kConfiguration);
     config_.file = file;
+    config_.text = text;
   }
 
   tl::expected<Config, ConfigErrors> load() {
@@ -181,10 +201,12 @@ class Loader : public ConfigReader {
     load_upstreams(member);
     load_serving(member);
     load_http_origins(member);
-    if (const toml::node* const format = member.get("format")) {
-      config_.node.first_format = format->value_or(std::uint32_t{0});
-      if (config_.node.first_format < kFormat2 || config_.node.first_format > kNewestFormat)
-        fail(*format, "member.format", "must be 2, 3 or 4");
+    if (const toml::node* const format = member.get("format");
+        format != nullptr && format->value_exact<std::int64_t>() != kFormat4) {
+      fail(*format,
+           "member.format",
+           "a new log always has the newest format; remove this key. If the log is older, run "
+           "`holdfast upgrade --finish` once all machines have this release");
     }
     const bool has_id = member.contains("id");
     if (!has_id && !member.contains("address")) {
@@ -323,8 +345,8 @@ class Loader : public ConfigReader {
     known(store, {"write_buffer", "reserve", "on_damage"});
     const std::string choices = "\"stop\" or \"repair\"";
     const auto on_damage = text(store, "on_damage", choices, Need::kOptional);
-    config_.repairs_damage = on_damage == "repair";
-    if (on_damage && *on_damage != "stop" && !config_.repairs_damage)
+    config_.repairs_damage = on_damage != "stop";
+    if (on_damage && *on_damage != "stop" && *on_damage != "repair")
       fail(*store.get("on_damage"), "store.on_damage", "must be " + choices);
     const auto reserve =
         parsed(store, "reserve", "a size like \"64MiB\"", Need::kOptional, parse_size);
@@ -362,9 +384,10 @@ class Loader : public ConfigReader {
     enter("service");
     known(service, {"compare"});
     const toml::node* const compare = service.get("compare");
-    if (compare == nullptr) return;
-    if (!compare->is_boolean()) return fail(*compare, "service.compare", "must be true or false");
-    config_.service_compares = compare->value_or(false);
+    if (compare == nullptr || compare->value_exact<bool>() == true) return;
+    fail(*compare,
+         "service.compare",
+         "the members of a service always compare their answers; remove this key");
   }
 
   void load_settings(const toml::table& settings) {
@@ -375,7 +398,11 @@ class Loader : public ConfigReader {
         continue;
       }
       std::ostringstream printed;
-      printed << toml::toml_formatter(value, toml::format_flags::none);
+      if (value.is_floating_point()) {
+        printed << decimal_at(config_.text, value.source().begin);
+      } else {
+        printed << toml::toml_formatter(value, toml::format_flags::none);
+      }
       config_.service_settings[name] = value.value_exact<std::string>().value_or(printed.str());
     }
   }
@@ -551,6 +578,7 @@ NodeOptions Config::member_options() const {
   // they then no longer follow the links.
   const NodeOptions unset = Setting::defaults(Setting::Place::kConfiguration);
   NodeOptions options = node.as_deployed();
+  options.first_format = kNewestFormat;
   if (node.window != unset.window) options.window_max = 0;
   if (node.resend_min != unset.resend_min) options.resend_round_trips = 0;
   return options;
@@ -610,9 +638,7 @@ tl::expected<Config, ConfigErrors> parse_config(std::string_view text, const std
     if (auto* const address = (*root)["member"][key].as_string())
       address->get() = with_host_name(address->get());
   }
-  auto config = Loader(*root, file).load();
-  if (config) config->text = text;
-  return config;
+  return Loader(*root, text, file).load();
 }
 
 }  // namespace holdfast::real

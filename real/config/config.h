@@ -93,11 +93,10 @@ struct Config {
   bool listener_refuses_writes = false;
   // The origins of the web pages that may read the HTTP port's answers, or "*" for all.
   std::vector<std::string> http_origins = {};
-  // The key service.compare, and the table [settings], which only a service's program reads.
-  bool service_compares = false;
+  // The table [settings], which only a service's program reads.
   std::map<std::string, std::string> service_settings = {};
-  // True if store.on_damage is "repair".
-  bool repairs_damage = false;
+  // False if store.on_damage is "stop".
+  bool repairs_damage = true;
   // Set by `holdfastd --repair`: this start repairs damage, also after many findings.
   bool repairs_at_start = false;
 
@@ -117,7 +116,7 @@ struct Config {
 
   // Returns the options that the member runs with.  They equal `node`, except that `key_positions`
   // (for how many positions idempotency keys are remembered) is always at its maximum, because it
-  // must be the same on all members.
+  // must be the same on all members, and that a new log begins in the newest format.
   NodeOptions member_options() const;
 
   // Returns the largest frame that a member accepts from another member.  client_frame_bytes_max()

@@ -66,12 +66,45 @@ TEST(Config, AScriptMayAppendTheTablesThatNewClusterWrites) {
   const auto config = parse_config(
       written + "[store]\r\nreserve = \"5B\"\r\n[service]\n[tunables]\nwindow = 7\n", "m.toml");
   ASSERT_TRUE(config.has_value());
-  EXPECT_TRUE(config->repairs_damage && config->service_compares);
+  EXPECT_TRUE(config->repairs_damage);
   EXPECT_EQ(config->disk_reserve_bytes, 5u);
   EXPECT_EQ(config->node.window, 7u);
   EXPECT_THAT(errors_of(written + "[store]\nreserve = 5\n"), HasSubstr(":20: store.reserve"));
   for (const char* const again : {"[store]\non_damage = \"stop\"\n", "[member]\nformat = 4\n"})
     EXPECT_THAT(errors_of(written + again), HasSubstr(":19: is not valid TOML"));
+}
+
+TEST(Config, AMinimalFileIsSafe) {
+  const auto config = parse_config(sound(), "m.toml");
+  ASSERT_TRUE(config.has_value());
+  EXPECT_EQ(config->member_options().first_format, kNewestFormat);
+  EXPECT_TRUE(config->repairs_damage);
+}
+
+TEST(Config, AFileCannotAskForAnOlderFormatOrForNoComparison) {
+  const auto with_format = [](const std::string& value) {
+    return errors_of(replaced(sound(), "[member]\n", "[member]\nformat = " + value + "\n"));
+  };
+  EXPECT_EQ(with_format("4"), "no error");
+  for (const char* const older : {"2", "3", "\"4\""})
+    EXPECT_THAT(with_format(older), HasSubstr("member.format: a new log always has the newest"));
+  EXPECT_EQ(errors_of(sound() + "[service]\ncompare = true\n"), "no error");
+  EXPECT_THAT(errors_of(sound() + "[service]\ncompare = false\n"), HasSubstr("remove this key"));
+}
+
+TEST(Config, ASettingKeepsTheDigitsOfTheFile) {
+  const auto config = parse_config(
+      "\xEF\xBB\xBFsettings = {\"\xE2\x82\xAC\" = 19.99, b = 1.10, c = -1_000.1e-3, d = "
+      "1_000}\r\n" +
+          sound(),
+      "m.toml");
+  ASSERT_TRUE(config.has_value());
+  const std::map<std::string, std::string> expected = {
+      {"\xE2\x82\xAC", "19.99"}, {"b", "1.10"}, {"c", "-1000.1e-3"}, {"d", "1000"}};
+  EXPECT_EQ(config->service_settings, expected);
+  const auto last = parse_config(sound() + "[settings]\r\nfee = 0.1", "m.toml");
+  ASSERT_TRUE(last.has_value());
+  EXPECT_EQ(last->service_settings.at("fee"), "0.1");
 }
 
 TEST(Config, EachMachineHasALoopbackOfItsOwn) {

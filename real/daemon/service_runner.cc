@@ -37,9 +37,8 @@ ServiceRunner::~ServiceRunner() {
   thread_.join();
 }
 
-void ServiceRunner::configure(const Config& config,
-                              std::vector<protocol_service::CommandSkip> skips) {
-  settings_.compares = config.service_compares;
+void ServiceRunner::configure(const Config&, std::vector<protocol_service::CommandSkip> skips) {
+  settings_.compares = true;
   settings_.skips = std::move(skips);
 }
 

@@ -670,7 +670,8 @@ StoreResult<void> initialise(const Config& config) {
     return fail(StoreError::Kind::kForeign,
                 path + ": is already initialised, and nothing was changed; start the member");
   }
-  const WriteBatch batch = initial_batch(config.node, Position{}, std::random_device()());
+  const WriteBatch batch =
+      initial_batch(config.member_options(), Position{}, std::random_device()());
   if (const auto written = store->write(batch); !written) return written;
   return directory->mark();
 }

@@ -101,10 +101,9 @@ void add_damage(RunPlan& plan) {
     if (again < length && sim::chance(own.draw(7), 500'000))
       plan.faults.push_back(draw_damage_at(again, target, own.at("again")));
   }
-  // Restored and self-initialised logs begin in an older format, whatever `first_format` says.
-  const bool keeps_votes = cluster.first_format >= kFormat4 &&
-                           cluster.clients.restored_entries == 0 &&
-                           cluster.auto_initialise == AutoInitialise::kOff;
+  // A simulated restore keeps the format of its backup, whatever `first_format` says.
+  const bool keeps_votes =
+      cluster.first_format >= kFormat4 && cluster.clients.restored_entries == 0;
   if (keeps_votes && sim::chance(key.draw(4), 400'000))
     add_damage_at_several(plan, key.at("several"));
   std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);

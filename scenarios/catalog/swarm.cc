@@ -91,10 +91,7 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
       (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
       disk.bulk.spread + disk.commit.base + disk.commit.spread;
   const Duration carried =
-      cluster.newcomers != 0 &&
-              (cluster.first_format < kFormat3 || cluster.auto_initialise == AutoInitialise::kOn)
-          ? round_trip * 2
-          : Duration();
+      cluster.newcomers != 0 && cluster.first_format < kFormat3 ? round_trip * 2 : Duration();
   cluster.catch_up_bytes = 4 << 20;
   const auto entries = static_cast<std::size_t>(carried.ns() / cluster.steady_load.ns());
   cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);

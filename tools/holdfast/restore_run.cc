@@ -229,19 +229,6 @@ class RestoreRun {
                         ExitCode::kNoAnswer);
       real::sleep_until(real::monotonic_now() + kLookPause);
     }
-    // An old backup makes a log in its own format.  Format 4 closes the way back to release 0.3.0,
-    // so it needs the word of the folder's files.
-    const bool wants_newest = config.node.first_format >= kFormat4;
-    if (const auto list = client.members(arguments_.patience);
-        !list || list->format < (wants_newest ? kFormat4 : kFormat3)) {
-      const auto finished =
-          in_shell(fmt::format("{} upgrade --finish {}--deadline 10m --config {} >/dev/null",
-                               for_shell(holdfast_),
-                               wants_newest ? "" : "--format 3 ",
-                               for_shell(config.file)),
-                   "the last step");
-      if (!finished) return complain(finished.error().text, finished.error().code);
-    }
     fmt::print("The restored cluster works. Give each client its file from {}.\n",
                folder_.path.string());
     if (backup_end_)
