@@ -74,7 +74,6 @@ endif()
 add_subdirectory(bench)
 add_subdirectory(lint)
 add_subdirectory(mutants)
-add_subdirectory(promises)
 # Reports about the code of users name its lines.
 add_compile_options(${HOLDFAST_WITH_LINES})
 add_subdirectory(tests)

@@ -73,7 +73,7 @@ class OlderRelease : public ::testing::Test {
  protected:
   void SetUp() override {
     fs::create_directories(folder_);
-    const std::string data = HOLDFAST_PROMISES_DIR "/0.1.0/data.tar.xz";
+    const std::string data = HOLDFAST_STORED_DIR "/0.1.0/data.tar.xz";
     ASSERT_EQ(std::system(("tar -xJf " + data + " -C " + folder_).c_str()), 0);
   }
 

@@ -40,8 +40,8 @@ _HEADING = re.compile(r"#{1,6} +(.*?)\s*$")
 _ANCHOR = re.compile(r'<a (?:id|name)="([^"]+)"')
 # A page as it is named in the repository, or where the package installs docs/.
 _NAMED_PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/.-]+\.md)\b")
-# These hold what earlier releases printed, inputs of fuzzers, or made-up pages.
-_NOT_READ = ("tools/promises/0.", "tools/fuzz/corpus/", "tools/lint/lint_test.py")
+# These hold what earlier releases stored, inputs of fuzzers, or made-up pages.
+_NOT_READ = ("tools/tests/stored/0.", "tools/fuzz/corpus/", "tools/lint/lint_test.py")
 
 
 def is_page(path: str) -> bool:

@@ -242,8 +242,7 @@ def _dead_files(tree):
     included = {name[1:-1] for source in tree.sources for _, name in source.includes if name[0] == '"'}
     # These programs are also built outside the tree, so they include their own headers by name.
     included |= {f"{source.path.rpartition('/')[0]}/{name[1:-1]}" for source in tree.sources
-                 if source.path.startswith(("tools/examples/", "tools/promises/",
-                                            "tools/tests/kv/store/"))
+                 if source.path.startswith(("tools/examples/", "tools/tests/kv/store/"))
                  for _, name in source.includes}
     for_tests = test_headers(tree)
 

@@ -31,7 +31,7 @@ JOBS = (
         ("./dev test --night installed",),
         ("real/api/*", "tools/cmake/*", "tools/package/*", "tools/testing/gtest.h",
          "tools/testing/program.h", "tools/testing/protocol.h", "tools/testing/rapidcheck.h",
-         "tools/testing/simulation.h", "tools/promises/*/cpp/*", "tools/promises/programs_test.py",
+         "tools/testing/simulation.h",
          "tools/tests/linking_test.py", "tools/tests/package_test.py", "tools/tests/kv/*",
          "tools/tests/manual/first_service_test.py", "docs/start/first-service.md",
          "tools/tests/first_steps/*", "docs/start/first-simulation.md",

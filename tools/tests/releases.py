@@ -13,6 +13,7 @@ from collections.abc import Iterable
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # What chaos.py runs.
 TARGETS = ("holdfast", "holdfastd", "holdfast-sim", "chaos_client")
+PREVIOUS_VERSION, PREVIOUS_COMMIT = (ROOT / "tools/previous_release.txt").read_text().split()[-2:]
 
 
 class ReleaseError(Exception):
@@ -25,6 +26,22 @@ def git(folder: pathlib.Path, *arguments: str) -> str:
     if done.returncode != 0:
         raise ReleaseError(f"{shlex.join(command)}: {done.stderr.strip()}")
     return done.stdout.strip()
+
+
+def has_previous() -> bool:
+    """A shallow clone and a copy of the sources lack the previous release."""
+    try:
+        git(ROOT, "cat-file", "-e", PREVIOUS_COMMIT)
+    except ReleaseError:
+        return False
+    return True
+
+
+def previous_files(*paths: str) -> dict[str, str]:
+    """The texts of the previous release at or below these paths, by their paths."""
+    listed = git(ROOT, "ls-tree", "-r", "--name-only", PREVIOUS_COMMIT, "--", *paths)
+    return {path: git(ROOT, "show", f"{PREVIOUS_COMMIT}:{path}") + "\n"
+            for path in listed.splitlines()}
 
 
 def check_out(commit: str, root: pathlib.Path) -> pathlib.Path:

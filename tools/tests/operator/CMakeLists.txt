@@ -16,23 +16,11 @@ set_tests_properties(operator_monitoring PROPERTIES
 # All but the last take root, and are skipped without it.
 add_test(NAME operator_day2
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-foreach(older 0.1.0 0.2.0 0.3.0)
-  add_test(NAME operator_upgrading_${older}
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrading_test.py ${PROJECT_BINARY_DIR} ${older})
-  # The build of the release has a time limit of its own, and does not wait for the other's lock.
-  add_test(NAME operator_building_${older}
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrading_test.py ${PROJECT_BINARY_DIR} ${older} --build-only)
-  set_tests_properties(operator_building_${older} PROPERTIES
-    FIXTURES_SETUP release_${older} RESOURCE_LOCK releases
-    LABELS long TIMEOUT 3600 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
-  set_tests_properties(operator_upgrading_${older} PROPERTIES FIXTURES_REQUIRED release_${older} RESOURCE_LOCK releases)
-endforeach()
 add_test(NAME operator_container
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py ${PROJECT_BINARY_DIR})
 add_test(NAME operator_lintian
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lintian_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(operator_day2 operator_upgrading_0.1.0 operator_upgrading_0.2.0 operator_upgrading_0.3.0
-  operator_container operator_lintian PROPERTIES
+set_tests_properties(operator_day2 operator_container operator_lintian PROPERTIES
   LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
 
 add_library(clock_ahead MODULE clock_ahead.cc)
