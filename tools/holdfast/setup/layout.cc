@@ -249,13 +249,9 @@ class Layout {
     const std::string data = (fs::path(arguments_.data) / directory).string();
     return cluster_text() +
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
-           "format = 4  # for `holdfast init`; never needs a change\n" + tls_text(stem_of(i)) +
+           tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
-           roles_text() +
-           "\n[store]\non_damage = \"repair\"  # fetch what the disk damages from the others\n"
-           "\n[service]\ncompare = true  # suspend a service whose answers differ from the "
-           "others'\n" +
-           members_text();
+           roles_text() + members_text();
   }
 
   const NewClusterArguments& arguments_;
