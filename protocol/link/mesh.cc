@@ -142,7 +142,7 @@ class Mesh::Link {
                          {{"member", text_of(to_.id)},
                           {"bytes", std::to_string(frame->size())},
                           {"allowed", std::to_string(frame_bytes_max_)},
-                          {"next", "set the same entry_bytes_max and fetch_*_max on all members"}});
+                          {"next", "upgrade that member, or raise its entry_bytes_max"}});
     }
     return false;
   }

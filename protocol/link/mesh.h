@@ -48,7 +48,10 @@ struct NetworkOptions {
   // list that includes this machine.
   bool is_newcomer = false;
 
-  Connection::Limits limits{.frame_bytes_max = 16 << 20, .queue_bytes_max = 64 << 20};
+  // The limit on frames follows no setting, because a machine must be able to copy whatever was
+  // stored under earlier settings.  It holds the largest entry, behind the largest answer to a
+  // fetch, each of 64 MiB, with the fields of their positions and a member list.
+  Connection::Limits limits{.frame_bytes_max = 160 << 20, .queue_bytes_max = 64 << 20};
 
   // If set, incoming and outgoing connections between members use TLS only.  Only the socket
   // implementation reads this field.

@@ -19,11 +19,6 @@
 namespace holdfast::real {
 namespace {
 
-// These are upper bounds on the overhead of a frame between members: for each position, and once
-// for the whole frame.
-constexpr std::size_t kPositionOverheadBytes = 256;
-constexpr std::size_t kFrameOverheadBytes = 64 << 10;
-
 using Setting = NodeOptions::Setting;
 
 std::string text_of(const std::optional<Address>& address) {
@@ -582,15 +577,6 @@ NodeOptions Config::member_options() const {
   if (node.window != unset.window) options.window_max = 0;
   if (node.resend_min != unset.resend_min) options.resend_round_trips = 0;
   return options;
-}
-
-std::size_t Config::member_frame_bytes_max() const {
-  const std::size_t fetched = node.entry_bytes_max + node.fetch_bytes_max +
-                              node.fetch_positions_max * kPositionOverheadBytes;
-  // An answer to a member that is catching up may carry the list of members besides the entries, so
-  // the limit leaves room for that list.
-  const std::size_t list = std::min(node.entry_bytes_max, 4 * kFrameOverheadBytes);
-  return std::max(fetched, node.catch_up_answer_bytes() + list) + kFrameOverheadBytes;
 }
 
 std::size_t Config::member_queue_bytes_max() const {

@@ -119,13 +119,11 @@ struct Config {
   // must be the same on all members, and that a new log begins in the newest format.
   NodeOptions member_options() const;
 
-  // Returns the largest frame that a member accepts from another member.  client_frame_bytes_max()
-  // is the same limit for frames from clients.
-  std::size_t member_frame_bytes_max() const;
   // Returns how many bytes may be queued for sending to one member.  This is the maximum number of
   // appends in flight (NodeOptions::window) times the maximum size of an entry, but at least 64 MiB
   // and at most 256 MiB.
   std::size_t member_queue_bytes_max() const;
+  // Returns the largest frame that a member accepts from a client.
   std::size_t client_frame_bytes_max() const;
 
   // Returns the options for a client of this cluster.  They include this machine if `members` lacks

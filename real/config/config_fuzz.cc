@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     // An accepted configuration must be complete and valid.
     HOLDFAST_CHECK(!config->members.empty());
     HOLDFAST_CHECK(config->node.invalid().empty());
-    HOLDFAST_CHECK(config->member_frame_bytes_max() > config->node.entry_bytes_max);
+    HOLDFAST_CHECK(config->client_frame_bytes_max() > config->node.entry_bytes_max);
     return 0;
   }
   HOLDFAST_CHECK(!config.error().empty());

@@ -339,11 +339,10 @@ TEST(Config, AFileThatCannotBeReadIsNamed) {
             "/no/such/file.toml: cannot be read: No such file or directory");
 }
 
-TEST(Config, FramesHoldTheLargestEntryAndTheLargestAnswer) {
+TEST(Config, AClientsFrameHoldsTheLargestEntry) {
   const auto config = parse_config(sound(), "m.toml");
   ASSERT_TRUE(config.has_value());
   const NodeOptions& node = config->node;
-  EXPECT_GT(config->member_frame_bytes_max(), node.entry_bytes_max + node.fetch_bytes_max);
   EXPECT_GT(config->client_frame_bytes_max(), node.entry_bytes_max);
 }
 

@@ -200,7 +200,6 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
                   [&](const MemberAddress& member) { return member.id == config_.self->id; });
     options.network.members.push_back({config_.self->id, config_.self->reached.address});
   }
-  options.network.limits.frame_bytes_max = config_.member_frame_bytes_max();
   options.network.limits.queue_bytes_max =
       runs_service_ ? kServiceQueueBytes : config_.member_queue_bytes_max();
   options.network.listen = config_.self->listen.address;

@@ -189,7 +189,6 @@ protocol_link::NetworkOptions SimServer::network_options() const {
     options.members.push_back({id, {}});
   for (protocol_link::MemberAddress& member : options.members)
     member.address = host_.addresses.member_address(member.id);
-  options.limits.frame_bytes_max += node_.options().entry_bytes_max;
   options.limits.queue_bytes_max = static_cast<std::size_t>(settings_.queue_bytes_max);
   options.pace.window_bytes_min = static_cast<std::size_t>(settings_.link_window_bytes);
   if (settings_.is_production != 0) return options;

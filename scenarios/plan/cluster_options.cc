@@ -363,7 +363,7 @@ ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key)
   for (Duration* const time : {&o.resend_min, &o.backoff, &o.fetch_delay, &o.close_deadline})
     *time = shift() == 0 ? std::max(*time / 2, Duration::nanoseconds(1)) : *time;
   if (shift() == 0 && o.repairs == 0) o.scrub_interval = Duration();
-  // Real connections refuse frames by this limit, and an entry above it then stops all appends.
+  // The judges of clients expect the same limit on entries at every machine.
   if (o.clients.on == 0 && o.entry_bytes_max >= 128) o.entry_bytes_max >>= shift();
   return o;
 }

@@ -180,23 +180,16 @@ def test_connected_members_elect_no_coordinator(new_cluster, proxies):
     assert "too slow" in report["next_step"]
 
 
-def test_an_entry_that_the_others_do_not_take_stops_all_writes(new_cluster):
-    cluster = new_cluster(tables=lambda _: STEADY)
-    add_to(cluster.config(1), 'entry_bytes_max = "4MiB"\nwrite_deadline = "1h"\n')
+def test_no_quorum_confirms_the_coordinators_writes(new_cluster, proxies):
+    cluster = new_cluster(
+        tables=lambda _: '\n[tunables]\nelection_timeout = "20s"\nwrite_deadline = "1h"\n')
+    links = proxies(cluster, MEMBER_PORT, listen_elsewhere(cluster, "address"))
     begin(cluster)
-    lead(cluster, 1)
-    notice = "entry_bytes_max is 1MiB at member 2, and 4MiB at member 1"
-    wait_until(lambda: notice in cluster.call("status", "--json").stdout, notice, cluster)
-    large = cluster.folder / "large"
-    large.write_bytes(bytes(3 << 20))
-
-    def is_stuck():
-        lead(cluster, 1)
-        cluster.call("append", "--file", large, "--deadline=1s")
-        return "frame_too_large" in cluster.log(1).read_text()
-
-    wait_until(is_stuck, "the entry is not sent", cluster)
-    await_verdict(cluster, NO_ANSWER, "member 1 coordinates, but no quorum confirms its writes")
+    leader = the_coordinator(cluster)
+    links.hold([(0, member) for member in ALL])
+    cluster.call("append", "--deadline=1s", "unconfirmed")
+    await_verdict(cluster, NO_ANSWER,
+                  f"member {leader} coordinates, but no quorum confirms its writes")
 
 
 def test_the_addresses_lead_to_two_clusters(new_cluster, proxies):
