@@ -43,27 +43,31 @@ void RpcReadCall::await_first() {
 }
 
 void RpcReadCall::catch_up_first() {
-  if (!reading_.linearizable) return find_first();
+  // A machine that lags may have only entries without a sure time, and would begin a tail with
+  // these, although a later entry shows that they are older.
+  const bool is_tail_since = reading_.follow && reading_.since_ms;
+  if (!reading_.linearizable && !is_tail_since) return choose_range();
   ask(CatchupRequest{}, [this](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
-    find_first();
+    choose_range();
   });
 }
 
-void RpcReadCall::find_first() {
-  if (!reading_.since_ms) return choose_range();
-  ask(FindRequest{*reading_.since_ms}, [this](const Response& response) {
+// The search comes after the status, so that it covers all of the range that is then read.
+void RpcReadCall::find_first(const MemberStatus& status) {
+  if (!reading_.since_ms || reading_.from) return take_range(status);
+  ask(FindRequest{*reading_.since_ms}, [this, status](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
     reading_.from = std::get<Found>(response.body).position;
     if (reading_.to && *reading_.to < *reading_.from) return end({});
-    choose_range();
+    take_range(status);
   });
 }
 
 void RpcReadCall::choose_range() {
   ask(StatusRequest{}, [this](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
-    take_range(std::get<MemberStatus>(response.body));
+    find_first(std::get<MemberStatus>(response.body));
   });
 }
 
@@ -108,15 +112,22 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   if (!charge) return wait_for_memory(page);
   charge_ = std::move(*charge);
   next_ = page.next.value_or(to.next());
-  // A client may ask for the entries since the time `since_ms`.  If that time lies in the future,
-  // newly appended entries can still be older, so they are removed from the page.
-  const auto is_early = [this](const ReadEntry& entry) {
-    return entry.time_ms != 0 && !entry.is_time_unsure &&
-           entry.time_ms < reading_.since_ms.value_or(0);
-  };
-  if (std::erase_if(page.entries, is_early) > 0 && page.entries.empty()) return written();
+  if (reading_.since_ms && !page.entries.empty() && !skip_to_time(page)) return written();
   page.next = next_;
   write(page);
+}
+
+// A time only chooses where the stream begins.  If it lies in the future, new entries can still be
+// older.  Once an entry has been sent, none is left out, because that would be a hole.
+bool RpcReadCall::skip_to_time(Entries& page) {
+  const auto is_older = [this](const ReadEntry& entry) {
+    return entry.time_ms != 0 && !entry.is_time_unsure && entry.time_ms < *reading_.since_ms;
+  };
+  const auto last_older = std::find_if(page.entries.rbegin(), page.entries.rend(), is_older);
+  page.entries.erase(page.entries.begin(), last_older.base());
+  if (page.entries.empty()) return false;
+  reading_.since_ms.reset();
+  return true;
 }
 
 // The wait needs no deadline, because the transport cancels the call at the client's deadline.

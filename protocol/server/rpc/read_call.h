@@ -38,12 +38,14 @@ class RpcReadCall : public RpcCall {
  private:
   void await_first();
   void catch_up_first();
-  void find_first();
   void choose_range();
+  void find_first(const MemberStatus& status);
   void take_range(const MemberStatus& status);
   void read_on();
   void wait_for_memory(const Entries& page);
   void take_page(const Response& response, Position to);
+  // Removes the entries before `since_ms` from `page`.  Returns false if none is left.
+  bool skip_to_time(Entries& page);
 
   RpcReading reading_;
   // The next and the last position of the range being read.  They are set when reading begins.
