@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "protocol/env/check.h"
+
 #include "real/backup/backup.pb.h"
 #include "real/backup/sum.h"
 #include "real/disk/machine_files.h"
@@ -49,7 +51,7 @@ BackupResult<std::FILE*> open_part(const std::string& file) {
   const std::string part = file + ".part";
   std::error_code error;
   if (fs::exists(file, error)) return tl::unexpected(file + ": already exists; name a new file");
-  const int out = ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  const int out = ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (out < 0) return tl::unexpected(part + ": cannot be created: " + system_text(errno));
   const bool is_locked = ::flock(out, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
   // The other command may have renamed or removed the file just before it gave up the lock.
@@ -57,6 +59,8 @@ BackupResult<std::FILE*> open_part(const std::string& file) {
   const bool is_taken =
       is_locked || fs::exists(file, error) || (::fstat(out, &opened) == 0 && opened.st_nlink == 0);
   if (!is_taken && ::ftruncate(out, 0) == 0) {
+    // The file may be left from an earlier command.  Some file systems have no modes.
+    maybe(::fchmod(out, 0600) == 0);
     if (std::FILE* const stream = ::fdopen(out, "wb")) return stream;
   }
   const int code = errno;
