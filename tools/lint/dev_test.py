@@ -19,11 +19,13 @@ ninja-build
 [check]
 clang-tidy
 [long]
-munge
+lintian
 [releases]
 libsystemd-dev
 [peers]
 new-boost | old-boost | boost*-dev   # either
+[long-servers]
+slurmd
 """
 # Installing X pulls in libX, and removes Y if $CONFLICTS has X:Y.  Calls that change the machine are written down.
 APT_GET = """
@@ -34,17 +36,18 @@ for name; do
     [[ $* != *--no-remove* ]] || exit 100
     echo "Remv ${pair#*:} [1]"
   done
-  [[ $name == install || $name == -* ]] || printf 'Inst lib%s (1 Debian)\\nInst %s (1 Debian)\\n' "$name" "$name"
+  [[ $name == install || $name == -* ]] || printf 'Inst lib%s %s(1 Debian)\\nInst %s (1 Debian)\\n' "$name" "${OLD:-}" "$name"
 done
+[[ $* != *Dir::State::Lists* ]] || { echo "apt-get ${*:5}" >>"$CALLS.unpacked"; exit; }
 [[ $* == *--simulate* || $* == *--download-only* ]] || echo "apt-get ${*:3}" >>"$CALLS"
 """
-# dpkg-query knows only $INSTALLED, and the package libmunge starts a service.
+# dpkg-query knows only $INSTALLED, and the package $SERVICE starts a service.
 STUBS = {
     "dpkg-query": 'for p in "${@:3}"; do for i in $INSTALLED; do [[ $i != $p ]] || echo "installed $i"; done; done; exit 1',
     "apt-cache": "printf '%s\\n' boost-doc boost1.88-dev",
     "apt-get": APT_GET,
     "apt-config": "echo archives=/nowhere/",
-    "dpkg-deb": '[[ $2 != /nowhere/libmunge_* ]] || echo "deb-systemd-invoke start munge.service"',
+    "dpkg-deb": '[[ $2 != /nowhere/${SERVICE:-}_* ]] || echo "deb-systemd-invoke start a.service"',
     "id": 'echo "$FAKE_UID"',
     "cmake": 'mkdir -p "build/$2" && touch "build/$2/build.ninja"',
     "ninja": 'echo "ninja: no work to do."',
@@ -108,7 +111,7 @@ class DevPackages(unittest.TestCase):
 
     def test_the_long_tests_need_theirs_too(self):
         _, _, calls = self.dev("test", "--long", installed="cmake ninja-build clang-tidy")
-        self.assertTrue(calls[1].endswith(" munge libsystemd-dev"), calls)
+        self.assertTrue(calls[1].endswith(" lintian libsystemd-dev"), calls)
         (self.root / "calls").unlink()
         _, _, calls = self.dev("test", installed="cmake ninja-build clang-tidy")
         self.assertEqual(calls, [])
@@ -125,12 +128,24 @@ class DevPackages(unittest.TestCase):
         self.dev("test", "--long", installed=installed)
         self.assertGreater(cache.stat().st_mtime, 0)
 
-    def test_it_says_what_it_installs_and_what_starts(self):
+    def test_it_says_what_it_installs(self):
         _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy libsystemd-dev")
-        self.assertIn("dev: installing ninja-build munge\n", output)
-        self.assertIn("installs or upgrades: libninja-build ninja-build libmunge munge\n", output)
-        self.assertIn("packages that start a service: libmunge\n", output)
-        self.assertIn("packages that start a service: none\n", self.dev("build", installed="cmake")[1])
+        self.assertIn("dev: installing ninja-build lintian\n", output)
+        self.assertIn("installs or upgrades: libninja-build ninja-build liblintian lintian\n", output)
+
+    def test_a_dependency_that_starts_a_service_stops_it(self):
+        status, output, calls = self.dev("build", installed="cmake", SERVICE="libninja-build")
+        self.assertEqual((status, calls), (2, ["apt-get update"]))
+        self.assertIn("nothing was installed: these packages would start a service: libninja-build\n", output)
+        # The upgrade of a service that is there adds none.
+        self.assertEqual(self.dev("build", installed="cmake", SERVICE="libninja-build", OLD="[0] ")[0], 0)
+
+    def test_a_server_is_unpacked_once_and_without_root(self):
+        for _ in range(2):
+            _, _, calls = self.dev("test", "--long", uid=1000,
+                                   installed="cmake ninja-build clang-tidy lintian libsystemd-dev")
+            self.assertEqual(calls, [])
+            self.assertEqual((self.root / "calls.unpacked").read_text(), "apt-get update\napt-get download slurmd\n")
 
     def test_a_removal_stops_it(self):
         status, output, calls = self.dev("build", installed="cmake", CONFLICTS="ninja-build:samurai")

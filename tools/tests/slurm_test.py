@@ -18,6 +18,7 @@ import subprocess
 import time
 
 import sim_testing
+import unpacked
 from sim_testing import call, check, expect_exit, play
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "docs/ci/slurm-sweep.sh"
@@ -87,13 +88,13 @@ class Slurm:
     def __init__(self, folder):
         self.folder = folder
         self.daemons = {}
-        self.environment = {"PATH": os.environ["PATH"] + ":/usr/sbin:/sbin", "SLURM_CONF": str(folder / "slurm.conf"),
+        self.environment = {"PATH": f"{unpacked.PATH}:{os.environ['PATH']}:/usr/sbin:/sbin", "SLURM_CONF": str(folder / "slurm.conf"),
                             "HOLDFAST_SIM": sim_testing.PROGRAM}
 
     def __enter__(self):
-        for name in ("munged", "slurmctld", "slurmd", "sbatch"):
+        for name in ("munged", "slurmctld-wlm", "slurmd-wlm", "sbatch"):
             check(shutil.which(name, path=self.environment["PATH"]),
-                  f"{name} is missing; install group [long] of tools/packages.txt, as ./dev test --long does")
+                  f"{name} is missing; ./dev test --long unpacks it")
         self.folder.chmod(0o755)
         (self.folder / "state").mkdir()
         for node in NODES:
@@ -107,7 +108,7 @@ class Slurm:
                    f"--key-file={key}", f"--log-file={self.folder}/munged.log", f"--pid-file={self.folder}/munged.pid",
                    f"--seed-file={self.folder}/munged.seed")
         self.wait_for(lambda: (self.folder / "munge.socket").exists(), "Munge listens")
-        self.start("slurmctld", "slurmctld", "-D")
+        self.start("slurmctld", "slurmctld-wlm", "-D")
         for node in NODES:
             self.start_node(node)
         self.wait_for(lambda: self.nodes() == {node: "idle" for node in NODES}, "both nodes are idle")
@@ -134,7 +135,8 @@ class Slurm:
             program.wait()
 
     def start_node(self, node):
-        self.start(node, "slurmd", "-D", "-N", node)
+        steps = shutil.which("slurmstepd-wlm", path=self.environment["PATH"])
+        self.start(node, "slurmd-wlm", "-D", "-N", node, "-d", steps)
 
     def kill_node(self, node):
         """What a power cut leaves of a node: nothing."""

@@ -41,6 +41,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tools/tests"))
 sys.path.insert(1, str(ROOT / "tools/bench"))
 
+import unpacked  # noqa: E402
 from cluster import MEMBERS, ClusterError, free_ports  # noqa: E402
 from delays import Delays  # noqa: E402
 from etcd_api import ask_etcd  # noqa: E402
@@ -313,6 +314,7 @@ def run(cases, arguments, folder):
 
 
 def main():
+    unpacked.add_to_path()
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", default="build/release/bin")
     parser.add_argument("--repetitions", type=int, default=20)

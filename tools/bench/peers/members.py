@@ -30,6 +30,7 @@ from typing import Any, Protocol
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tools/tests"))
 
+import unpacked  # noqa: E402
 from cluster import free_ports  # noqa: E402
 from etcd_api import ask_etcd  # noqa: E402
 
@@ -517,6 +518,7 @@ def run(programs: pathlib.Path, folder: pathlib.Path, rate: int) -> None:
 
 
 def main() -> None:
+    unpacked.add_to_path()
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )

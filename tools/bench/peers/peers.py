@@ -45,6 +45,7 @@ import urllib.request
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 sys.path[1:1] = [str(BENCH), str(BENCH.parent / "tests")]
 
+import unpacked  # noqa: E402
 from cluster import MEMBERS, ClusterError, free_ports  # noqa: E402
 from cluster_testing import Authority  # noqa: E402
 from delays import Delays  # noqa: E402
@@ -628,6 +629,7 @@ def markdown(rows):
 
 
 def main():
+    unpacked.add_to_path()
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", default="build/release/bin")
     parser.add_argument("--dir", default="build/peers", help="data directories; on the disk that is measured")

@@ -11,6 +11,7 @@ import tempfile
 import time
 
 import ports
+import unpacked
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TIMEOUT = 60  # seconds for one command: for a busy machine
@@ -78,7 +79,8 @@ class Shell:
         (folder / "real").symlink_to(ROOT / "real")
         self.bash = subprocess.Popen(
             ["bash", "--norc"], cwd=folder, stdin=subprocess.PIPE, text=True,
-            env={"PATH": "/usr/bin:/bin", "TMPDIR": str(folder)}, start_new_session=True)
+            env={"PATH": f"{unpacked.PATH}:/usr/bin:/bin", "TMPDIR": str(folder)},
+            start_new_session=True)
 
     def on_free_ports(self, text):
         return PORT.sub(lambda port: str(int(port[0]) + self.shift), text)

@@ -6,7 +6,10 @@ import re
 import subprocess
 import urllib.request
 
+import unpacked
 from cluster_testing import check
+
+unpacked.add_to_path()
 
 _LABEL = re.compile(r'(\w+)="([^"]*)"')
 
