@@ -101,10 +101,10 @@ class DevCheck(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.scratch = pathlib.Path(cls.folder.name) / "tree"
         cls.scratch.mkdir()
-        for path in ("dev", ".clang-format", ".clang-tidy", "CMakePresets.json", "tools/packages.txt"):
+        for path in ("dev", ".clang-format", ".clang-tidy", "CMakePresets.json", "tools/packages.txt", "tools/previous_release.txt"):
             (cls.scratch / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / path, cls.scratch / path)
-        for path in ("tools/lint", "tools/cmake", "tools/night"):
+        for path in ("tools/lint", "tools/cmake"):
             shutil.copytree(ROOT / path, cls.scratch / path, ignore=shutil.ignore_patterns("__pycache__"))
         # Only the scripts above came along.
         unlinted = cls.scratch / scripts.UNLINTED
@@ -113,7 +113,7 @@ class DevCheck(unittest.TestCase):
         # The copied files name these pages.
         pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
                  "internals/adr/0004-results-of-storage", "internals/testing", "internals/mutants",
-                 "start/first-service", "start/first-simulation", "README")
+                 "start/first-service", "start/first-simulation", "internals/releasing", "README")
         write(cls.scratch, {f"docs/{page}.md": "# A page\n" for page in pages} | CLEAN)
         write(cls.scratch, {rooms.ARCHITECTURE: "# A page\n\nThe folders are `protocol/env` and `storage`.\n"})
 
@@ -144,7 +144,6 @@ class DevCheck(unittest.TestCase):
         status, output = self.dev_check()
         self.assertEqual(status, 0, output)
         self.assertIn("check: clean in 4 sources", output)
-        self.assertIn("night: sanitized is due", output)
 
     def test_wrong_include_direction(self):
         self.replace("protocol/env/tick.cc", '#include "protocol/env/tick.h"\n',

@@ -10,13 +10,10 @@ by the reference as well, which must meet the same states.  build/certificates/e
 out what it says of these very sources and of such a PROGRAM, with sanitizers or without.
 certificates.py --storage [--most N] [--only TEXT] [--resume] PROGRAM: the writes that members make in explorations with at
 most N states (2,000,000) are cut off by losses of power, on LevelDB.  build/certificates/storage.json then says so.
-certificates.py --fingerprint [--most N] [--slow] PROGRAM: prints one hash of the states that the explorations with at most N
-states (1,000,000) meet; ./dev proofs uses it as a short check.
 """
 
 import argparse
 import datetime
-import hashlib
 import json
 import os
 import pathlib
@@ -314,18 +311,6 @@ def repeat(program, explorations, most, resume):
     print(f"all {repeated + before} hold" + (f", of {before} it was known" if before else ""))
 
 
-def print_fingerprint(program, explorations, most):
-    met = []
-    for exploration in explorations:
-        path = path_of(*exploration)
-        if path.exists() and json.loads(path.read_text())["states"] <= most:
-            found = explore(program, *exploration)
-            met.append([path.name, *(found[key] for key in MET)])
-    if not met:
-        sys.exit(f"no certificate has at most {most:,} states; raise --most")
-    print("fingerprint", hashlib.sha256(json.dumps(met).encode()).hexdigest()[:16])
-
-
 def check_storage(program, most, only, resume):
     NOTES.mkdir(parents=True, exist_ok=True)
     path = NOTES / "storage.json"
@@ -372,7 +357,6 @@ def main():
     parser.add_argument("--only", metavar="TEXT", default="", help="those whose file's name has it")
     parser.add_argument("--engines", action="store_true")
     parser.add_argument("--storage", action="store_true")
-    parser.add_argument("--fingerprint", action="store_true")
     parser.add_argument("--resume", action="store_true", help="leave out what was shown of these sources")
     parser.add_argument("--most", type=int, metavar="N")
     arguments = parser.parse_args()
@@ -389,9 +373,7 @@ def main():
     if not explorations:
         parser.error(f"no certificate has '{arguments.only}' in its name; some need --slow")
     most = 100_000 if arguments.quick else None
-    if arguments.fingerprint:
-        print_fingerprint(arguments.program, explorations, arguments.most or 1_000_000)
-    elif arguments.write:
+    if arguments.write:
         write(arguments.program, explorations, most)
     else:
         repeat(arguments.program, explorations, most, arguments.resume)

@@ -2,11 +2,11 @@
 """Measures the processor time until the simulator finds each named mutant.
 
 All mutants with `Caught-by` are built into one simulator, each behind a switch, and are hunted from
-seed 1 on.  The times are compared with those in tools/mutants/cost.tsv.  A hunt of all mutants goes
-on where the last one ended, as long as that simulator is unchanged.
+seed 1 on.  A hunt of all mutants goes on where the last one ended, as long as that simulator is
+unchanged.
 
-exit codes: 0 done; 1 the time has risen much, or a judge that the header does not name has found a
-mutant; 2 bad usage, or a mutant does not apply or build; 130 interrupted
+exit codes: 0 done; 1 a judge that the header does not name has found a mutant; 2 bad usage, or a
+mutant does not apply or build; 130 interrupted
 """
 
 import argparse
@@ -26,7 +26,6 @@ from switched_bench import Mutant, SwitchedBench, switched_mutants
 from switched_runs import EXIT_UNDECIDED, Ended, SwitchedRuns, seeds_command
 
 WORK = ROOT / "build" / "cost"
-RECORDED = ROOT / "tools" / "mutants" / "cost.tsv"
 SECONDS_MAX = 120
 # A line of a plan file that tells the kind of a run; the first match counts.
 _KINDS = (("class.on 1", "service"), ("judge.links 1", "links"), ("service.on 1", "clients"))
@@ -38,14 +37,12 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--cost", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", metavar="NAME", help="hunt only these (default: all)")
     parser.add_argument("--from", dest="folder", type=pathlib.Path, metavar="FOLDER",
-                        help="take the mutants of this folder, which need no Caught-by, and "
-                             "compare nothing")
+                        help="take the mutants of this folder, which need no Caught-by")
     parser.add_argument("--seeds", type=positive, metavar="M",
                         help=f"give up after M seeds, not after {SECONDS_MAX} processor seconds")
     parser.add_argument("--jobs", type=positive, default=os.cpu_count() or 1, metavar="J",
                         help="processes that hunt (default: one per processor)")
-    parser.add_argument("--write", action="store_true",
-                        help="record the times, and each mutant's First-seed")
+    parser.add_argument("--write", action="store_true", help="record each mutant's First-seed")
     arguments = parser.parse_args()
     if arguments.write and (arguments.folder or arguments.seeds):
         parser.error("--write records only the usual hunt; leave out --from and --seeds")
@@ -128,18 +125,12 @@ def main() -> int:
                 for name in arguments.names or [m.name for m in mutants] if name not in costs]
     if arguments.folder or arguments.seeds:
         return 1 if problems else 0
-    recorded = cost_table.read(RECORDED)
     for mutant in mutants:
         cost = costs.get(mutant.name)
         if cost and cost.is_found and cost.how not in mutant.caught_by:
             problems.append(f"{mutant.name} is caught by {cost.how}, which its header lacks")
         elif cost and cost.seed and arguments.write:
             first_seed.write(ROOT / mutant.path, cost.seed)
-    if arguments.write:
-        now = recorded | costs
-        cost_table.write(RECORDED, {m.name: now[m.name] for m in mutants if m.name in now})
-    else:
-        problems += cost_table.rises(recorded, costs)
     print("".join(f"{problem}\n" for problem in problems), end="")
     return 1 if problems else 0
 

@@ -1,4 +1,4 @@
-"""The processor time until each mutant is found: its file, its summary, and a large rise."""
+"""The processor time until each mutant is found: its file, and its summary."""
 
 import pathlib
 import statistics
@@ -6,10 +6,6 @@ from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-# Any change of the simulator changes which seeds find a mutant, so the time of one mutant varies
-# tenfold by chance, and the sum by a third.  The rest is room for slower machines.
-TOTAL_RISE_MAX = 2
-OWN_RISE_MAX = 20
 _HEAD = "mutant\tseconds\tseed\tjudge\tkind of run\n"
 
 
@@ -52,18 +48,3 @@ def summary(costs: Mapping[str, Cost]) -> str:
     lines += [f"  {kind:16} {len(each):4} mutants {sum(each):6.0f} s"
               for kind, each in sorted(by_kind.items())]
     return "\n".join(lines)
-
-
-def rises(recorded: Mapping[str, Cost], now: Mapping[str, Cost]) -> list[str]:
-    """What has become much worse among the mutants that both have."""
-    names = sorted(recorded.keys() & now.keys())
-    found = [f"{name} is not found in {now[name].seconds:.0f} s, but was in "
-             f"{recorded[name].seconds:.1f} s" for name in names
-             if not now[name].is_found
-             and now[name].seconds > recorded[name].seconds * OWN_RISE_MAX]
-    before, after = (sum(costs[name].seconds for name in names) for costs in (recorded, now))
-    # The sum of a few mutants says nothing.
-    if len(names) > len(recorded) // 2 and after > before * TOTAL_RISE_MAX:
-        found.append(f"the processor time has risen from {before:.0f} s to {after:.0f} s; cure "
-                     "the cause, or record the new times with --write")
-    return found

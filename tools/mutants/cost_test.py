@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The cost of named mutants: that a switch does what its mutant does, and what counts as a rise."""
+"""The cost of named mutants: that a switch does what its mutant does, and the file of times."""
 
 import os
 import pathlib
@@ -72,16 +72,6 @@ class TableTest(unittest.TestCase):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "cost.tsv"
         cost_table.write(file, self.RECORDED)
         self.assertEqual(cost_table.read(file), self.RECORDED)
-
-    def test_only_a_large_rise_is_reported(self):
-        def rises(**now):
-            return cost_table.rises(self.RECORDED, self.RECORDED | now)
-
-        lost = self.RECORDED["c"]
-        self.assertEqual(rises(a=found(50), b=lost, new=found(900)), [])
-        self.assertEqual(rises(a=lost), ["a is not found in 120 s, but was in 1.0 s"])
-        self.assertIn("from 221 s to 520 s", rises(a=found(300))[0])
-        self.assertEqual(cost_table.rises(self.RECORDED, {"a": found(9)}), [])
 
 
 if __name__ == "__main__":

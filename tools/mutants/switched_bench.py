@@ -56,8 +56,8 @@ class SwitchedBench(Bench):
     def _digest_of_inputs(self) -> str:
         digest = hashlib.sha256(repr([mutant.changes for mutant in self._mutants]).encode())
         for path in self.files:
-            # Proofs write these tables and certificates while this simulator is in use.
-            if not path.endswith((".md", ".tsv")) and "explore/certificates/" not in path:
+            # Pages and certificates may be written while this simulator is in use.
+            if not path.endswith(".md") and "explore/certificates/" not in path:
                 digest.update(f"\0{path}\0".encode() + (ROOT / path).read_bytes())
         return digest.hexdigest()[:16]
 

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Runs the checks that are too slow for every change, and records those that pass.
+"""Runs the jobs that are too slow for every change.  All of them take many hours.
 
-Commit tools/night/runs.tsv afterwards.  A job is due when one of its trigger files or the version
-has changed since it passed.  ./dev check names such jobs, and ./dev proofs fails for them.
+A job consists of slices.  build/night/ marks each slice that has passed, so after Ctrl-C or a
+failure the same call goes on with the rest.  The marks count only while no file changes.
+
+exit codes: 0 all passed; 1 a job failed; 2 bad usage; 130 interrupted
 """
 
 import argparse
-import os
+import hashlib
 import pathlib
 import shlex
 import subprocess
@@ -14,52 +16,59 @@ import sys
 import time
 from collections.abc import Sequence
 
-from jobs import JOBS, Job
-from runs import RECORD, BadRecord, Run, Runs
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from jobs import CERTIFICATES, JOBS, ROOT, Job
 
 
-def processor_seconds() -> float:
-    times = os.times()
-    return times.children_user + times.children_system
+def git(root: pathlib.Path, *arguments: str) -> "subprocess.CompletedProcess[str]":
+    return subprocess.run(["git", "-c", f"safe.directory={root}", *arguments], cwd=root,
+                          capture_output=True, text=True)
 
 
-def head(root: pathlib.Path) -> str:
-    if not (root / ".git").exists():
-        return "unknown"
-    git = ["git", "-c", f"safe.directory={root}", "rev-parse", "--short=12", "HEAD"]
-    return subprocess.run(git, cwd=root, capture_output=True, text=True).stdout.strip() or "unknown"
+def sources_digest(root: pathlib.Path) -> str:
+    """Leaves out the certificates, because a job writes them."""
+    listed = git(root, "ls-files", "-z", "-co", "--exclude-standard", f":!{CERTIFICATES}")
+    if listed.returncode != 0:
+        sys.exit(f"night: run this in a git clone: {listed.stderr.strip()}")
+    digest = hashlib.sha256()
+    for name in sorted(listed.stdout.split("\0")):
+        if (root / name).is_file():
+            digest.update(f"\0{name}\0".encode() + (root / name).read_bytes())
+    return digest.hexdigest()[:16]
+
+
+def is_changed(root: pathlib.Path, job: Job) -> bool:
+    """Whether a trigger file differs from the previous release, or the clone lacks that release."""
+    commit = (root / "tools/previous_release.txt").read_text().split()[-1]
+    return bool(job.triggers) and git(root, "diff", "--quiet", commit, "--",
+                                      *job.triggers).returncode != 0
+
+
+def passes(root: pathlib.Path, job: Job, command: str) -> bool:
+    print(f"night: {job.name}: {command}", flush=True)
+    if code := subprocess.run(shlex.split(command), cwd=root).returncode:
+        print(f"night: {job.name} FAILED (exit {code}): {command}", flush=True)
+    return code == 0
 
 
 def run_job(root: pathlib.Path, job: Job) -> bool:
-    """Takes key and commit first, so that an edit during the run leaves the job due."""
-    runs = Runs(root)
-    key, commit = runs.key(job), head(root)
-    began, used = time.monotonic(), processor_seconds()
-    print(f"night: {job.name}: {job.checks}", flush=True)
-    for command in job.commands:
-        if code := subprocess.run(shlex.split(command), cwd=root).returncode:
-            print(f"night: {job.name} FAILED (exit {code}): {command}", flush=True)
+    began, sources = time.monotonic(), sources_digest(root)
+    marks = root / "build/night" / sources
+    if not all(passes(root, job, command) for command in job.builds):
+        return False
+    for command in job.slices() if callable(job.slices) else job.slices:
+        mark = marks / f"{job.name}-{hashlib.sha256(command.encode()).hexdigest()[:16]}"
+        if mark.exists():
+            continue
+        if not passes(root, job, command):
             return False
-    seconds = f"{processor_seconds() - used:.0f}"
-    runs.add(Run(job.name, key, commit, seconds))
-    print(f"night: {job.name} passed ({time.monotonic() - began:.0f} s, {seconds} processor s)",
-          flush=True)
+        if sources_digest(root) != sources:
+            print(f"night: {job.name} FAILED: files have changed while it ran; to go on working, "
+                  "run the jobs in a checkout of their own", flush=True)
+            return False
+        marks.mkdir(parents=True, exist_ok=True)
+        mark.write_text(command + "\n")
+    print(f"night: {job.name} passed ({time.monotonic() - began:.0f} s)", flush=True)
     return True
-
-
-def run_jobs(root: pathlib.Path, jobs: Sequence[Job]) -> int:
-    if not jobs:
-        print("night: no job is due")
-        return 0
-    failed = [job.name for job in jobs if not run_job(root, job)]
-    if len(failed) < len(jobs):
-        print(f"night: commit {RECORD}")
-    if failed:
-        print(f"night: after a fix, run ./dev night {' '.join(failed)}")
-    print(f"night: {len(jobs) - len(failed)} passed, {len(failed)} failed")
-    return 1 if failed else 0
 
 
 def parse(words: Sequence[str], jobs: Sequence[Job]) -> argparse.Namespace:
@@ -67,15 +76,10 @@ def parse(words: Sequence[str], jobs: Sequence[Job]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev night", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("jobs", nargs="*", metavar="JOB",
-                        help=f"of {', '.join(names)} (default: all)")
-    what = parser.add_mutually_exclusive_group()
-    what.add_argument("--due", action="store_true", help="run only the jobs that are due")
-    what.add_argument("--list", action="store_true", help="print the jobs and their trigger files")
-    what.add_argument("--list-due", action="store_true",
-                      help="print the jobs that are due, and exit with 1 if there is one")
-    # For ./dev test and ./dev check.
-    what.add_argument("--summary", action="store_true", help=argparse.SUPPRESS)
-    what.add_argument("--commit-of", choices=names, help=argparse.SUPPRESS)
+                        help=f"of {', '.join(names)} (default: all that a release needs)")
+    parser.add_argument("--changed", action="store_true",
+                        help="only the jobs whose trigger files differ from the previous release")
+    parser.add_argument("--list", action="store_true", help="describe the jobs, and run none")
     arguments = parser.parse_args(words)
     if unknown := [name for name in arguments.jobs if name not in names]:
         parser.error(f"there is no job {', '.join(unknown)}; there are {', '.join(names)}")
@@ -84,35 +88,28 @@ def parse(words: Sequence[str], jobs: Sequence[Job]) -> argparse.Namespace:
 
 def main(words: Sequence[str], root: pathlib.Path = ROOT, jobs: Sequence[Job] = JOBS) -> int:
     arguments = parse(words, jobs)
-    jobs = [job for job in jobs if job.name in arguments.jobs or not arguments.jobs]
-    runs = Runs(root)
-    if arguments.commit_of:
-        print(runs.last_commit(next(job for job in jobs if job.name == arguments.commit_of)))
-        return 0
-    due = {job: why for job in jobs if (why := runs.why_due(job))}
-    if arguments.list_due:
-        for job, why in due.items():
-            print(f"night: {job.name} is due, because {why}; run ./dev night --due")
-        return 1 if due else 0
-    if arguments.summary:
-        names = [job.name + (" (due)" if job in due else "") for job in jobs]
-        print(f"left to ./dev night: {', '.join(names)}; ./dev night --list describes them")
-        return 0
+    if arguments.jobs:
+        jobs = [job for job in jobs if job.name in arguments.jobs]
+    elif not arguments.list:
+        jobs = [job for job in jobs if not job.only_by_name]
+    if arguments.changed:
+        jobs = [job for job in jobs if is_changed(root, job)]
     if arguments.list:
         for job in jobs:
-            many = f", or of more than {job.sources_max} sources" if job.sources_max else ""
-            print(f"{job.name}{' (due)' if job in due else ''}: {job.checks}\n"
-                  f"  due after a change of: {' '.join(job.triggers)}{many}")
+            print(f"{job.name}: {job.checks}{'; runs only if named' if job.only_by_name else ''}")
+            if job.triggers:
+                print(f"  trigger files: {' '.join(job.triggers)}")
         return 0
-    return run_jobs(root, list(due) if arguments.due else jobs)
+    failed = [job.name for job in jobs if not run_job(root, job)]
+    if failed:
+        print(f"night: after a fix, run ./dev night {' '.join(failed)}")
+    print(f"night: {len(jobs) - len(failed)} passed, {len(failed)} failed")
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
     try:
         sys.exit(main(sys.argv[1:]))
-    except BadRecord as error:
-        print(f"night: {error}", file=sys.stderr)
-        sys.exit(2)
     except KeyboardInterrupt:
-        print("night: interrupted; ./dev night --due runs the jobs that are left", file=sys.stderr)
+        print("night: interrupted; the same call goes on with the rest", file=sys.stderr)
         sys.exit(130)

@@ -1,7 +1,7 @@
-"""Which jobs are due, what is recorded, and that CTest and the jobs agree."""
+"""Which slices run, and that CTest and the jobs agree."""
 
-import dataclasses
 import json
+import os
 import re
 import subprocess
 import sys
@@ -9,122 +9,93 @@ import sys
 import pytest
 
 import night
-from jobs import JOBS, Job
-from runs import RECORD, BadRecord, Runs
+from jobs import CERTIFICATES, JOBS, Job
 
-WIRE = Job("wire", "the wire", ("true",), ("wire/*", "*.proto"))
-LINT = Job("lint", "the lint", ("true",), ("lint.cfg",), sources_max=2)
+
+def step(name, then="true"):
+    return f"sh -c 'echo {name} >> build/ran; {then}'"
+
+
+TABLE = (Job("wire", "", (step("a"), step("b", "test ! -e build/broken")), (step("build"),),
+             triggers=("wire/*",)),
+         Job("seeds", "", lambda: [step("c", f"echo new >> {CERTIFICATES}/a.json")]),
+         Job("large", "", (step("d"),), only_by_name=True),
+         Job("edits", "", (step("e", "echo new > wire/a.cc"),), only_by_name=True))
 
 
 class Clone:
     def __init__(self, root):
         self.root = root
-        (root / RECORD).parent.mkdir(parents=True)
-        self.write("CMakeLists.txt", "project(holdfast VERSION 0.3.0)\n")
-        for path in ("wire/a.cc", "wire/b.cc", "core/c.cc", "lint.cfg"):
-            self.write(path, "old\n")
+        for path in ("wire/a.cc", "core/b.cc", "build/ran", f"{CERTIFICATES}/a.json"):
+            self.write(path, "")
+        self.write(".gitignore", "build\n")
         commit = "-c user.name=test -c user.email=test@localhost commit -qm first"
         for command in ("init -q", "add -A", commit):
             subprocess.run(["git", *command.split()], cwd=root, check=True)
+        self.write("tools/previous_release.txt", "1.0.0 HEAD\n")
 
     def write(self, path, text="new\n"):
-        (self.root / path).parent.mkdir(exist_ok=True)
+        (self.root / path).parent.mkdir(parents=True, exist_ok=True)
         (self.root / path).write_text(text)
 
-    def night(self, *words, jobs=(WIRE, LINT)):
-        return night.main(words, self.root, jobs)
-
-    def due(self):
-        return [job.name for job in (WIRE, LINT) if Runs(self.root).why_due(job)]
-
-    def recorded(self):
-        return [line.split()[0] for line in (self.root / RECORD).read_text().splitlines()[1:]]
+    def night(self, *words):
+        """The exit code, and the commands that have run."""
+        self.write("build/ran", "")
+        code = night.main(words, self.root, TABLE)
+        return code, " ".join((self.root / "build/ran").read_text().split())
 
 
 @pytest.fixture
 def clone(tmp_path):
-    """A clone in which all jobs have passed."""
-    made = Clone(tmp_path)
-    assert made.due() == ["wire", "lint"]
-    assert made.night() == 0
-    assert made.due() == []
-    return made
+    return Clone(tmp_path)
 
 
-def test_only_trigger_files_make_a_job_due(clone, capsys):
-    clone.write("core/c.cc")
-    clone.write("wire/a.cc", "old\r\n")
-    assert clone.night("--list-due") == 0
+def test_a_second_call_goes_on_with_the_rest(clone):
+    clone.write("build/broken")
+    assert clone.night() == (1, "build a b c")
+    (clone.root / "build/broken").unlink()
+    assert clone.night() == (0, "build b")
+    assert clone.night() == (0, "build")
+    assert clone.night("large") == (0, "d")
+
+
+@pytest.mark.parametrize("path", ["core/b.cc", "core/new.cc"])
+def test_after_an_edit_every_slice_runs_again(clone, path):
+    clone.night()
+    clone.write(path)
+    assert clone.night() == (0, "build a b c")
+
+
+def test_an_edit_during_a_slice_fails_it(clone):
+    assert clone.night("edits") == (1, "e")
+    clone.write("wire/a.cc", "")
+    assert clone.night("edits") == (1, "e")
+
+
+def test_changed_takes_the_jobs_whose_files_differ_from_the_release(clone):
+    clone.write("core/b.cc")
+    assert clone.night("--changed") == (0, "")
     clone.write("wire/a.cc")
-    assert clone.night("--list-due") == 1
-    assert "wire is due, because wire/a.cc changed" in capsys.readouterr().out
-    clone.write("wire/a.cc", "old\n")
-    (clone.root / "wire/b.cc").rename(clone.root / "core/b.txt")
-    assert clone.due() == ["wire"]
-    (clone.root / "core/b.txt").rename(clone.root / "wire/b.cc")
-    clone.write("core/new.proto")
-    assert clone.due() == ["wire"]
-
-
-def test_a_release_makes_all_jobs_due(clone):
-    clone.write("CMakeLists.txt", "project(holdfast VERSION 0.3.0)\nadd_subdirectory(wire)\n")
-    assert clone.due() == []
-    clone.write("CMakeLists.txt", "project(holdfast VERSION 0.3.1)\n")
-    assert clone.due() == ["wire", "lint"]
-
-
-def test_many_changed_sources_make_the_lint_due(clone):
-    for path in ("core/c.cc", "core/d.h", "core/e.md"):
-        clone.write(path)
-    assert clone.due() == []
-    clone.write("core/f.cc")
-    assert clone.due() == ["lint"]
-
-
-def test_jobs_that_are_due_run_once_and_are_appended(clone):
-    clone.write("wire/a.cc")
-    assert clone.night("--due") == 0
-    assert clone.night("--due") == 0
-    assert clone.recorded() == ["wire", "lint", "wire"]
-
-
-@pytest.mark.parametrize("commands, code", [(("false", "true"), 1), (("rm wire/b.cc",), 0)],
-                         ids=["failed", "edited_meanwhile"])
-def test_a_job_stays_due(clone, commands, code):
-    job = dataclasses.replace(WIRE, commands=commands)
-    assert clone.night(jobs=(job, LINT)) == code
-    assert Runs(clone.root).why_due(job)
-    assert clone.recorded().count("lint") == 2
-
-
-def test_the_record_as_people_save_it(clone):
-    record = clone.root / RECORD
-    record.write_bytes(b"\xef\xbb\xbf" + record.read_bytes().replace(b"\n", b"\r\n").rstrip())
-    assert clone.night("wire") == 0
-    assert clone.due() == []
-    with record.open("a") as file:
-        file.write("<<<<<<< HEAD\n")
-    with pytest.raises(BadRecord, match="runs.tsv:5: .* remove it"):
-        clone.night()
-
-
-def test_an_unknown_job_is_refused(clone, capsys):
-    with pytest.raises(SystemExit, match="2"):
-        clone.night("wier")
-    assert "there is no job wier; there are wire, lint" in capsys.readouterr().err
+    assert clone.night("--changed") == (0, "build a b")
 
 
 def test_every_trigger_names_a_file():
-    runs = Runs(night.ROOT)
     assert [pattern for job in JOBS for pattern in job.triggers
-            if not runs.triggers(dataclasses.replace(job, triggers=(pattern,)))] == []
+            if not night.git(night.ROOT, "ls-files", pattern).stdout] == []
+
+
+def test_every_job_has_slices(programs, monkeypatch):
+    monkeypatch.setattr("jobs.SIM", os.fspath(programs / "holdfast-sim"))
+    for job in JOBS:
+        assert list(job.slices() if callable(job.slices) else job.slices), job.name
 
 
 def test_every_test_has_a_job_and_its_slots(programs, tmp_path):
     # In the build folder itself, CTest would replace the log of the tests that are running.
     (tmp_path / "CTestTestfile.cmake").write_text(f'subdirs("{programs.parent}")\n')
     listed = subprocess.check_output(["ctest", "--test-dir", tmp_path, "--show-only=json-v1"])
-    commands = " ".join(command for job in JOBS for command in job.commands)
+    commands = " ".join(command for job in JOBS if not callable(job.slices)
+                        for command in job.slices)
     for test in json.loads(listed)["tests"]:
         properties = {one["name"]: one["value"] for one in test["properties"]}
         labels = properties.get("LABELS", [])
