@@ -18,7 +18,7 @@ constexpr std::string_view kWelcomeMagic = "hfreply\n";
 constexpr std::string_view kProofMagic = "hfproof\n";
 
 constexpr std::size_t kHelloBytes = 8 + 2 + 2 + 1 + 1 + 1 + 3 * 8 + 8;
-static_assert(kHelloBytes + 8 <= kHelloBytesMax);
+static_assert(kHelloBytes + 8 + 1 <= kHelloBytesMax);
 constexpr std::size_t kWelcomeBytes = 8 + 1 + 4 + 2;
 
 }  // namespace
@@ -47,6 +47,9 @@ std::string_view verdict_text(Verdict verdict) {
       return "the caller's member id is not that of another member, or a second process uses it";
     case Verdict::kFull:
       return "too many connections";
+    case Verdict::kProgram:
+      return "one of the two machines runs a service, and the other does not: start the service's "
+             "program on every machine, or holdfastd on every machine";
   }
   return "a reason that this release does not know: upgrade the older side";
 }
@@ -62,7 +65,9 @@ std::string encode(const Hello& hello) {
   put_number(out, hello.log, 8);
   put_number(out, hello.config, 8);
   HOLDFAST_CHECK(out.size() + 8 == kHelloBytes, out.size());
-  if (hello.process != 0) put_number(out, hello.process, 8);
+  const bool has_program = hello.program != Program::kUnstated;
+  if (hello.process != 0 || has_program) put_number(out, hello.process, 8);
+  if (has_program) put_number(out, static_cast<std::uint64_t>(hello.program), 1);
   put_number(out, hash_bytes(out), 8);
   return out;
 }
@@ -88,6 +93,7 @@ std::optional<Hello> decode_hello(std::string_view bytes) {
   hello.log = take_number(bytes, 8);
   hello.config = take_number(bytes, 8);
   if (bytes.size() >= 16) hello.process = take_number(bytes, 8);
+  if (bytes.size() > 8) hello.program = static_cast<Program>(take_number(bytes, 1));
   return hello;
 }
 
@@ -152,6 +158,8 @@ Verdict judge(const Hello& hello, const Hello& own) {
   if (hello.party != own.party && !is_guest) return Verdict::kParty;
   if (hello.cluster != own.cluster) return Verdict::kCluster;
   if (hello.log != own.log) return Verdict::kLog;
+  const bool are_stated = hello.program != Program::kUnstated && own.program != Program::kUnstated;
+  if (are_stated && hello.program != own.program) return Verdict::kProgram;
   // A machine without a vote needs no further checks.  It knows only an address, and may not yet
   // know the founders of the log.
   if (is_guest) return Verdict::kWelcome;

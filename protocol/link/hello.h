@@ -65,6 +65,14 @@ enum class Party : std::uint8_t {
   kNonVoter = 3,  // on the members' port: a non-voting machine, or a member that calls one
 };
 
+// What a machine runs on its log.  Machines of different kinds refuse each other, so that one
+// without the service never learns, coordinates or truncates the log of a service (ADR 0030).
+enum class Program : std::uint8_t {
+  kUnstated = 0,  // a client, a question of a command, or release 0.4.0
+  kPlain = 1,
+  kService = 2,
+};
+
 // The first frame of a connection.  It does not contain the member's incarnation (a number that
 // rises when the member recovers from a lost disk), because that number can change while the
 // connection stays open.  The header of every message carries the incarnation instead
@@ -87,6 +95,7 @@ struct Hello {
   // A random number that tells two processes with the same member id apart.  0 for a client, and
   // before kFormat3Version; older releases pass over the field.
   std::uint64_t process = 0;
+  Program program = Program::kUnstated;
 
   bool operator==(const Hello&) const = default;
 };
@@ -102,6 +111,7 @@ enum class Verdict : std::uint8_t {
   kWrongReceiver = 7,  // the hello is addressed to another member
   kNoMember = 8,       // the sender is not in the member list, or is this member itself
   kFull = 9,           // too many connections
+  kProgram = 10,       // one side runs a service, and the other does not
 };
 
 // Returns the text that follows "refused: " in a message, including what to do.  Accepts any

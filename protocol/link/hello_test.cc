@@ -53,9 +53,26 @@ TEST(Hello, EveryDifferenceHasItsVerdict) {
   EXPECT_EQ(verdict_with([](Hello& h) { h.receiver = {3}; }), Verdict::kWrongReceiver);
 }
 
+TEST(Hello, MachinesWithAndWithoutAServiceRefuseEachOther) {
+  for (const Party party : {Party::kMember, Party::kNonVoter}) {
+    const auto verdict = [&](Program caller, Program called) {
+      Hello hello = member_hello();
+      hello.party = party;
+      hello.program = caller;
+      Hello own = own_hello();
+      own.program = called;
+      return judge(decode_hello(encode(hello)).value(), own);
+    };
+    EXPECT_EQ(verdict(Program::kPlain, Program::kService), Verdict::kProgram);
+    EXPECT_EQ(verdict(Program::kService, Program::kPlain), Verdict::kProgram);
+    EXPECT_EQ(verdict(Program::kService, Program::kService), Verdict::kWelcome);
+    EXPECT_EQ(verdict(Program::kUnstated, Program::kService), Verdict::kWelcome);
+  }
+}
+
 TEST(Welcome, IsReadAsItIsWritten) {
   std::set<std::string_view> texts;
-  for (int i = 0; i <= static_cast<int>(Verdict::kFull); ++i) {
+  for (int i = 0; i <= static_cast<int>(Verdict::kProgram); ++i) {
     const Welcome welcome{static_cast<Verdict>(i), 0x12345678, 0x9abc};
     EXPECT_EQ(decode_welcome(encode(welcome)), welcome);
     EXPECT_TRUE(texts.insert(verdict_text(welcome.verdict)).second) << "two verdicts read alike";
