@@ -14,6 +14,7 @@ from test_repeated_steps import Operator
 TAIL, CHECK, WATCH = ("/holdfast.v1.Log/Tail", "/grpc.health.v1.Health/Check",
                       "/grpc.health.v1.Health/Watch")
 FROM_1 = b"\x08\x01"
+SERVING = b"\x08\x01"
 
 
 @pytest.fixture
@@ -90,7 +91,8 @@ def test_grpc(shell):
         tail, health = channel.unary_stream(TAIL)(FROM_1), channel.unary_stream(WATCH)(b"")
         while b"entry" not in next(tail):
             pass
-        next(health)
+        # A new member says NOT_SERVING first.  The stream must be drained before the revocation.
+        assert SERVING in health
         local.must("holdfast status --readers", "...\naudit 127.0.0.1:... member 1 ...")
         local.must("holdfast revoke t/client-audit && holdfast append secret")
         with pytest.raises(grpc.RpcError, match="is revoked"):
