@@ -13,16 +13,20 @@ import time
 from collections.abc import Callable, Generator
 from typing import Any
 
-from ._machines import Failed, Machines, Stream, result_of
-from ._results import Error, Refused, Truncated, Unavailable
+from ._connection import Exchange, Failed, Lane
+from ._machines import Machines
+from ._messages import request_of
+from ._results import ConfigError, Error, Refused, Truncated, Unavailable
 
 # After these kinds a request may have had its effect.
 UNSURE = {"unknown", "silent", "broken"}
-_TEMPORARY = UNSURE | {
-    "unreachable", "not_coordinator", "lost_election", "too_few_voters", "not_voting", "not_ready",
-    "stopping", "overloaded", "deadline", "no_quorum", "not_caught_up", "refused",
+_UNSENT = {"unreachable", "certificate"}
+_TEMPORARY = UNSURE | _UNSENT | {
+    "not_coordinator", "lost_election", "too_few_voters", "not_voting", "not_ready", "stopping",
+    "overloaded", "deadline", "no_quorum", "not_caught_up", "refused",
 }
-_PAUSE_SECONDS = 0.1
+# A pause is a quarter of the time without progress, within these limits in seconds.
+_PAUSE_MIN, _PAUSE_MAX = 0.1, 2.0
 # Without this limit, a dead machine would hold a stream up for minutes after a long outage.
 _GROWTH_MAX = 5
 
@@ -49,13 +53,13 @@ class Call:
 
     def renew(self) -> None:
         """Starts the call's time again, because it has made progress."""
-        self._deadline = time.monotonic() + self._timeout
+        self._renewed_at = time.monotonic()
         self._failures = 0
         self._silences: collections.Counter[str] = collections.Counter()
         self._reasons: dict[str, Any] = {}
 
     def left(self) -> float:
-        return self._deadline - time.monotonic()
+        return self._renewed_at + self._timeout - time.monotonic()
 
     def patience(self, extra: float = 0) -> float:
         """The time for an attempt.  It grows at a machine that was silent, which may be slow."""
@@ -68,8 +72,10 @@ class Call:
         if not (self._failures or is_idle or self._is_check_due()):
             return
         try:
-            status = self._check(machine.for_calls)
+            status = self._check(Lane.CALLS)
         except Failed as failed:
+            if failed.failure.kind == "broken":
+                self._check_certificates()
             if failed.failure.kind == "silent":
                 self._silences[machine.address] += 1
             # A check is a bad request only if another program has the address by now.
@@ -87,20 +93,43 @@ class Call:
     def _is_check_due(self) -> bool:
         return time.monotonic() - self._machine.checked_at > 2 * self._silence
 
-    def _check(self, channel: Any) -> Any:
+    def _check_certificates(self) -> None:
+        connection = self._machine.connection
+        if connection.credentials and (why := connection.credentials.why_refused(
+                connection.host, connection.endpoints or [], self._check_seconds())):
+            raise Failed("certificate", why) from None
+
+    def _check_seconds(self) -> float:
+        return min(self.patience() / 2, self.left())
+
+    def _check(self, lane: Lane) -> Any:
         """Returns the machine's status, and learns the present members from it."""
         methods = ["Status", "Members"] + (["CatchUp"] if self._needs == Needs.QUORUM else [])
-        limit = min(self.patience() / 2, self.left())
-        futures = [self.machines.ask(channel, method, limit) for method in methods]
-        status, listed, *_ = [result_of(future) for future in futures]
+        limit = self._check_seconds()
+        end = time.monotonic() + limit
+        with contextlib.ExitStack() as stack:
+            exchanges = [stack.enter_context(
+                self.machines.exchange(self._machine, lane, request_of(method, {}), limit))
+                for method in methods]
+            try:
+                status, listed, *_ = [_take(each, end - time.monotonic()) for each in exchanges]
+            except queue.Empty:
+                raise self._silent() from None
         self.machines.note_status(status, listed)
         self._machine.checked_at = time.monotonic()
         return status
 
+    def _silent(self) -> Failed:
+        connection = self._machine.connection
+        if connection.endpoints is None:
+            return Failed("silent", f"the look-up of the name {connection.host} has not ended in "
+                                    "time; check the name servers")
+        return Failed("silent", "no answer in time")
+
     def check_life(self) -> Any:
         """Returns the status of a machine that has not answered a request for a while."""
         try:
-            return self._check(self._machine.for_checks)
+            return self._check(Lane.CHECKS)
         except Error as closed:
             # The request is on its way, so the attempt must count as one without an answer.
             raise Failed("broken", str(closed)) from None
@@ -108,51 +137,40 @@ class Call:
             kind = "broken" if failed.failure.kind == "broken" else "silent"
             raise Failed(kind, f"no answer, and a check failed: {failed.failure.text}") from None
 
-    def _await(self, arrived: "queue.SimpleQueue[Any]", on_silence: Callable[[], object],
-               interval: float) -> Any:
+    def _await(self, exchange: Exchange, on_silence: Callable[[], object], interval: float) -> Any:
         while self.left() > 0:
             with contextlib.suppress(queue.Empty):
-                return arrived.get(timeout=max(0, min(interval, self.left())))
+                return _take(exchange, min(interval, self.left()))
             try:
                 if self.left() > 0:
                     on_silence()
             except Failed:
-                if arrived.empty():
+                if exchange.arrived.empty():
                     raise
-        if arrived.empty():
-            raise Failed("silent", "no answer in time")
-        return arrived.get()
+        if exchange.arrived.empty():
+            raise self._silent()
+        return _take(exchange, 0)
 
-    def send(self, method: str, request: Any, limit: float,
-             on_silence: Callable[[], object]) -> Any:
+    def send(self, request: Any, limit: float, on_silence: Callable[[], object]) -> Any:
         """Makes one attempt of at most `limit` seconds.  `on_silence` runs during a long wait."""
         machine = self._machine
-        future = self.machines.start(machine.for_calls, method, request, min(limit, self.left()))
-        arrived: queue.SimpleQueue[Any] = queue.SimpleQueue()
-        try:
-            future.add_done_callback(lambda _: arrived.put(None))
-            self._await(arrived, on_silence, self.patience() / 2)
-            response = result_of(future)
-        finally:
-            future.cancel()
+        with self.machines.exchange(machine, Lane.CALLS, request, min(limit, self.left())) as sent:
+            response = self._await(sent, on_silence, self.patience() / 2)
         machine.answered_at = time.monotonic()
         return response
 
-    def stream(self, method: str, request: Any) -> Generator[Any, None, None]:
+    def stream(self, request: Any) -> Generator[Any, None, None]:
         """Makes one attempt of a stream.  The time that the caller takes does not count."""
         def on_silence() -> None:
             # Tail and Watch send nothing while nothing changes.
-            if not self.check_life().out_of_touch and method != "Read":
+            if not self.check_life().out_of_touch and stream.request.method != "Read":
                 self.renew()
 
-        call = self.machines.start(self._machine.for_calls, method, request, math.inf)
-        with Stream(call).receiving() as stream:
+        with self.machines.exchange(self._machine, Lane.CALLS, request, math.inf) as stream:
             while True:
+                self.machines.require_open()
                 stream.want()
-                interval = min(self.patience(), self._timeout) / 2
-                response = self._await(stream.arrived, on_silence, interval)
-                if isinstance(response, Failed):
-                    raise response
+                response = self._await(stream, on_silence, min(self.patience(), self._timeout) / 2)
                 if response is None:
                     return
                 yield response
@@ -161,7 +179,7 @@ class Call:
                     # This check only keeps the list of members current.
                     self._machine.checked_at = time.monotonic()
                     with contextlib.suppress(Failed):
-                        self._check(self._machine.for_checks)
+                        self._check(Lane.CHECKS)
                     self.renew()
 
     def leave(self) -> None:
@@ -174,7 +192,10 @@ class Call:
         failure, address = failed.failure, self._machine.address
         if failure.kind == "truncated":
             raise Truncated(f"{address}: {failure.text}", failure.begin) from None
-        if failure.kind not in _TEMPORARY:
+        # The connection may have a certificate that has been replaced since.
+        is_outdated = (failure.kind == "not_allowed"
+                       and self._machine.connection.credentials is not self.machines.credentials())
+        if failure.kind not in _TEMPORARY and not is_outdated:
             raise Refused(f"{address}: {failure.text}", failure.kind) from None
         self._failures += 1
         if failure.kind == "silent":
@@ -185,18 +206,35 @@ class Call:
         known = self.machines.addresses()
         if {at for at, why in self._reasons.items() if why.kind == "refused"} >= set(known):
             raise Refused(f"{address}: {failure.text}", failure.kind) from None
+        self._require_fit_certificates(known)
         # Other machines would only pass the request back to an overloaded one.
         if failure.kind != "overloaded":
             # The client does not return at once to a coordinator that has failed this call.
             named = failure.coordinator_address if failure.kind == "not_coordinator" else ""
             self.machines.leave(self._machine, "" if named in self._reasons else named)
         if failure.kind == "overloaded" or self._failures % len(known) == 0:
-            time.sleep(max(0, min(random.uniform(0.5, 1) * _PAUSE_SECONDS, self.left())))
+            pause = min(max(_PAUSE_MIN, (time.monotonic() - self._renewed_at) / 4), _PAUSE_MAX)
+            time.sleep(max(0, min(random.uniform(0.5, 1) * pause, self.left())))
         if self.left() <= 0:
-            raise Unavailable(self._explanation()) from None
+            raise Unavailable(f"no machine has served the call within {self._timeout:g} s; run "
+                              "`holdfast status`, and check that the client has the members' "
+                              f"grpc_address and TLS settings{self._listed_reasons()}") from None
 
-    def _explanation(self) -> str:
-        reasons = "".join(f"\n  {at}: {why.text}" for at, why in self._reasons.items())
-        return (f"no machine has served the call within {self._timeout:g} s; run `holdfast "
-                "status`, and check that the client has the members' grpc_address and TLS "
-                f"settings{reasons}")
+    def _require_fit_certificates(self, known: list[str]) -> None:
+        """Waiting does not help if certificates fail at most machines, and no other one answers."""
+        kinds = [self._reasons[at].kind if at in self._reasons else "" for at in known]
+        if set(kinds) <= _UNSENT and kinds.count("certificate") >= self.machines.majority():
+            raise ConfigError("certificates keep this client from connecting; give it the present "
+                              "files of its folder, and check the cluster's folder with `holdfast "
+                              f"doctor`{self._listed_reasons()}") from None
+
+    def _listed_reasons(self) -> str:
+        return "".join(f"\n  {at}: {why.text}" for at, why in self._reasons.items())
+
+
+def _take(exchange: Exchange, timeout: float) -> Any:
+    """Returns the next response.  Raises its Failed, or queue.Empty after `timeout` seconds."""
+    response = exchange.arrived.get(timeout=max(0, timeout))
+    if isinstance(response, Failed):
+        raise response
+    return response

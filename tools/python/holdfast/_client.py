@@ -10,7 +10,9 @@ from typing import Any, Self
 
 from . import _config
 from ._call import UNSURE, Call, Needs
-from ._machines import Failed, Machines
+from ._certificates import Certificates
+from ._connection import Failed
+from ._machines import Machines
 from ._messages import LINEARIZABLE, request_of
 from ._results import Answer, ConfigError, Entry, Error, Key, OutcomeUnknown, Refused, Unavailable
 
@@ -23,7 +25,7 @@ _END_SECONDS = 1.0
 
 
 class Client:
-    """A client of one cluster.  Threads may share it, but processes may not.
+    """A client of one cluster.  Threads may share it.  Fork only before the first call.
 
     Each call goes from machine to machine until its `timeout` in seconds has passed, and then
     raises Unavailable.  A refusal that no retry can change raises Refused.
@@ -47,7 +49,7 @@ class Client:
         self._silence = min(silence, 1e6)
         self._machines = Machines(
             [_config.checked_address(address, "addresses") for address in given], cluster,
-            _config.credentials_of(tls) if tls else None, follow_members)
+            Certificates(tls) if tls else None, follow_members)
         # The last keys of the sessions that have no write in flight.
         self._idle_sessions: collections.deque[Key] = collections.deque()
 
@@ -65,7 +67,7 @@ class Client:
         return self._machines.cluster
 
     def close(self) -> None:
-        """Closes the connections.  Calls on other threads end with an Error."""
+        """Closes the connections.  Calls in progress end with an Error.  It never waits."""
         self._machines.close()
 
     def __enter__(self) -> Self:
@@ -81,7 +83,7 @@ class Client:
         After OutcomeUnknown, pass its `key` and `after` to repeat the append.
         """
         request = request_of("Append", {"entry": _bytes_of("data", data)})
-        return int(self._write("Append", request, key, after, timeout).position)
+        return int(self._write(request, key, after, timeout).position)
 
     def submit(self, command: bytes, *, key: Key | None = None, after: int | None = None,
                timeout: float = 10.0) -> Answer:
@@ -90,7 +92,7 @@ class Client:
         After OutcomeUnknown, pass its `key` and `after` to repeat the command.
         """
         request = request_of("Submit", {"command": _bytes_of("command", command)})
-        response = self._write("Submit", request, key, after, timeout)
+        response = self._write(request, key, after, timeout)
         return Answer(response.position, response.answer)
 
     def query(self, question: bytes, *, stale: bool = False, timeout: float = 10.0) -> Answer:
@@ -168,17 +170,15 @@ class Client:
         while True:
             try:
                 call.connect()
-                done = call.send("CatchUp", request_of("CatchUp", {}), call.patience(),
-                                 call.check_life)
+                done = call.send(request_of("CatchUp", {}), call.patience(), call.check_life)
                 return int(done.upto) + 1 if done.HasField("upto") else 0
             except Failed as failed:
                 call.prepare_retry(failed)
 
-    def _write(self, method: str, request: Any, key: Key | None, after: int | None,
-               timeout: float) -> Any:
+    def _write(self, request: Any, key: Key | None, after: int | None, timeout: float) -> Any:
         call = self._call(Needs.COORDINATOR, timeout)
         if key is not None:
-            return _write(call, method, request, _checked_key(key), after)
+            return _write(call, request, _checked_key(key), after)
         if after is not None:
             raise ValueError("`after` needs `key`; pass both as OutcomeUnknown has them")
         try:
@@ -189,7 +189,7 @@ class Client:
         # After an unknown outcome the session is not used again, because a later command would
         # replace the answer that a repeat needs.
         try:
-            response = _write(call, method, request, key, None)
+            response = _write(call, request, key, None)
         except (Refused, Unavailable):
             self._idle_sessions.append(key)
             raise
@@ -197,7 +197,7 @@ class Client:
         return response
 
 
-def _write(call: Call, method: str, request: Any, key: Key, after: int | None) -> Any:
+def _write(call: Call, request: Any, key: Key, after: int | None) -> Any:
     request.key.client, request.key.sequence = key
     # The caller passes `after` only to repeat a write whose outcome is unknown.
     may_have_written = after is not None
@@ -211,7 +211,7 @@ def _write(call: Call, method: str, request: Any, key: Key, after: int | None) -
             # A higher `after` could hide an earlier attempt that is in the log.
             if not may_have_written:
                 request.after = call.machines.chosen
-            response = call.send(method, request, call.patience(transfer_seconds), call.check_life)
+            response = call.send(request, call.patience(transfer_seconds), call.check_life)
             call.machines.note_chosen(response.position)
             return response
         except Failed as failed:
@@ -261,7 +261,7 @@ def _query(call: Call, request: Any, is_proven: bool = False) -> Any:
         may_have_begun = False
         try:
             call.connect()
-            return call.send("Query", request, math.inf, on_silence)
+            return call.send(request, math.inf, on_silence)
         except Failed as failed:
             call.machines.require_open()
             kind, text = failed.failure.kind, failed.failure.text
@@ -293,7 +293,7 @@ def _watch(call: Call, query: Any) -> Generator[Answer, None, None]:
         call.renew()
         request = request_of("Watch", {"question": query.question, "previous": previous})
         try:
-            with contextlib.closing(call.stream("Watch", request)) as responses:
+            with contextlib.closing(call.stream(request)) as responses:
                 for previous in responses:
                     yield Answer(previous.position, previous.answer)
             raise Failed("stopping", "the machine has ended the stream")
@@ -306,7 +306,7 @@ def _entries(call: Call, method: str, request: Any) -> Generator[Entry, None, No
     while True:
         try:
             call.connect()
-            with contextlib.closing(call.stream(method, request)) as pages:
+            with contextlib.closing(call.stream(request)) as pages:
                 for page in pages:
                     for entry in page.entries:
                         key = Key(entry.key.client, entry.key.sequence)
@@ -332,7 +332,7 @@ def _bytes_of(name: str, value: object) -> bytes:
 
 
 def _require_number(name: str, value: object, least: int = 0) -> None:
-    if not isinstance(value, int) or not least <= value < 1 << 64:
+    if isinstance(value, bool) or not isinstance(value, int) or not least <= value < 1 << 64:
         raise ValueError(f"`{name}` must be a whole number from {least} to 2^64-1, not {value!r}")
 
 

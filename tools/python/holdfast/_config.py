@@ -4,11 +4,7 @@ import dataclasses
 import os
 import pathlib
 import re
-import ssl
 import tomllib
-from typing import Any
-
-import grpc
 
 from ._results import ConfigError
 
@@ -42,7 +38,7 @@ def checked_address(address: object, origin: str) -> str:
     return found[0]
 
 
-def _text_of(file: Path, what: str) -> str:
+def text_of(file: Path, what: str) -> str:
     """Returns the text without a byte order mark, and with plain line ends."""
     try:
         return pathlib.Path(file).read_text(encoding="utf-8-sig")
@@ -52,29 +48,6 @@ def _text_of(file: Path, what: str) -> str:
     except UnicodeDecodeError:
         raise ConfigError(f"{file}: {what} is not text in UTF-8; save it in that "
                           "encoding") from None
-
-
-def _pem_of(file: Path, setting: str, label: str) -> str:
-    text = _text_of(file, setting)
-    if not re.search(rf"-----BEGIN [A-Z ]*{label}-----", text):
-        raise ConfigError(f"{file}: {setting} has no {label.lower()}; name a PEM file with one")
-    if re.search(r"BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED", text):
-        raise ConfigError(f"{file}: {setting} has a passphrase; remove it with `openssl pkey`")
-    return text
-
-
-def credentials_of(tls: Tls) -> Any:
-    authority = _pem_of(tls.authority, "tls.authority", "CERTIFICATE")
-    certificate = _pem_of(tls.certificate, "tls.certificate", "CERTIFICATE")
-    key = _pem_of(tls.key, "tls.key", "PRIVATE KEY")
-    # gRPC would report these mistakes only as connections that fail.
-    try:
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(tls.certificate, tls.key)
-    except ssl.SSLError as error:
-        raise ConfigError(f"{tls.key}: tls.key does not belong to the certificate "
-                          f"{tls.certificate}, or one of them is damaged ({error.reason}); copy "
-                          "both files again") from None
-    return grpc.ssl_channel_credentials(authority.encode(), key.encode(), certificate.encode())
 
 
 def _file_at(place: Path | None) -> pathlib.Path:
@@ -94,7 +67,7 @@ def _file_at(place: Path | None) -> pathlib.Path:
 
 
 def _tls_of(table: object, file: pathlib.Path) -> Tls | None:
-    if table is None:
+    if table is None or (isinstance(table, dict) and table.get("mode") == "off"):
         return None
     paths = []
     for name in ("authority", "certificate", "key"):
@@ -109,7 +82,7 @@ def _tls_of(table: object, file: pathlib.Path) -> Tls | None:
 def load(place: Path | None) -> Config:
     file = _file_at(place)
     try:
-        tables = tomllib.loads(_text_of(file, "the configuration"))
+        tables = tomllib.loads(text_of(file, "the configuration"))
     except tomllib.TOMLDecodeError as error:
         raise ConfigError(f"{file}: the file is not valid TOML: {error}; correct it, or "
                           f"{_USE_WRITTEN_FILE}") from None

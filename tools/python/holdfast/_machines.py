@@ -3,114 +3,94 @@
 import contextlib
 import math
 import os
-import queue
 import threading
 import weakref
-from collections.abc import Iterator
 from typing import Any
 
-import grpc
-
-from ._messages import CLASSES, PACKAGE, RESPONSES, STREAMS, request_of
+from ._certificates import Certificates, Credentials
+from ._connection import Connection, Exchange, Failed, Lane, Request
 from ._results import Error
 
-_CHANNEL_OPTIONS = [
-    # Otherwise gRPC shares one connection, and its pause after failures, among all channels.
-    ("grpc.use_local_subchannel_pool", 1),
-    ("grpc.enable_retries", 0),
-    ("grpc.keepalive_time_ms", 10_000),
-    # On a slow link the answer to a ping waits behind entries.
-    ("grpc.keepalive_timeout_ms", 60_000),
-    ("grpc.http2.ping_timeout_ms", 60_000),
-    ("grpc.http2.max_pings_without_data", 0),
-    # The members' entry_bytes_max limits the size of responses.
-    ("grpc.max_receive_message_length", -1),
-]
-# The kinds for statuses without a Failure.  The first three prove that nothing was done.
-_KIND_OF_STATUS = {
-    grpc.StatusCode.UNIMPLEMENTED: "bad_request",
-    grpc.StatusCode.INVALID_ARGUMENT: "bad_request",
-    grpc.StatusCode.UNAUTHENTICATED: "not_allowed",
-    grpc.StatusCode.DEADLINE_EXCEEDED: "silent",
-}
+# gRPC at a member ends a larger request with a status that leaves its outcome unknown.
+_REQUEST_BYTES_MAX = 64 << 20
+# The id of the process that has made a call: this one, or one that it was forked from.
+_callers: set[int] = set()
 
 
-class Failed(Exception):
-    """One attempt has failed.
+def _require_own_grpc() -> None:
+    """The child of a fork shares gRPC's state with its parent, and also the keys of its clients.
 
-    `failure` is a message Failure.  Beside the kinds of holdfast.proto it has three of this client:
-    "silent" and "broken" for a request without an answer, and "unreachable" for an unsent one.
+    Closing all channels does not help: gRPC ends later, and some versions keep their epoll set.
     """
-
-    def __init__(self, kind: str, text: str) -> None:
-        super().__init__(text)
-        self.failure = CLASSES["Failure"](kind=kind, text=text)
-
-    @staticmethod
-    def of(error: Any) -> "Failed":
-        code = error.code()
-        text = f"{code.name}: {error.details()}"
-        if code == grpc.StatusCode.UNIMPLEMENTED:
-            text = "the machine does not know this call; check the address, or upgrade the machine"
-        failed = Failed(_KIND_OF_STATUS.get(code, "broken"), text)
-        if sent := dict(error.trailing_metadata() or ()).get("holdfast-failure-bin"):
-            failed.failure.ParseFromString(sent)
-        return failed
+    if _callers and os.getpid() not in _callers:
+        raise Error("this process comes from a fork after its parent had made a call, so gRPC "
+                    'could hang here, or crash the parent; use the start method "spawn" of '
+                    "multiprocessing, or fork before the first call")
 
 
 class Machine:
-    """The connections to one member or listener.  They close when nothing refers to them."""
+    """One member or listener.  Its connection closes when nothing refers to it."""
 
-    def __init__(self, address: str, credentials: Any) -> None:
+    def __init__(self, address: str, credentials: Credentials | None) -> None:
         self.address = address
         # The times of the last check of its status, and of its last answer to a call.
         self.checked_at = self.answered_at = -math.inf
-        # Checks have a connection of their own, so that they do not wait behind a large entry.
-        self.for_calls, self.for_checks = (
-            grpc.insecure_channel(f"dns:///{address}", _CHANNEL_OPTIONS) if credentials is None
-            else grpc.secure_channel(f"dns:///{address}", credentials, _CHANNEL_OPTIONS)
-            for _ in range(2))
+        self.connection = Connection(address, credentials)
+        weakref.finalize(self, self.connection.close).atexit = False
 
 
 class Machines:
     """What all threads of one client know about its cluster."""
 
-    def __init__(self, addresses: list[str], cluster: int | None, credentials: Any,
-                 follows_members: bool) -> None:
+    def __init__(self, addresses: list[str], cluster: int | None,
+                 certificates: Certificates | None, follows_members: bool) -> None:
+        _require_own_grpc()
         self.cluster = cluster
         # The highest position that is known to be chosen.
         self.chosen = 0
         self._given = addresses
-        self._credentials = credentials
+        self._certificates = certificates
         self._follows_members = follows_members
         self._listed: dict[object, str] = {}
         self._list_version = 0
         self._address = addresses[0]
         self._current: Machine | None = None
-        self._in_use: weakref.WeakSet[Machine] = weakref.WeakSet()
+        self._connections: list[Connection] = []
         self._is_closed = False
-        self._process = os.getpid()
-        self._lock = threading.Lock()
+        # A signal handler or a finaliser may enter the client on the thread that holds the lock.
+        self._lock = threading.RLock()
 
     def addresses(self) -> list[str]:
         """The given addresses stay, because the client may be unable to reach the listed ones."""
         return list(dict.fromkeys([*self._listed.values(), *self._given]))
 
+    def majority(self) -> int:
+        return len(self._listed or self._given) // 2 + 1
+
+    def credentials(self) -> Credentials | None:
+        return self._certificates.current() if self._certificates else None
+
     def require_open(self) -> None:
-        if os.getpid() != self._process:
-            raise Error("this client was opened before a fork, and would reuse the keys of the "
-                        "parent process; open a client in each process")
+        _require_own_grpc()
         if self._is_closed:
             raise Error("this client is closed; open a new one")
 
     def current(self) -> Machine:
         self.require_open()
+        _callers.add(os.getpid())
         with self._lock:
-            self.require_open()
-            if self._current is None:
-                self._current = Machine(self._address, self._credentials)
-                self._in_use.add(self._current)
-            return self._current
+            machine = self._current
+            if machine is None or machine.connection.is_closed:
+                self._current = machine = Machine(self._address, self.credentials())
+                self._connections.append(machine.connection)
+                for closed in [each for each in self._connections if each.is_closed]:
+                    with contextlib.suppress(ValueError):
+                        self._connections.remove(closed)
+        # close() may have missed the new connection.
+        if self._is_closed:
+            self.close()
+        self.require_open()
+        return machine
 
     def leave(self, machine: Machine, coordinator: str) -> None:
         """Turns to the named coordinator or the next machine, unless another thread has done so."""
@@ -146,66 +126,22 @@ class Machines:
                        for member in (*listed.members, *listed.goal)}
             self._listed = {member: address for member, address in members.items() if address}
 
-    def start(self, channel: Any, method: str, request: Any, timeout: float) -> Any:
-        """Sends a request.  Returns gRPC's future, or its iterator for a stream."""
+    def exchange(self, machine: Machine, lane: Lane, request: Any,
+                 timeout: float) -> contextlib.AbstractContextManager[Exchange]:
+        """Sends a request to the method that its type is named after."""
+        self.require_open()
+        message = request.SerializeToString()
+        if len(message) > _REQUEST_BYTES_MAX:
+            raise Failed("too_large", f"the request has {len(message)} bytes, and no member takes "
+                                      "more than 64 MiB; split it")
         metadata = [("holdfast-cluster", str(self.cluster))] if self.cluster else []
         # gRPC's deadline overflows for very long times.
         limit = timeout if timeout < 1e8 else None
-        signature = (f"/{PACKAGE}.Log/{method}", type(request).SerializeToString,
-                     CLASSES[RESPONSES[method]].FromString)
-        with self._lock:
-            self.require_open()
-            if method in STREAMS:
-                return channel.unary_stream(*signature)(request, limit, metadata)
-            return channel.unary_unary(*signature).future(request, limit, metadata)
-
-    def ask(self, channel: Any, method: str, timeout: float) -> Any:
-        """Like start(), for a method whose request has no fields."""
-        return self.start(channel, method, request_of(method, {}), timeout)
+        method = request.DESCRIPTOR.name.removesuffix("Request")
+        return machine.connection.exchange(Request(lane, method, message, limit, metadata))
 
     def close(self) -> None:
-        with self._lock:
-            self._is_closed, self._current = True, None
-            machines = list(self._in_use)
-        for machine in machines:
-            machine.for_calls.close()
-            machine.for_checks.close()
-
-
-def result_of(future: Any) -> Any:
-    try:
-        return future.result()
-    except grpc.RpcError as error:
-        raise Failed.of(error) from None
-
-
-class Stream:
-    """Receives from a stream on a thread, because gRPC's iterator has no time limit."""
-
-    def __init__(self, call: Any) -> None:
-        self._call = call
-        self._wanted: queue.SimpleQueue[bool] = queue.SimpleQueue()
-        # Gets one item after each want(): a response, a Failed, or None at the end of the stream.
-        self.arrived: queue.SimpleQueue[Any] = queue.SimpleQueue()
-
-    def want(self) -> None:
-        self._wanted.put(True)
-
-    @contextlib.contextmanager
-    def receiving(self) -> Iterator["Stream"]:
-        threading.Thread(target=self._receive, name="holdfast-stream", daemon=True).start()
-        try:
-            yield self
-        finally:
-            self._wanted.put(False)
-            self._call.cancel()
-
-    def _receive(self) -> None:
-        while self._wanted.get():
-            try:
-                self.arrived.put(next(self._call, None))
-            except grpc.RpcError as error:
-                self.arrived.put(Failed.of(error))
-            except ValueError as error:
-                # gRPC raises this if another thread has closed the channel.
-                self.arrived.put(Failed("broken", str(error)))
+        """Takes no lock, because in the child of a fork a thread that is gone may hold it."""
+        self._is_closed = True
+        for connection in self._connections.copy():
+            connection.close()

@@ -197,6 +197,7 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
     with pytest.warns(RuntimeWarning, match="beyond the end of the log"):
         client.tail(third + 1000).close()
     for call, kind in ((lambda: client.append(bytes(2 << 20)), "too_large"),
+                       (lambda: client.append(bytes(65 << 20)), "too_large"),
                        (lambda: list(client.read(end=third + 1000)), "past_end"),
                        (lambda: client.submit(b"echo"), "bad_request"),
                        (lambda: machines.client_at(1, cluster=1).append(b"lost"), "refused")):
@@ -460,10 +461,12 @@ def test_tls_with_roles(shell):
 
     address = shell.on_free_ports("127.0.0.1:7301")
     own = [writing / f"orders-client.{ending}" for ending in ("pem", "key")]
-    for tls in (None, holdfast.Tls(folder / "authorities/clients.pem", *own)):
+    wrong = holdfast.Tls(folder / "authorities/clients.pem", *own)
+    for tls, error, text in ((None, holdfast.Unavailable, "TLS settings"),
+                             (wrong, holdfast.ConfigError, "refuses the machine's certificate")):
         with holdfast.Client(address, tls=tls) as stranger:
-            with pytest.raises(holdfast.Unavailable, match="TLS settings"):
-                stranger.append(b"no", timeout=0.3)
+            with pytest.raises(error, match=text):
+                stranger.append(b"no", timeout=PATIENCE if tls else 0.3)
 
 
 @pytest.mark.parametrize("block, daemon, expected", [

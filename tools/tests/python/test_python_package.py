@@ -4,7 +4,6 @@ Also the code that protoc generates for other languages.
 """
 
 import codecs
-import os
 import pathlib
 import pickle
 import re
@@ -162,13 +161,6 @@ def test_mistakes_in_calls_are_named():
             call()
     client.close()
     with pytest.raises(holdfast.Error, match="is closed"):
-        client.append(b"")
-
-
-def test_forked_process_cannot_reuse_keys(monkeypatch):
-    client = holdfast.Client(f"127.0.0.1:{free_ports(1)[0]}")
-    monkeypatch.setattr(os, "getpid", os.getppid)
-    with pytest.raises(holdfast.Error, match="open a client in each process"):
         client.append(b"")
 
 
