@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
+#include <span>
 #include <utility>
 
 #include <fcntl.h>
@@ -277,6 +279,9 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
     return fail(ErrorKind::kUnreachable, wrong);
   }
   if (tls != nullptr) {
+    // Members close the connections of an expired certificate, whose file may have been renewed
+    // since.  If it has not, the handshake reports the expiry.
+    if (tls->expires() < std::time(nullptr)) (void)Tls::reload(std::span(&tls, 1));
     if (const auto wrong = socket->secure(*tls, deadline); !wrong.empty()) {
       return fail(wrong == kLate ? ErrorKind::kUnreachable : ErrorKind::kRefused, wrong);
     }

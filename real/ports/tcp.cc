@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <ctime>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -185,9 +186,14 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   }
 
   // A peer is classified as a member or a client only once.  If new certificates change its class,
-  // or if its key is revoked, this function closes the connection, and returns true.
+  // or if its certificate has expired or is revoked, this function closes the connection, and
+  // returns true.
   bool ends_as_outdated() {
     if (!secured_ || !connected_) return false;
+    if (std::time(nullptr) > peer_expires_) {
+      fail("TLS: the certificate of the other side has expired, on " + date_text(peer_expires_));
+      return true;
+    }
     const std::uint64_t changes = tls_->changes();
     if (std::exchange(tls_changes_, changes) == changes) return false;
     if (tls_->is_revoked_key(secured_->peer().key)) {
@@ -329,7 +335,10 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
       return false;
     }
     arrived_ = *said;
-    if (!connected_ && secured_->established()) become_established();
+    if (!connected_ && secured_->established()) {
+      peer_expires_ = secured_->peer_expires();
+      become_established();
+    }
     return !closed_;
   }
 
@@ -467,6 +476,8 @@ class TcpConnection final : public Connection, public std::enable_shared_from_th
   std::uint64_t tls_changes_ = tls_ == nullptr ? 0 : tls_->changes();
   // The session exists once the TLS handshake has begun.
   std::optional<TlsSession> secured_;
+  // In Unix seconds.  It is known once the handshake is complete.
+  std::int64_t peer_expires_ = 0;
   tcp::endpoint endpoint_;
   Limits limits_;
   // The handlers are null after close() or finish().

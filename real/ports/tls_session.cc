@@ -24,6 +24,10 @@ TlsSession::TlsSession(ssl_st* session, std::uint64_t records_per_key)
 
 TlsSession::~TlsSession() = default;
 
+std::int64_t TlsSession::peer_expires() const {
+  return seconds_of(::X509_get0_notAfter(::SSL_get0_peer_certificate(session_.get()))).value_or(0);
+}
+
 const bio_method_st* TlsSession::way() {
   static const BIO_METHOD* const method = [] {
     BIO_METHOD* const made =

@@ -45,6 +45,9 @@ class TlsSession {
   // Returns the identity in the peer's certificate.  Requires: established().
   Peer peer() const { return Tls::peer_of(session_.get()); }
 
+  // Returns when the peer's certificate expires, in Unix seconds.  Requires: established().
+  std::int64_t peer_expires() const;
+
   // Returns true if the connection must be closed because the certificates of `tls` have been
   // replaced; see Tls::is_outdated().  Requires: established(), and `tls` created the session.
   bool is_outdated_by(const Tls& tls) const { return tls.is_outdated(session_.get()); }

@@ -101,6 +101,7 @@ std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& cont
 }
 
 void ReadCall::write(const Entries& page) {
+  if (const auto refusal = caller().refusal_if_expired()) return fail(*refusal);
   v1::Page out;
   fill(out, page);
   out.set_next(page.next->value);
@@ -118,6 +119,7 @@ void ReadCall::OnWriteDone(bool ok) {
 }
 
 void WatchCall::write(const protocol_client::Answered& answered) {
+  if (const auto refusal = caller().refusal_if_expired()) return fail(*refusal);
   v1::QueryResponse out;
   out.set_position(answered.position.value);
   out.set_cluster(config().cluster);
@@ -149,7 +151,8 @@ void AppendStreamCall::read_if_room() {
 
 void AppendStreamCall::OnReadDone(bool ok) {
   v1::AppendStreamRequest request;
-  const auto refusal = ok ? parse_payload(incoming_, config(), request) : std::nullopt;
+  auto refusal = ok ? caller().refusal_if_expired() : std::nullopt;
+  if (ok && !refusal) refusal = parse_payload(incoming_, config(), request);
   // `is_reading_` stays true after the last message, so that no further read starts.
   if (!ok || refusal) return post([this, refusal] { stop_reading(refusal); });
   RpcAppends appends{.entries = {}, .timeout = Duration::milliseconds(request.patience_ms())};

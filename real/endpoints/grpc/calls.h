@@ -81,14 +81,13 @@ class ReactorCall : public Reactor, public Decisions {
   // `more` are the remaining arguments of the constructor of Decisions.
   template <typename... More>
   ReactorCall(Calls& calls, grpc::CallbackServerContext& context, More... more)
-      : Decisions(calls, calls.credentials().peer_of(context), std::move(more)...),
-        calls_(calls),
-        context_(context),
-        connection_(kStreamsPages ? context.peer() : "") {}
+      : ReactorCall(calls.credentials().caller_of(context), calls, context, std::move(more)...) {}
 
-  // Begins the call, unless it is meant for another cluster.  Requires: not ended().
+  // Begins the call, unless its certificate has expired, or it is meant for another cluster.
+  // Requires: not ended().
   void begin_if_meant() {
-    const auto refusal = refusal_of_cluster(context_, config());
+    auto refusal = caller_.refusal_if_expired();
+    if (!refusal) refusal = refusal_of_cluster(context_, config());
     refusal ? this->fail(*refusal) : this->begin();
   }
 
@@ -101,15 +100,27 @@ class ReactorCall : public Reactor, public Decisions {
  protected:
   const Config& config() const { return calls_.config(); }
 
+  // A stream asks it again before each message, since it may outlast the certificate.
+  const GrpcCaller& caller() const { return caller_; }
+
   void finish(const RpcEnd& how) override { this->Finish(final_status(how, context_, config())); }
 
  private:
+  template <typename... More>
+  ReactorCall(GrpcCaller caller, Calls& calls, grpc::CallbackServerContext& context, More... more)
+      : Decisions(calls, caller.peer, std::move(more)...),
+        caller_(std::move(caller)),
+        calls_(calls),
+        context_(context),
+        connection_(kStreamsPages ? context.peer() : "") {}
+
   std::optional<Duration> time_left() const override { return time_left_of(context_); }
 
   std::string connection() const override { return connection_; }
 
   static constexpr bool kStreamsPages = std::is_same_v<Decisions, RpcReadCall>;
 
+  const GrpcCaller caller_;
   Calls& calls_;
   grpc::CallbackServerContext& context_;
   const std::string connection_;

@@ -1,5 +1,6 @@
 #include "real/endpoints/grpc/credentials.h"
 
+#include <ctime>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "protocol/env/check.h"
 
 #include "real/wire/certificates.h"
+#include "real/wire/tls_care.h"
 
 namespace holdfast::real {
 namespace {
@@ -93,14 +95,15 @@ class HealthGuard final : public grpc::experimental::Interceptor {
     using Point = grpc::experimental::InterceptionHookPoints;
     const bool sends_message = batch->QueryInterceptionHookPoint(Point::PRE_SEND_MESSAGE);
     const bool sends_status = batch->QueryInterceptionHookPoint(Point::PRE_SEND_STATUS);
-    if ((sends_message || sends_status) && credentials_.is_revoked(context_)) {
+    const std::string why =
+        sends_message || sends_status ? credentials_.why_shut_out(context_) : "";
+    if (!why.empty()) {
       // A cancellation does not hold back this batch, so its message is emptied too.
       const grpc::Slice nothing;
       if (auto* const message = sends_message ? batch->GetSerializedSendMessage() : nullptr)
         *message = grpc::ByteBuffer(&nothing, 1);
       if (sends_status) {
-        batch->ModifySendStatus(
-            {grpc::StatusCode::PERMISSION_DENIED, "the client's certificate is revoked"});
+        batch->ModifySendStatus({grpc::StatusCode::PERMISSION_DENIED, why});
       } else {
         context_.TryCancel();
       }
@@ -130,6 +133,14 @@ class HealthGuards final : public grpc::experimental::ServerInterceptorFactoryIn
 
 }  // namespace
 
+std::optional<protocol_client::Failed> GrpcCaller::refusal_if_expired() const {
+  if (std::time(nullptr) <= expires) return std::nullopt;
+  return protocol_client::Failed{
+      .kind = protocol_client::ErrorKind::kNotAllowed,
+      .text = "nothing was done: the client's certificate has expired, on " + date_text(expires) +
+              "; connect with a renewed one"};
+}
+
 void Credentials::use(TlsPtr checked) {
   const TlsPtr taken = std::move(checked);
   const std::lock_guard lock(mutex_);
@@ -157,30 +168,45 @@ grpc_ssl_certificate_config_reload_status Credentials::fetch(
   return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
 }
 
-std::string Credentials::key_in(const std::string& pem) const {
-  constexpr std::size_t kKeysMax = 2048;
+Credentials::Parsed Credentials::parse(const std::string& pem) const {
+  constexpr std::size_t kParsedMax = 2048;
   const std::lock_guard lock(mutex_);
-  if (const auto known = keys_.find(pem); known != keys_.end()) return known->second;
-  if (keys_.size() == kKeysMax) keys_.clear();
-  return keys_[pem] = peer_in(pem).value_or(Peer()).key;
+  if (const auto known = parsed_.find(pem); known != parsed_.end()) return known->second;
+  if (parsed_.size() == kParsedMax) parsed_.clear();
+  const std::unique_ptr<BIO, int (*)(BIO*)> in(
+      ::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), ::BIO_free);
+  const std::unique_ptr<X509, void (*)(X509*)> certificate(
+      in ? ::PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr) : nullptr, ::X509_free);
+  // A certificate that cannot be read counts as expired.
+  if (certificate == nullptr) return {};
+  return parsed_[pem] = {key_fingerprint_of(certificate.get()),
+                         seconds_of(::X509_get0_notAfter(certificate.get())).value_or(0)};
 }
 
 // Members do not call each other over gRPC, so every caller is a client.
-std::shared_ptr<const Peer> Credentials::peer_of(const grpc::ServerContextBase& context) const {
+GrpcCaller Credentials::caller_of(const grpc::ServerContextBase& context) const {
+  GrpcCaller caller;
   Peer peer{.address = address_in(context.peer())};
   if (const auto known = config_.tls ? context.auth_context() : nullptr) {
     const auto names = known->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
     if (!names.empty()) peer.name.assign(names.front().data(), names.front().size());
     const auto texts = known->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
-    if (!texts.empty()) peer.key = key_in({texts.front().data(), texts.front().size()});
+    if (!texts.empty()) {
+      Parsed certificate = parse({texts.front().data(), texts.front().size()});
+      peer.key = std::move(certificate.key);
+      caller.expires = certificate.expires;
+    }
   }
-  return std::make_shared<const Peer>(std::move(peer));
+  caller.peer = std::make_shared<const Peer>(std::move(peer));
+  return caller;
 }
 
-bool Credentials::is_revoked(const grpc::ServerContextBase& context) const {
-  const auto peer = peer_of(context);
+std::string Credentials::why_shut_out(const grpc::ServerContextBase& context) const {
+  const GrpcCaller caller = caller_of(context);
+  if (const auto refusal = caller.refusal_if_expired()) return refusal->text;
   const std::lock_guard lock(mutex_);
-  return revocations_ != nullptr && revocations_->is_revoked_key(peer->key);
+  const bool is_revoked = revocations_ != nullptr && revocations_->is_revoked_key(caller.peer->key);
+  return is_revoked ? "the client's certificate is revoked" : "";
 }
 
 std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> Credentials::health_guard()
