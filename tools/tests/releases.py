@@ -4,7 +4,6 @@ import fcntl
 import itertools
 import os
 import pathlib
-import re
 import shlex
 import subprocess
 import sys
@@ -68,36 +67,23 @@ def run(log: pathlib.Path, tree: pathlib.Path, *command: str) -> None:
                            f"{tree}; the whole output is in {log}")
 
 
-def build(commit: str, root: pathlib.Path = ROOT, *, optimised: bool = True) -> pathlib.Path:
+def build(commit: str, root: pathlib.Path = ROOT, *, preset: str = "release",
+          targets: Iterable[str] = TARGETS) -> pathlib.Path:
     """The folder with the programs of the commit.  They are kept: only the first call is slow."""
-    # Some targets of 0.2.0 add -O1, and GCC then warns that their precompiled header does not fit.
-    flags = [] if optimised else ["-DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 -g0 -w"]
     releases = root / "build" / "releases"
     releases.mkdir(parents=True, exist_ok=True)
     with open(releases / ".lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         tree = check_out(commit, root)
-        folder = tree / "build" / ("release" if optimised else "unoptimised")
+        folder = tree / "build" / preset
         if not (folder / "build.ninja").exists():
-            print(f"chaos: building {commit} in {tree}, which may take a quarter of an hour; "
+            print(f"building {commit} in {tree}, which may take a quarter of an hour; "
                   "the next run finds it there", file=sys.stderr, flush=True)
             folder.mkdir(parents=True, exist_ok=True)
-            run(folder / "configure.log", tree, "cmake", "--preset", "release", "-B", str(folder),
-                *flags)
+            run(folder / "configure.log", tree, "cmake", "--preset", preset, "-B", str(folder))
         run(folder / "build.log", tree, "ninja", "-C", str(folder), "-j",
-            str(os.cpu_count() or 1), *TARGETS)
+            str(os.cpu_count() or 1), *targets)
     return folder
-
-
-def build_installed(folder: pathlib.Path) -> None:
-    """Adds what the packages need to a folder from build().  `all` would also compile the tests."""
-    scripts = "".join(script.read_text() for script in folder.rglob("cmake_install.cmake"))
-    named = set(re.findall(f'"{re.escape(str(folder))}/([^"]+)"', scripts))
-    listed = subprocess.check_output(["ninja", "-t", "targets", "all"], cwd=folder, text=True)
-    targets = (pathlib.PurePath(line.partition(": ")[0]) for line in listed.splitlines())
-    # Headers are installed by their folder.
-    wanted = [str(path) for path in targets if named & {str(path), *map(str, path.parents)}]
-    run(folder / "build.log", folder, "ninja", "-j", str(os.cpu_count() or 1), *wanted)
 
 
 def reads_format3(build: pathlib.Path) -> bool:
