@@ -1,14 +1,27 @@
 #include "protocol/client/backup.h"
 
+#include <vector>
+
 #include "protocol/client/pin.h"
 #include "protocol/client/readers.h"
 
 namespace holdfast::protocol_client {
 namespace {
 
-// A backup starts again if a truncation removes entries that it has yet to copy.  It gives up after
-// this many attempts.
+// A backup starts again if a truncation removes entries that it has yet to copy, or if its member
+// goes away before the first page.  It gives up after this many attempts.
 constexpr int kBackupAttempts = 5;
+
+bool has_gone_away(const Failed& failed) {
+  return failed.kind == ErrorKind::kUnreachable || failed.kind == ErrorKind::kBroken ||
+         failed.kind == ErrorKind::kStopping || failed.kind == ErrorKind::kNotReady;
+}
+
+// Returns true if every member would give this answer to a read.
+bool is_final(const ClientResult<Entries>& page) {
+  return page || page.error().kind == ErrorKind::kTruncated ||
+         page.error().kind == ErrorKind::kNotAllowed;
+}
 
 class BackupCall {
  public:
@@ -18,10 +31,13 @@ class BackupCall {
 
   ClientResult<BackupEnd> run() {
     for (int attempt = 1;; ++attempt) {
-      auto end = try_once();
+      const auto source = choose_source();
+      auto end = source.and_then([this](const Address& at) { return try_once(at); });
+      const bool has_lost_source =
+          source && !end && !has_begun_ && !control_.at && has_gone_away(end.error());
       const bool may_repeat =
           attempt < kBackupAttempts && (control_.can_begin_again || !has_begun_);
-      if (end == BackupEnd::kOvertaken && may_repeat) continue;
+      if ((end == BackupEnd::kOvertaken || has_lost_source) && may_repeat) continue;
       pin_.release();
       return end;
     }
@@ -35,10 +51,7 @@ class BackupCall {
     });
   }
 
-  ClientResult<BackupEnd> try_once() {
-    const auto source = choose_source();
-    if (!source) return tl::unexpected(source.error());
-    const Address& at = *source;
+  ClientResult<BackupEnd> try_once(const Address& at) {
     // The member catches up first.  Otherwise it may lack the first member list, which stores the
     // retention settings, and the backup would lack those settings.
     if (const auto current = control_.catch_up(at); !current)
@@ -59,6 +72,7 @@ class BackupCall {
     if (**upto < status->begin) return BackupEnd::kOvertaken;
     range.begin = status->begin;
     range.end = **upto;
+    range.gaps = status->gaps;
     return copy(at, range);
   }
 
@@ -93,13 +107,14 @@ class BackupCall {
     return std::nullopt;
   }
 
-  ClientResult<BackupEnd> copy(const Address& at, const BackupRange& range) {
+  ClientResult<BackupEnd> copy(Address at, const BackupRange& range) {
     has_begun_ = true;
     if (!control_.begin(range)) return BackupEnd::kStopped;
     for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
       if (may_pin_) pin_.advance(*next);
-      const auto page = client_.read_while_moving(
-          at, {.from = next, .to = range.end}, control_.timeout, control_.page_time_max);
+      const ReadRequest rest{.from = next, .to = range.end};
+      auto page = read_page(at, rest);
+      if (!is_final(page)) page = read_elsewhere(at, rest, page.error());
       if (!page && page.error().kind == ErrorKind::kTruncated) return BackupEnd::kOvertaken;
       if (!page) return tl::unexpected(page.error());
       if (page->next)
@@ -108,6 +123,44 @@ class BackupCall {
       next = page->next;
     }
     return BackupEnd::kComplete;
+  }
+
+  ClientResult<Entries> read_page(const Address& at, const ReadRequest& rest) {
+    return client_.read_while_moving(at, rest, control_.timeout, control_.page_time_max);
+  }
+
+  // Returns the machines to ask after `at` has failed, with `at` as the last.
+  std::vector<Address> sources_after(const Address& at) const {
+    std::vector<Address> sources;
+    for (const ClientOptions::Member& member : client_.options().members)
+      if (!control_.at && member.address != at) sources.push_back(member.address);
+    sources.push_back(at);
+    return sources;
+  }
+
+  // Asks the members in turn until one gives the page, and sets `at` to that one.  A machine gives
+  // only chosen entries, so the pages of all machines fit together.  A member catches up only if it
+  // lacks the page, because that takes a quorum, and a read does not.
+  ClientResult<Entries> read_elsewhere(Address& at, const ReadRequest& rest, const Failed& first) {
+    Dialer& dialer = client_.dialer();
+    const Instant end = dialer.now() + control_.timeout;
+    do {
+      for (const Address& other : sources_after(at)) {
+        if (may_pin_) pin_.advance(*rest.from);
+        auto page = read_page(other, rest);
+        if (!is_final(page) && !has_gone_away(page.error()) && control_.catch_up(other))
+          page = read_page(other, rest);
+        if (!is_final(page)) continue;
+        at = other;
+        return page;
+      }
+      dialer.sleep_until(dialer.now() + client_.options().pause);
+    } while (dialer.now() < end);
+    return tl::unexpected(Failed{
+        .kind = first.kind,
+        .text = "the backup got no entries from position " + std::to_string(rest.from->value) +
+                " on; `holdfast status` says whether a member is down or has met damage: " +
+                first.text});
   }
 
   ClusterClient& client_;

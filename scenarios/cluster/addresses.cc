@@ -39,7 +39,8 @@ protocol_link::Address AddressBook::resolve(const protocol_link::Address& addres
   const NodeId machine = machine_at(address);
   const bool is_gone = stage_ != Stage::kBothNames && is_renumbered(machine) &&
                        address.host == host_of(machine, HostName::kConfigured);
-  return {host_of(is_gone ? kNoSuchMachine : partner_of(machine), HostName::kConfigured),
+  return {host_of(is_gone || address == cut_off_ ? kNoSuchMachine : partner_of(machine),
+                  HostName::kConfigured),
           address.port};
 }
 

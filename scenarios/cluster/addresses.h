@@ -4,6 +4,7 @@
 // members and one for clients.  It answers under two names, so that an operator can move a member.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -64,6 +65,9 @@ class AddressBook {
   // no machine is or was renumbered.
   void exchange(NodeId a, NodeId b) { exchanged_ = {a, b}; }
 
+  // No new connection reaches `address`, until the next call.
+  void cut_off(std::optional<protocol_link::Address> address) { cut_off_ = std::move(address); }
+
   // True once the operator has said `--old-machine-is-off`.
   bool old_machines_are_off() const { return old_machines_are_off_; }
 
@@ -84,6 +88,7 @@ class AddressBook {
   }
 
   std::pair<NodeId, NodeId> exchanged_;
+  std::optional<protocol_link::Address> cut_off_;
   NodeId renumbered_;
   bool old_machines_are_off_ = false;
   Stage stage_ = Stage::kBothNames;

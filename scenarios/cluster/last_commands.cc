@@ -79,6 +79,7 @@ LastFailure LastCommands::run(NodeId newcomer) {
                              {&LastCommands::ask_without_retries},
                              {&LastCommands::compare_status, kRepeats},
                              {&LastCommands::compare_retention, kRepeats},
+                             {&LastCommands::back_up_without_member, kRepeats},
                              {&LastCommands::contest_hold, kRepeats},
                              {&LastCommands::revoke_visitor, kRepeats},
                              {&LastCommands::find_reader, kRepeats},
@@ -478,11 +479,17 @@ LastFailure LastCommands::back_up_slowly() {
   if (LastFailure failure = write_natively(); !failure.text.empty()) return failure;
   calls_.allow_retention(calls_.host().judges.facts().chosen().frontier());
   bool has_limit = false;
-  const auto backup = operator_.back_up([&] {
+  const auto stall = [&] {
     has_limit = operator_.set_age(1);
     let_retention_work(calls_.timeout() * 3);
-  });
-  if (backup && has_limit) return {};
+  };
+  if (operator_.back_up({.stall = stall, .loses_member = false}) && has_limit) return {};
+  return {operator_.last_failure(), &properties::kBackups};
+}
+
+LastFailure LastCommands::back_up_without_member() {
+  if (choice_ != 5 || calls_.host().listed().size() == 1) return {};
+  if (operator_.back_up({.stall = {}, .loses_member = true})) return {};
   return {operator_.last_failure(), &properties::kBackups};
 }
 

@@ -49,6 +49,7 @@ class LastCommands {
   LastFailure release_holds();
   LastFailure limit_size();
   LastFailure back_up_slowly();
+  LastFailure back_up_without_member();
   LastFailure limit_age();
   LastFailure renumber_all();
   LastFailure exchange_addresses();

@@ -264,26 +264,31 @@ std::optional<NodeId> Operator::hand_over(NodeId to) {
   return coordinator;
 }
 
-std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
+std::optional<Backup> Operator::back_up(const BackupTrouble& trouble) {
   using protocol_client::BackupEnd;
   const Position acknowledged = calls_.acknowledged();
   Backup backup;
   std::optional<protocol_link::Address> source;
-  if (calls_.below(3) == 0)
-    source = calls_.machine().addresses.client_address(calls_.any_machine());
+  AddressBook& addresses = calls_.machine().addresses;
+  if (calls_.below(3) == 0 && !trouble.loses_member)
+    source = addresses.client_address(calls_.any_machine());
+  protocol_link::Address chosen;
   // With the settings of production, the command has its default of --deadline.
   const bool is_production = calls_.host().options.clients.is_production != 0;
   const auto take = [&](ClusterClient& client, std::uint64_t op) -> ClientResult<void> {
     const auto end = take_backup(
         client,
         {.timeout = is_production ? Duration::seconds(10) : calls_.timeout(),
-         .can_begin_again = !stall,
-         .catch_up = [&](const auto& at) { return client.catchup(at, calls_.timeout()); },
+         .can_begin_again = !trouble.stall,
+         .catch_up = [&](const auto& at) { return client.catchup(chosen = at, calls_.timeout()); },
          .lacks_retention = [](const auto&) {},
          .begin =
              [&](const auto& range) {
                backup = {range, {}};
-               if (stall) stall();
+               if (trouble.stall) trouble.stall();
+               if (!trouble.loses_member) return true;
+               addresses.cut_off(chosen);
+               client.keep_only({});
                return true;
              },
          .add =
@@ -293,6 +298,7 @@ std::optional<Backup> Operator::back_up(const std::function<void()>& stall) {
              },
          .at = source,
          .page_time_max = is_production ? ClusterClient::kWhileMoving : Duration()});
+    if (trouble.loses_member) addresses.cut_off(std::nullopt);
     if (!end) return tl::unexpected(end.error());
     if (*end == BackupEnd::kEmpty && acknowledged != Position{})
       calls_.object(properties::kBackups, "a backup finds the log empty, but it has entries");

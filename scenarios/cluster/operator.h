@@ -77,9 +77,15 @@ class Operator {
   // Returns the new coordinator.
   std::optional<NodeId> hand_over(NodeId to);
 
-  // Takes a backup, checks it, and checks what a restore makes of it.  With `stall`, the backup
-  // goes into a pipe whose reader calls that function before it reads.
-  std::optional<Backup> back_up(const std::function<void()>& stall = {});
+  struct BackupTrouble {
+    // The backup goes into a pipe whose reader calls this function before it reads.
+    std::function<void()> stall;
+    // The backup's member stops answering when the backup has begun.
+    bool loses_member;
+  };
+
+  // Takes a backup, checks it, and checks what a restore makes of it.
+  std::optional<Backup> back_up(const BackupTrouble& trouble = {});
 
  private:
   bool upgrade_to(std::uint32_t format);

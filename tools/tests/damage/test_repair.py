@@ -168,8 +168,8 @@ def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
         assert "checksum mismatch" in members.event(member, "damage_found")
         assert members.status(member)["incarnation"] == 0
         assert not (members.data(member) / "log.damaged").exists()
-        assert f"Member {member} found damage on its disk" in members.told()
         assert_alert(members, member)
+    assert "Members 1, 2, 3 found damage on their disks" in members.told()
     examined = members.offline("doctor", "--config", members.config(1), code=None)
     assert "has had damage within the last day" in " ".join(examined.split())
     lost = [int(re.search(r"lost=(\d+)", members.event(m, "rebuilt"))[1]) for m in MEMBERS]
@@ -333,3 +333,12 @@ def test_the_salvage_reader_needs_little_memory_for_10_gigabytes(members):
     assert done.returncode == DONE, done
     assert 99_000 < int(re.search(r"(\d+) positions learned", done.stdout)[1]) < 100_000
     print(f"\n{len(tables)} tables: {seconds:.0f} s, {done.stdout.split()[-1]} KiB of memory")
+
+
+def test_a_backup_that_meets_damage_goes_on_at_another_member(members):
+    members.edit('scrub_interval = "1s"', 'scrub_interval = "1d"')
+    members.found().fill(6000)
+    members.flip(1, 2000)
+    members.flip(2, 2500)
+    assert members.run("backup", "--output", members.folder / "b").startswith("6000 entries")
+    assert "checksum mismatch" in members.event(1, "damage_found")
