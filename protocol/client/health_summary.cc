@@ -17,6 +17,8 @@ using Ids = std::vector<NodeId>;
 // `empty`.
 struct Groups {
   Ids voting;
+  // These members answer the coordinator, but not the caller.
+  Ids hidden;
   Ids down;
   Ids starting;
   Ids stalled;
@@ -34,6 +36,14 @@ struct Groups {
   bool are_connected = true;
 };
 
+bool is_heard_by_coordinator(NodeId member, const std::vector<const MemberStatus*>& answers) {
+  return std::ranges::any_of(answers, [member](const MemberStatus* status) {
+    return status->role == MemberRole::kCoordinator &&
+           std::ranges::count(status->links, member, &LinkStatus::to) != 0 &&
+           std::ranges::count(status->unheard, member) == 0;
+  });
+}
+
 Groups groups_of(std::span<const SeenMember> members) {
   Groups groups;
   std::vector<const MemberStatus*> answers;
@@ -42,7 +52,8 @@ Groups groups_of(std::span<const SeenMember> members) {
   const Ids cut_off = cut_off_among(answers);
   for (const auto& [id, status, is_starting, trouble] : members) {
     if (!status) {
-      (is_starting ? groups.starting : groups.down).push_back(id);
+      const bool votes = !is_starting && is_heard_by_coordinator(id, answers);
+      (votes ? groups.hidden : is_starting ? groups.starting : groups.down).push_back(id);
       continue;
     }
     if (status->disk && status->disk->silent != Duration()) {
@@ -174,10 +185,12 @@ std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember>
 }
 
 HealthSummary summary_without_coordinator(const Groups& groups) {
-  if (groups.has_lost && !groups.down.empty() && !groups.is_in_touch) {
+  if (groups.has_lost && !groups.is_in_touch) {
     return {Level::kStopped,
             "Appends do not work: damage has destroyed entries, which the running members lack.",
-            step_for_absent(groups, false)};
+            groups.down.empty() ? "No member has these entries. Rescue the log, also from "
+                                  "listeners: see docs/operate/disasters.md, Damage."
+                                : step_for_absent(groups, false)};
   }
   if (groups.is_in_touch) {
     return {Level::kAtRisk,
@@ -207,7 +220,7 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   if (auto summary = summary_of_coordinators(members)) return std::move(*summary);
   const Groups groups = groups_of(members);
   const std::size_t quorum = members.size() / 2 + 1;
-  const std::size_t votes = groups.voting.size();
+  const std::size_t votes = groups.voting.size() + groups.hidden.size();
   const std::string count = std::to_string(votes) + " of " + std::to_string(members.size()) +
                             (votes == 1 ? " members votes" : " members vote");
   if (groups.down.size() == members.size()) {
@@ -241,6 +254,11 @@ HealthSummary summary_of_log(std::span<const SeenMember> members) {
   }
   if (!groups.low.empty())
     return {Level::kAtRisk, "Appends work, but " + disks_are_full(groups.low) + ".", kMakeSpace};
+  if (!groups.hidden.empty()) {
+    return {Level::kAtRisk,
+            "Appends work, but this client cannot talk to " + named(groups.hidden) + ".",
+            "The coordinator can. Check the client address, the certificates and the clocks."};
+  }
   // Here all members vote.  If the cluster still cannot survive a failure, it was set up that
   // small, so its level is kWell and not kAtRisk.
   if (votes == quorum) return {Level::kWell, "Appends work; any failure stops them.", ""};

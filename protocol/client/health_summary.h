@@ -51,7 +51,8 @@ struct HealthSummary {
 std::string_view name_of(HealthSummary::Level level);
 
 // Summarizes the status of all members.  Where health_of() (health.h) finds that no quorum can vote
-// or that appends are refused, so does this.  docs/operate/monitor.md lists the further causes.
+// or that appends are refused, so does this, except that a member without a status votes if the
+// coordinator hears it.  docs/operate/monitor.md lists the further causes.
 HealthSummary health_summary_of(std::span<const SeenMember> members);
 
 // Returns the summary that one machine can give from its `own` status, without asking the others.

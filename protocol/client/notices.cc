@@ -194,26 +194,47 @@ void note_scrubs(const Survey& found, Notices& notices) {
   }
 }
 
-void note_damage(const Survey& found, Notices& notices) {
+// Makes one notice for all members that are repairing damage, or for all that have done so lately.
+template <bool kIsRepairing>
+void note_repairs(const Survey& found, Notices& notices) {
+  std::string ids;
+  std::size_t count = 0;
+  std::uint64_t latest_s = 0;
   for (const Survey::Row& row : found.rows) {
-    if (!row.status) continue;
+    if (!row.status || row.status->lost > 0 || row.status->is_repairing != kIsRepairing) continue;
     const MemberStatus& status = *row.status;
     const std::uint64_t age_s =
         (status.clock_ms - std::min(status.clock_ms, status.damage_found_ms)) / 1000;
-    if (status.lost > 0) {
-      notices.push_back({"damage",
-                         "Damage on the disk of member " + id_of(row) + " has destroyed " +
-                             std::to_string(status.lost) + " positions, which it has yet to fetch.",
-                         "Start the members that are down. If this lasts although all run, no copy "
-                         "is left: see docs/operate/disasters.md, Damage."});
-    } else if (status.is_repairing || (status.damage_found_ms != 0 && age_s < kDay)) {
-      notices.push_back({"damage",
-                         "Member " + id_of(row) + " found damage on its disk " +
-                             seconds_text(static_cast<std::int64_t>(age_s)) + " ago, and " +
-                             (status.is_repairing ? "is repairing it." : "has repaired it."),
-                         "Check that disk, and replace it if it fails."});
-    }
+    if (!kIsRepairing && (status.damage_found_ms == 0 || age_s >= kDay)) continue;
+    ids += (count == 0 ? "" : ", ") + id_of(row);
+    latest_s = count++ == 0 ? age_s : std::min(latest_s, age_s);
   }
+  const std::string ago = seconds_text(static_cast<std::int64_t>(latest_s)) + " ago, and ";
+  if (count == 1) {
+    notices.push_back({"damage",
+                       "Member " + ids + " found damage on its disk " + ago +
+                           (kIsRepairing ? "is repairing it." : "has repaired it."),
+                       "Check that disk, and replace it if it fails."});
+  } else if (count > 1) {
+    notices.push_back({"damage",
+                       "Members " + ids + " found damage on their disks, the last one " + ago +
+                           (kIsRepairing ? "are repairing it." : "have repaired it."),
+                       "Check these disks, and replace those that fail."});
+  }
+}
+
+void note_damage(const Survey& found, Notices& notices) {
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status || row.status->lost == 0) continue;
+    notices.push_back({"damage",
+                       "Damage on the disk of member " + id_of(row) + " has destroyed " +
+                           std::to_string(row.status->lost) +
+                           " positions, which it has yet to fetch.",
+                       "Start the members that are down. If this lasts although all run, no copy "
+                       "is left: see docs/operate/disasters.md, Damage."});
+  }
+  note_repairs<true>(found, notices);
+  note_repairs<false>(found, notices);
 }
 
 void note_logs(const Survey& found, Notices& notices) {

@@ -95,6 +95,21 @@ void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
   if (!cut_off_among(answers).empty()) ask_coordinators_later(client, found, patience);
 }
 
+// A member that does not answer this client counts if the coordinator hears it.  The coordinator is
+// asked again, because that member may have just failed.
+void confirm_heard(ClusterClient& client, Survey& found, Duration patience) {
+  const auto is_silent = [&](const LinkStatus& link) {
+    return std::ranges::any_of(found.rows, [&](const Survey::Row& row) {
+      return row.member.id == link.to && !row.status;
+    });
+  };
+  const auto has_such_link = [&](const Survey::Row& row) {
+    return coordinates(row) && std::ranges::any_of(row.status->links, is_silent);
+  };
+  if (std::ranges::any_of(found.rows, has_such_link))
+    ask_coordinators_later(client, found, patience);
+}
+
 // Two coordinators are rivals only if both remain after a pause, because a deposed coordinator that
 // reaches a quorum steps down within a heartbeat.
 void find_rivals(ClusterClient& client, Survey& found, Duration patience) {
@@ -364,6 +379,7 @@ Survey survey_members(ClusterClient& client, Duration patience) {
     found.next = std::max(found.next, first_unlearned(status->begin, status->learned));
   }
   confirm_cut_off(client, found, patience);
+  confirm_heard(client, found, patience);
   find_rivals(client, found, patience);
   find_silent_coordinator(client, found, patience);
   for (Survey::Row& row : found.rows) {

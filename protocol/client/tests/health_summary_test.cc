@@ -115,6 +115,16 @@ TEST(HealthSummary, SaysWhetherAppendsWorkAndWhatToDo) {
   }
 }
 
+TEST(HealthSummary, NamesLostPositionsAlsoIfAllMembersRun) {
+  std::vector<SeenMember> members = cluster("VVV");
+  for (SeenMember& member : members) {
+    member.status->lost = 1;
+    member.status->out_of_touch = true;
+  }
+  EXPECT_THAT(health_summary_of(members).answer, HasSubstr("damage has destroyed entries"));
+  EXPECT_THAT(health_summary_of(members).next_step, HasSubstr("Rescue the log"));
+}
+
 TEST(HealthSummary, AgreesWithTheExitCodesInEveryClusterOfFour) {
   constexpr std::string_view kLetters = "CV-RELSF";
   for (std::size_t number = 0; number < 8 * 8 * 8 * 8; ++number) {
