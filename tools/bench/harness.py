@@ -64,10 +64,10 @@ def size_of(folder: pathlib.Path, suffix: str = "") -> int:
     return size
 
 
-def finish_upgrade(cluster: Cluster, *flags: str) -> None:
+def finish_upgrade(cluster: Cluster) -> None:
     """Switches members that have just been started to the newest format."""
     end = time.monotonic() + 120
-    while (done := cluster.call("upgrade", "--finish", *flags)).returncode != DONE:
+    while (done := cluster.call("upgrade", "--finish")).returncode != DONE:
         require_running(cluster)
         if time.monotonic() > end:
             raise Failed(f"the upgrade cannot be finished:\n{done.stdout}{done.stderr}")
@@ -125,14 +125,14 @@ class BenchCluster(Cluster):
                 with self.config(member).open("a") as file:
                     file.write('\n[tunables]\nscrub_interval = "0s"\n')
 
-    def found(self, programs: pathlib.Path | None = None, log_format: int | None = None) -> None:
+    def found(self, programs: pathlib.Path | None = None) -> None:
         """Initialises and starts the configured members, and finishes the upgrade.
 
         `programs` is a folder with another holdfastd."""
         for member in self.members:
             run(self.programs / "holdfast", "init", "--config", self.config(member))
             self.start(member, programs=programs)
-        finish_upgrade(self, *([f"--format={log_format}"] if log_format else []))
+        finish_upgrade(self)
 
     def require_space(self, size: float) -> None:
         if shutil.disk_usage(self.folder).free < size:

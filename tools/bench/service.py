@@ -4,7 +4,6 @@
 The service is the ledger of tools/tests/services, on three members.
 
   rate      commands per second, beside plain appends to holdfastd of the same size
-  checks    commands per second with the comparison of answers, beside a log in format 3 without it
   watches   commands per second with and without 10,000 watches, and the delay of one watch
   snapshot  a snapshot of a large state under load: elections, memory, and the wait of commands;
             then a member loses its disk, and its return is compared with a copy of its files
@@ -71,15 +70,14 @@ class ServiceCluster(BenchCluster):
 
 @contextlib.contextmanager
 def running(arguments: argparse.Namespace, kind: str) -> Iterator[ServiceCluster]:
-    """`kind` is log, service, or unchecked, which is a service in format 3."""
+    """`kind` is log or service."""
     with harness.temporary_cluster(arguments.build.resolve() / "bin", arguments.dir) as empty:
         cluster = ServiceCluster(empty.programs, empty.folder)
         cluster.processes = empty.processes
         if kind != "log":
             cluster.run_ledger()
-        cluster.configure(free_ports(4 * len(cluster.members)),
-                          tables=lambda bearer: "\n[service]\ncompare = true\n")
-        cluster.found(log_format=3 if kind == "unchecked" else None)
+        cluster.configure(free_ports(4 * len(cluster.members)))
+        cluster.found()
         yield cluster
 
 
@@ -114,14 +112,6 @@ def print_cost(what: str, pairs: list[tuple[float, float]]) -> None:
     without, loaded = (statistics.median(rates) for rates in zip(*pairs))
     print(f"{what}: {loaded:,.0f} commands/s, {without:,.0f} without, "
           f"cost {1 - loaded / without:.1%}", flush=True)
-
-
-def checks(arguments: argparse.Namespace) -> None:
-    with running(arguments, "unchecked") as unchecked, running(arguments, "service") as checked:
-        for connections in CONNECTIONS[:2]:
-            print_cost(f"checks, {connections} connections",
-                       [(rate_of(unchecked, connections), rate_of(checked, connections))
-                        for _ in range(5)])
 
 
 def watches(arguments: argparse.Namespace) -> None:
@@ -223,7 +213,7 @@ def snapshot(arguments: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    steps = {"rate": rate, "checks": checks, "watches": watches, "snapshot": snapshot}
+    steps = {"rate": rate, "watches": watches, "snapshot": snapshot}
     parser = harness.parser_of(__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the build folder, such as build/release")
     parser.add_argument("--megabytes", type=harness.positive_integer, default=1000,

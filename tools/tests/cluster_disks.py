@@ -39,12 +39,13 @@ def old_copy(cluster):
     log = Log(cluster)
     log.append(1)
     check(cluster.call("hand-over", "--to", 1).returncode == DONE, "member 1 coordinates", cluster)
+    # Member 3 must not see a later state of member 2, or it would notice the copy.
+    cluster.stop(3)
     cluster.stop(2)
     copy = cluster.folder / "copy"
     shutil.copytree(cluster.data(2), copy)
     cluster.start(2)
-    wait_until(lambda: votes(cluster), "all members vote", cluster)
-    cluster.stop(3)
+    wait_until(lambda: votes(cluster, (1, 2)), "members 1 and 2 vote", cluster)
     Log(cluster).append(3)
     for member in (2, 1):
         cluster.stop(member)

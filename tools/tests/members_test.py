@@ -88,8 +88,6 @@ def life(cluster):
 
 def refusals(cluster):
     """What cannot be done is refused with a reason, and changes nothing."""
-    cluster.refused("run `holdfast upgrade --finish` once", "add", cluster.addresses[4])
-    finish_upgrade(cluster)
     spare = cluster.addresses[4]
     cluster.refused("cannot be reached: Connection refused", "add", spare)
     cluster.refused("not a valid address", "add", "somewhere")

@@ -167,7 +167,7 @@ def contradiction(rescue, listener, folder):
     cluster.stop_all()
     file = Rescue(cluster, folder / "again").read(1)
     copy = rescue.folder / "contradiction"
-    rescue.run("rescue", "merge", listener, file, "--output", copy, code=12, said="position")
+    rescue.run("rescue", "merge", listener, file, "--output", copy, code=4, said="different logs")
     check(not copy.exists(), "nothing is made of files that contradict each other")
 
 

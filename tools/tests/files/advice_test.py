@@ -59,9 +59,8 @@ def oversized_repeat(site):
 
 
 def short_file(site):
-    """The upgrade is not finished, and the client knows only a follower."""
+    """The client knows only a follower."""
     site.write()
-    site.must("sed -i '/^format = /d' t/*/*.toml")
     site.found()
     site.works(1, 2, 3)
     site.must(f"holdfast hand-over --to 3 {WAIT}")

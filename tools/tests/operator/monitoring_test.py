@@ -16,7 +16,7 @@ import tempfile
 
 import yaml
 from cluster_growing import FOUNDERS, Growing
-from cluster_testing import DONE, PATIENCE, Authority, Log, check, wait_until
+from cluster_testing import DONE, PATIENCE, Authority, check, wait_until
 from prometheus_testing import Story, labels_of, metrics_in, play, promtool, scrape, select
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
@@ -73,14 +73,13 @@ def scrape_states(programs, folder):
     try:
         cluster.start_all()
         cluster.start(LISTENER)
-        Log(cluster).append(1)
-        call("upgrade", "--finish")
+        call("append", "x")
         call("retention", "hold", "billing", "--from", 1)
         call("retention", "set", "--size", "1MiB")
         call("append", stdin=3 * ("x" * 499_999 + "\n"))
         reach("held", link_up=6, coordinating=1, listening_depth=1, retention_held=1)
         call("retention", "set", "--size", "1GiB")
-        reach("well", link_up=6, listening_depth=1, retention_held=0, log_bytes=3 * 499_999)
+        reach("well", link_up=6, listening_depth=1, retention_held=0, log_bytes=1 + 3 * 499_999)
         states["well"].update(back_up(cluster, programs, folder))
         # These members run no service; the tests of services read the real metrics.
         own = select(states["well"], 'holdfast_incarnation{member="2"}')[0]

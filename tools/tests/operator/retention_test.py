@@ -89,20 +89,15 @@ def metric(cluster, member, name):
 
 def times(folder):
     with cluster_in(folder) as cluster:
-        run(cluster, "append", "untimed")
-        run(cluster, "retention", "set", "--age", "7d", code=REFUSED, says="upgrade --finish")
-        run(cluster, "read", "--since", "1h", says="no time")
-        run(cluster, "upgrade", "--finish")
+        run(cluster, "append", "first")
+        time.sleep(0.01)
         began = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(milliseconds=1)
         for text in ("a", "b", "c"):
             run(cluster, "append", text)
             time.sleep(0.01)
             run(cluster, "hand-over")
         entries = read(cluster)
-        check(
-            [entry.get("time") is None for entry in entries] == [True, False, False, False],
-            f"{entries}",
-        )
+        check(all("time" in entry for entry in entries), f"all have a time: {entries}")
         check(
             all(read(cluster, "--member", member) == entries for member in ALL),
             "all have the same times",

@@ -45,7 +45,6 @@ def test_a_file_with_which_the_start_fails_is_reported(member):
             'says "cluster': good.replace(f"id = {member.id()}", "id = 5"),
             'says "log 1': good.replace("[cluster]", "[cluster]\nlog = 2"),
             'says "member 1': good.replace("[member]\nid = 1", "[member]\nid = 2"),
-            "Editing [[members]]": good.partition("\n[[members]]\nid = 3")[0],
             "no [member] table": member.client_config.read_text(),
         }
         files = foreign | {

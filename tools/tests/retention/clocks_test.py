@@ -61,21 +61,13 @@ def one_behind(cluster):
 
 
 def two_answer(cluster):
-    """The slow member has never heard the third clock, so it cannot tell which one is wrong."""
-    cluster.begin("--format=2")
+    """The fast member has never heard the third clock, so it cannot tell which one is wrong."""
+    cluster.begin()
     cluster.run("retention", "set", "--age", "7d")
-    cluster.stop(3)
-    restart_with_clock(cluster, 1, -30)
-    cluster.run("hand-over", "--to", 1)
-    append_at_true_time(cluster, "order")
-    wait_for_warning(cluster, 1, "entries get the later time")
-
-    cluster.start(3)
-    cluster.finish()
     cluster.stop(3)
     restart_with_clock(cluster, 1, 365)
     cluster.run("hand-over", "--to", 1)
-    append_at_true_time(cluster, "in format 3 a clock that is ahead leaves no mark")
+    append_at_true_time(cluster, "a clock that is ahead leaves no mark")
     wait_for_warning(cluster, 1, "the times of entries are unsure")
 
 
@@ -89,12 +81,9 @@ def unreachable(cluster):
         file.write_text(file.read_text().replace("[cluster]", "[cluster]\npreference = [1]"))
     cluster.start_all()
     wait_until(lambda: cluster.coordinator() == 1, "member 1 coordinates", cluster)
-    cluster.finish("--format=2")
     append_at_true_time(cluster, "order")
-    wait_for_warning(cluster, 1, "too few members tell their time")
 
-    # In format 3 the clocks are read at the addresses for members, which retention by age needs.
-    cluster.finish()
+    # The clocks are read at the addresses for members, which retention by age needs.
     cluster.run("retention", "set", "--age", "1s")
     wait_until(lambda: cluster.retention()["bytes"] == 0, "the entry goes by its age", cluster)
 

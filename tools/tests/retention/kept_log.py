@@ -1,4 +1,4 @@
-"""A cluster whose upgrade is finished, and the commands that ask what its log keeps."""
+"""A cluster, and the commands that ask what its log keeps."""
 
 import json
 import pathlib
@@ -13,14 +13,12 @@ class KeptLog(Growing):
     def __init__(self, programs: str, folder: pathlib.Path, case: str = "") -> None:
         super().__init__(programs, folder, spare=(4,))
 
-    def begin(self, *flags: str) -> None:
+    def begin(self) -> None:
         self.start_all()
         wait_until(lambda: votes(self), "all vote", self)
-        self.finish(*flags)
 
-    def finish(self, *flags: str) -> None:
-        wait_until(lambda: self.call("upgrade", "--finish", *flags).returncode == DONE,
-                   "it finishes", self)
+    def finish(self) -> None:
+        wait_until(lambda: self.call("upgrade", "--finish").returncode == DONE, "it finishes", self)
 
     def offline(self, *arguments: object, code: int = DONE, stdin: str = "") -> str:
         """Runs a command without a configuration; what it printed."""
