@@ -392,7 +392,8 @@ void FaultInjector::damage(const ScheduledFault& scheduled) {
   const auto site = node_factory_.site_of_damage(scheduled.node, fault.group.key);
   if (!site) return;
   using enum FileSystem::Damage;
-  const FileSystem::Damage how = fault.kind == FaultKind::kBitFlip     ? kBit
+  const bool flips = fault.kind == FaultKind::kBitFlip || site->only_flips;
+  const FileSystem::Damage how = flips                                 ? kBit
                                  : fault.kind == FaultKind::kOverwrite ? kBlock
                                  : fault.kind == FaultKind::kCutFile   ? kEnd
                                                                        : kSector;

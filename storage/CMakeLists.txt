@@ -1,13 +1,13 @@
 # A member's records in LevelDB or in memory, and the programs' ways to inspect and rescue them.
 holdfast_layer(storage
-  HEADERS damage_note.h database.h durable_store.h file_scrub.h inspect.h key_format.h learned_mark.h
+  HEADERS damage_note.h database.h durable_store.h file_scrub.h file_watch.h inspect.h key_format.h learned_mark.h
     leveldb_store.h memory_store.h
     learned_state.h note_keeper.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
     known_state.h repair/damaged_survivor.h repair/findings.h repair/rebuild.h repair/repairing_store.h
     repair/replacement.h repair/salvage.h repair/sequence_spans.h repair/version_merge.h
   SOURCES
     # The stores.
-    damage_note.cc database.cc durable_store.cc file_scrub.cc key_format.cc learned_mark.cc leveldb_store.cc
+    damage_note.cc database.cc durable_store.cc file_scrub.cc file_watch.cc key_format.cc learned_mark.cc leveldb_store.cc
     memory_store.cc known_state.cc learned_state.cc
     note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
     # Work on the directory of a stopped member.

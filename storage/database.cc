@@ -267,10 +267,13 @@ StoreResult<std::string> Database::manifest() {
 StoreResult<void> Database::leave_out_unfinished(const std::string& name, const LogScan& scan) {
   if (!scan.damage) return {};
   const std::string where = name + " at byte " + std::to_string(scan.damage->offset) + ": ";
-  if (scan.damage->intact_behind) {
+  if (!scan.damage->may_be_unfinished()) {
+    const char* const proof = scan.damage->intact_behind
+                                  ? ", and intact records follow it"
+                                  : ", although all its sectors were written";
     return fail(StoreError::Kind::kCorrupt,
-                where + scan.damage->text + ", and intact records follow it: it is no unfinished " +
-                    "write (" + std::string(advice(StoreError::Kind::kCorrupt)) + ")");
+                where + scan.damage->text + proof + ": it is no unfinished write (" +
+                    std::string(advice(StoreError::Kind::kCorrupt)) + ")");
   }
   view_.shorten(name, scan.intact_bytes);
   notes_.push_back(where + scan.damage->text + ", nothing intact follows: left out " +

@@ -13,6 +13,7 @@
 #include "storage/damage_note.h"
 #include "storage/database.h"
 #include "storage/files/file_checks.h"
+#include "storage/files/file_env.h"
 #include "storage/files/overlay_env.h"
 #include "storage/files/synced_file.h"
 #include "storage/key_format.h"
@@ -155,7 +156,7 @@ class Inspector {
     // The member knew exactly what it had synced, whereas the lengths in the file SYNCED may lag
     // behind.
     const bool is_noted = noted_ && noted_->find("/" + name + " at byte") != std::string::npos;
-    if (tail == Tail::kMayBeUnfinished && !scan.damage->intact_behind && !is_noted) {
+    if (tail == Tail::kMayBeUnfinished && scan.damage->may_be_unfinished() && !is_noted) {
       find(Severity::kNote,
            where + "; nothing intact follows, so this is taken for an unfinished write (" +
                std::to_string(scan.bytes - scan.intact_bytes) + " bytes are left out)");
@@ -173,13 +174,18 @@ class Inspector {
     }
   }
 
+  // SYNCED and the stamps of sectors prove that a bad end of a log is damage, which keeps the
+  // database from opening.  Without them, the remaining records can be shown.
+  void hide_proofs_of_damage(OverlayEnv& overlay) const {
+    maybe(overlay.RemoveFile(full(kSyncedName)).ok());
+    for (const std::string& name : names_)
+      if (name.ends_with(".log")) overlay.put(full(name).append(kWrittenEnding), "");
+  }
+
   void read_records() {
     OverlayEnv overlay(&files_);
-    // The file SYNCED lists how many bytes of each write-ahead log are durable, and a shorter log
-    // keeps the database from opening.  If damage is already reported, SYNCED is hidden, so that
-    // the remaining records can be shown.
     if (result_.worst() != Severity::kNote && files_.FileExists(full("CURRENT")))
-      maybe(overlay.RemoveFile(full(kSyncedName)).ok());
+      hide_proofs_of_damage(overlay);
     auto database = Database::open(overlay, path_, DatabaseOptions{});
     if (!database) {
       find(std::move(database.error()));

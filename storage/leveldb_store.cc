@@ -142,6 +142,13 @@ StoreResult<Restored> LevelDbStore::open() {
   return restored;
 }
 
+StoreResult<void> LevelDbStore::look_at_files(Look how) {
+  HOLDFAST_REQUIRE(database_ != nullptr);
+  if (const leveldb::Status status = watch_.look(how); !status.ok())
+    return die(status, "looking at its files");
+  return {};
+}
+
 // LevelDB writes its memtable before it compacts a range, and no key is in this one.
 StoreResult<void> LevelDbStore::flush() {
   const Slice beyond = "~";
@@ -339,7 +346,9 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     const std::lock_guard<std::mutex> guard(mutex_);
     scrub_ = place;
   }
-  const std::uint64_t age_ms = std::min(now_ms - std::min(now_ms, place.verified_ms), kAgeMaxMs);
+  // A time in the future comes from a wrong clock, and must not pass for a recent scrub.
+  const auto [earlier, later] = std::minmax(now_ms, place.verified_ms);
+  const std::uint64_t age_ms = std::min(later - earlier, kAgeMaxMs);
   return Scrubbed{place.rest.has_value(),
                   Duration::milliseconds(static_cast<std::int64_t>(age_ms))};
 }

@@ -17,6 +17,7 @@
 #include "protocol/model/replica_store.h"
 
 #include "storage/database.h"
+#include "storage/file_watch.h"
 #include "storage/files/fail_stop_env.h"
 #include "storage/files/synced_lengths_env.h"
 #include "storage/known_state.h"
@@ -88,6 +89,11 @@ class LevelDbStore : public ReplicaStore {
                                std::size_t records_max,
                                std::size_t bytes_max) override;
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override;
+
+  // Fails with kCorrupt if a file in use was removed, emptied or replaced; the store then takes no
+  // more writes.  Call it on the lane for reads.  It also works after an error.  Requires: open()
+  // succeeded.
+  StoreResult<void> look_at_files(Look how);
 
   // Writes what LevelDB has in memory into a table.  It also works after damage was found.
   StoreResult<void> flush();
@@ -162,6 +168,7 @@ class LevelDbStore : public ReplicaStore {
 
   // Used by the lane for reads.
   Codec read_codec_;
+  FileWatch watch_{device_, path_};
   // Set from the end of a round's records to the end of the round.
   std::unique_ptr<FileScrub> file_scrub_;
 

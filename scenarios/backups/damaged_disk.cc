@@ -75,22 +75,34 @@ std::optional<sim::DamageSite> DamagedDisk::choose_site(std::uint64_t key) {
   for (std::size_t i = 0; i < kFileKinds.size() && paths.empty(); ++i) {
     const std::string_view kind =
         kFileKinds.at((mix(key, 1) % kFileKinds.size() + i) % kFileKinds.size());
-    if (kind == spared_ || (kind == ".log" && may_synced_be_old_)) continue;
+    if (kind == storage::kSyncedName && kind == spared_) continue;
     for (const std::string& name : names) {
       const std::string path = directory_ + "/" + name;
       if (name.find(kind) != std::string::npos && used_bytes(path) > 0) paths.push_back(path);
     }
   }
   if (paths.empty()) return std::nullopt;
-  before_damage();
   const std::string& path = paths[mix(key, 2) % paths.size()];
-  return sim::DamageSite{path, mix(key, 3) % used_bytes(path)};
+  const std::uint64_t used = used_bytes(path);
+  if (!path.ends_with(".log") ||
+      (spared_ != ".log" && !may_synced_be_old_ && mix(key, 5) % 3 != 0)) {
+    before_damage();
+    return sim::DamageSite{path, mix(key, 3) % used};
+  }
+  // A flipped bit must be found without the help of SYNCED, above all in the last write.
+  note_damage();
+  const std::uint64_t last = mix(key, 6) % 2 == 0 ? used : std::min(used, storage::kLogSectorBytes);
+  return sim::DamageSite{.path = path, .at = used - 1 - mix(key, 3) % last, .only_flips = true};
 }
 
 void DamagedDisk::before_damage() {
   // A real member syncs this file once a second, and the damage strikes older writes.
   if (const auto synced = files_.find(directory_ + "/" + storage::kSyncedName))
     files_.sync(*synced);
+  note_damage();
+}
+
+void DamagedDisk::note_damage() {
   if (!std::exchange(made_users_file_, true)) {
     maybe(files_.make_directory(directory_ + "/" + storage::kUsersFolder) == sim::FileError::kNone);
     maybe(files_.sync_directory(directory_) == sim::FileError::kNone);

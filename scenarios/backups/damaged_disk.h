@@ -13,12 +13,13 @@ namespace holdfast::scenarios {
 
 class DamagedDisk {
  public:
-  // `files` must outlive this object.  `key` decides whether the logs or the file SYNCED may be
-  // damaged.  Damage to both can look like an unfinished write, which is a documented limit.
+  // `files` must outlive this object.  `key` decides whether the logs may lose sectors, or the file
+  // SYNCED may be damaged.  Both together look like an unfinished write, which is a documented
+  // limit.  A bit of a log may always flip.
   DamagedDisk(sim::FileSystem& files, std::string directory, std::uint64_t key);
 
   // Chooses a kind of file, a file, and a byte of it that is in use.  Returns nullopt if the store
-  // has no files, and otherwise calls before_damage().
+  // has no files, and otherwise does what before_damage() does.
   std::optional<sim::DamageSite> choose_site(std::uint64_t key);
   void before_damage();
 
@@ -26,8 +27,8 @@ class DamagedDisk {
   void on_wiped();
   void on_put_back();
 
-  // A power failure can take the last writes of SYNCED, so the logs are spared until the next
-  // opening.
+  // A power failure can take the last writes of SYNCED, so the logs keep their sectors until the
+  // next opening.
   void on_power_failed() { may_synced_be_old_ = true; }
 
   // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if a
@@ -53,6 +54,7 @@ class DamagedDisk {
   bool has_users_file() const;
 
  private:
+  void note_damage();
   void write(const std::string& path, const std::string& bytes);
   std::uint64_t used_bytes(const std::string& path);
 

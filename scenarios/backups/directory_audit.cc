@@ -10,7 +10,9 @@
 #include "sim/disk/sim_files.h"
 #include "storage/durable_store.h"
 #include "storage/files/file_checks.h"
+#include "storage/files/synced_file.h"
 #include "storage/inspect.h"
+#include "storage/repair/repairing_store.h"
 #include "storage/repair/salvage.h"
 
 #include "properties/clients/reported.h"
@@ -44,6 +46,16 @@ class AuditedCopy {
   StoreResult<Restored> open(const storage::LevelDbOptions& options = {}) {
     store_ = storage::make_leveldb_store(port_, directory_, options, {.log_zeros = 0});
     return store_->open();
+  }
+
+  // Returns a store as a member has it.  It must end before this object.
+  std::unique_ptr<storage::RepairingStore> members_store() {
+    return std::make_unique<storage::RepairingStore>(
+        port_,
+        directory_,
+        storage::LevelDbOptions(),
+        storage::DurableOptions{.log_zeros = 0},
+        storage::RepairOptions{.rebuilds = true, .findings_max = SIZE_MAX});
   }
 
   bool passes_check() {
@@ -185,12 +197,95 @@ std::optional<AuditFinding> audit_replaced_vote(AuditedCopy& copy,
       "damage hides a vote, and the salvage reader calls the one before it learned"};
 }
 
+// Removes the file, empties it, or puts `older` under its name.  Returns what has happened to it.
+std::string take_away(AuditedCopy& copy,
+                      const std::string& path,
+                      const std::string& older,
+                      std::uint64_t key) {
+  if (key % 3 == 0) {
+    copy.files().truncate(*copy.files().find(path), 0);
+    return path + " is emptied";
+  }
+  HOLDFAST_CHECK(copy.files().remove(path) == sim::FileError::kNone);
+  if (key % 3 == 1 || older.empty()) return path + " is removed";
+  std::shared_ptr<sim::File> file;
+  HOLDFAST_CHECK(copy.files().open(path, sim::FileSystem::Existing::kKeep, &file) ==
+                 sim::FileError::kNone);
+  copy.files().write(*file, 0, older);
+  return path + " is replaced by an older copy";
+}
+
+// A file is taken away between two writes.  The member's next look or its stop must notice that,
+// and it must start again with all that it had, except for the entries of a table.
+std::optional<AuditFinding> audit_taken_file(AuditedCopy& copy, std::uint64_t key) {
+  constexpr std::array<std::string_view, 8> kKinds = {
+      ".log", ".log", ".log", ".log", ".ldb", "MANIFEST", "CURRENT", storage::kSyncedName};
+  const std::string_view kind = kKinds.at(mix(key, 2) % kKinds.size());
+  auto store = copy.members_store();
+  const auto before = store->open();
+  if (!before) return against_stored(before.error().text);
+  if (!before->end) return std::nullopt;
+  Position next = std::max(before->end->next(), before->begin.position);
+  // The store writes whole pages, so a smaller entry could make an emptied log whole again.
+  const auto entry = std::make_shared<const std::string>(storage::kLogPageBytes, 'e');
+  const auto append = [&] {
+    const Action action{std::exchange(next, next.next()), {1}, {1}, true, Value::append(entry, {})};
+    return store->write({.metadata = {}, .actions = {action}, .count = before->metadata.count});
+  };
+  copy.finish_compactions();
+  const std::string path = copy.newest(kind);
+  HOLDFAST_CHECK(append().has_value());
+  const bool grows = kind == ".log" || kind == storage::kSyncedName;
+  const std::string what = take_away(copy, path, grows ? copy.bytes(path) : "", mix(key, 4));
+  const auto against = [&](const std::string& text) {
+    return AuditFinding{&properties::kDurability, what + " while the store is open, " + text};
+  };
+  HOLDFAST_CHECK(append().has_value());
+  // That write has made an emptied SYNCED whole again.
+  if (kind == storage::kSyncedName && mix(key, 4) % 3 == 0) return std::nullopt;
+  if (mix(key, 5) % 2 == 0 && store->look_at_files()) return against("but a look misses that");
+  if (!store->close()) return against("but the stop misses that");
+  if (kind == ".ldb") return std::nullopt;
+  store = copy.members_store();
+  const auto after = store->open();
+  copy.finish_compactions();
+  if (!after) return against("and the next start fails: " + after.error().text);
+  if (after->learned.positions() == before->learned.positions() + 2 &&
+      after->unlearned == before->unlearned) {
+    return std::nullopt;
+  }
+  return against("and records are gone after a clean restart");
+}
+
+// Flips a bit in the last kilobyte that the log has written.  SYNCED says nothing of these writes.
+void flip_last_write(AuditedCopy& copy, const std::string& log, std::uint64_t key) {
+  const std::size_t written = copy.intact_bytes(log);
+  const std::size_t end = written + storage::kLogSectorBytes +
+                          (1 + (written - 1) / storage::kSectorData) *
+                              (storage::kLogSectorBytes - storage::kSectorData);
+  const std::size_t span = std::min(written, std::size_t{64} << mix(key, 2) % 5);
+  copy.files().damage({log, end - 1 - mix(key, 3) % span}, sim::FileSystem::Damage::kBit, key);
+  maybe(copy.files().remove(copy.directory() + "/" + storage::kSyncedName) ==
+        sim::FileError::kNone);
+}
+
+// Cuts the file, or overwrites its end with zeros or with other bytes.
+void destroy_last_page(AuditedCopy& copy, const std::string& log, std::uint64_t key) {
+  const std::size_t last =
+      (1 + (copy.intact_bytes(log) - 1) / storage::kSectorData) * storage::kLogSectorBytes;
+  std::string& bytes = copy.bytes(log);
+  const std::size_t size = bytes.size();
+  bytes.resize(last - last % storage::kLogPageBytes);
+  if (key % 3 != 0) bytes.resize(size, key % 3 == 1 ? '\0' : 'x');
+}
+
 }  // namespace
 
 std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
                                             const std::string& directory,
                                             std::uint64_t key) {
   AuditedCopy copy(files, directory);
+  if (mix(key, 6) % 8 == 0) return audit_taken_file(copy, key);
   const auto restored = copy.open({.database = {}, .verifies_at_start = true});
   if (!restored) return against_stored(restored.error().text);
   if (!restored->end) return std::nullopt;
@@ -226,19 +321,16 @@ std::optional<AuditFinding> audit_last_write(const sim::FileSystemImage& files,
   const std::string log = copy.newest(".log");
   const std::size_t written = copy.intact_bytes(log);
   if (written == 0) return std::nullopt;
-  const std::size_t last = (1 + (written - 1) / storage::kSectorData) * storage::kLogSectorBytes;
-  std::string& bytes = copy.bytes(log);
-  const std::size_t size = bytes.size();
-  // The file is cut, or its end is overwritten with zeros or with other bytes.
-  bytes.resize(last - last % storage::kLogPageBytes);
-  if (key % 3 != 0) bytes.resize(size, key % 3 == 1 ? '\0' : 'x');
-  // If the destroyed page held only zero bytes of the last write, and now reads as zeros, no data
-  // is lost and there is nothing to detect.
+  const bool flips = mix(key, 4) % 2 == 0;
+  (flips ? flip_last_write : destroy_last_page)(copy, log, key);
+  // If the damage has struck only padding, or has put zeros where zeros were, no data is lost and
+  // there is nothing to detect.
   if (copy.intact_bytes(log) == written) return std::nullopt;
   const bool checks = mix(key, 1) % 4 == 0;
   if (checks ? !copy.passes_check() : !copy.open()) return std::nullopt;
   return AuditFinding{&properties::kDurability,
-                      "the last page of " + log + " is destroyed, but " +
+                      (flips ? "a bit flips at the end of " + log + " and the power fails, but "
+                             : "the last page of " + log + " is destroyed, but ") +
                           (checks ? "a check" : "a start") + " misses the loss of synced writes"};
 }
 

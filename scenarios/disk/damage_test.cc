@@ -152,7 +152,7 @@ TEST_F(DamagedStore, ACleanStopOutlastsAPowerFailure) {
   EXPECT_THAT(start(), testing::HasSubstr("had synced"));
 }
 
-TEST_F(DamagedStore, TheOtherRecordsAreShownAndCanBeRescuedWithoutSynced) {
+TEST_F(DamagedStore, TheOtherRecordsAreShown) {
   fill();
   stop();
   const std::string log = named(".log").back();
@@ -160,10 +160,51 @@ TEST_F(DamagedStore, TheOtherRecordsAreShownAndCanBeRescuedWithoutSynced) {
   EXPECT_EQ(check().records.size(), 154u);
   EXPECT_EQ(storage::SurvivorDirectory::open(env_, "/log", unlocked).error().kind,
             StoreError::Kind::kCorrupt);
+}
+
+TEST_F(DamagedStore, WithoutSyncedEveryFlippedBitOfTheLastWriteIsDamage) {
+  ASSERT_EQ(start(), "");
+  append(2);
+  const std::string log = named(".log").back();
+  const std::size_t first = last_written(log) + 1;
+  // Whole sectors of this entry hold only zeros, like sectors that were never written.
+  ASSERT_TRUE(store_->write(
+      storage::batch_of({storage::learned(next_, storage::text(std::string(1100, '\0')))})));
+  kill();
   ASSERT_EQ(files_.remove(kSynced), sim::FileError::kNone);
-  EXPECT_TRUE(storage::SurvivorDirectory::open(env_, "/log", unlocked));
-  EXPECT_EQ(start(), "");
-  EXPECT_EQ(next_, Position{154});
+  const sim::FileSystemImage sound = files_.snapshot();
+  for (std::size_t bit = 8 * first; bit / 8 <= last_written(log);
+       bit += bit / 8 < first + 30 ? 1 : 29) {
+    bytes(log)[bit / 8] ^= static_cast<char>(1 << bit % 8);
+    EXPECT_EQ(exit_code(check()), 3) << bit;
+    EXPECT_THAT(start(), testing::HasSubstr(log)) << bit;
+    reset_to(sound);
+  }
+}
+
+// The sizes of the first write move the header of the second over every place of a sector.
+TEST_F(DamagedStore, LostSectorsOfAWriteAreNoDamageAndAFlippedBitIs) {
+  constexpr std::size_t kSector = storage::kLogSectorBytes;
+  for (std::size_t size = 1; size <= kSector; ++size) {
+    reset_to({});
+    ASSERT_EQ(start(), "");
+    append(1, size);
+    const std::string log = named(".log").back();
+    const sim::FileSystemImage before = files_.snapshot();
+    append(1, kSector);
+    kill();
+    sim::FileSystemImage after = files_.snapshot();
+    after.files[kSynced] = before.files.at(kSynced);
+    const std::size_t end = last_written(log);
+    for (std::size_t at = kSector; at <= end; at += kSector) {
+      reset_to(after);
+      bytes(log).replace(at, kSector, before.files.at(log), at, kSector);
+      ASSERT_EQ(start(), "") << size << " " << at;
+    }
+    reset_to(after);
+    flip(log, end - 100);
+    ASSERT_THAT(start(), testing::HasSubstr("no unfinished write")) << size;
+  }
 }
 
 TEST_F(DamagedStore, AStaleOrDamagedSyncedRaisesNoAlarm) {

@@ -384,6 +384,40 @@ TEST_F(Repair, EveryFlippedByteLeavesTheOtherBlocks) {
   }
 }
 
+TEST_F(Repair, AStopSavesTheEntriesOfALogWithAHole) {
+  fill();
+  for (std::uint64_t at = 7; at < 10; ++at)
+    write({chosen(vote(at, std::to_string(at)))});
+  files_.damage(site_of("<8>"), sim::FileSystem::Damage::kBlock, 0);
+  EXPECT_TRUE(store_->close());
+  restart();
+  EXPECT_EQ(found_.learned.positions(), 9u);
+  EXPECT_THAT(lost(), ElementsAre());
+}
+
+TEST_F(Repair, AStoreThatMissesAFileTakesNoMoreWrites) {
+  fill();
+  write({vote(7, "7")});
+  ASSERT_TRUE(store_->look_at_files());
+  ASSERT_EQ(files_.remove(site_of("<7>").path), sim::FileError::kNone);
+  EXPECT_THAT(store_->look_at_files().error().text, HasSubstr(".log: was deleted or moved"));
+  EXPECT_FALSE(store_->write(storage::batch_of({vote(8, "8")})));
+}
+
+TEST_F(Repair, AFindingInTheFutureAgesFromTheNextStart) {
+  fill();
+  stop();
+  flip("2");
+  now_ms_ += 720 * kHourMs;
+  ASSERT_EQ(start(), "");
+  now_ms_ -= 720 * kHourMs;
+  const std::uint64_t corrected = now_ms_;
+  restart();
+  now_ms_ += kHourMs;
+  restart();
+  EXPECT_EQ(store_->findings().back().at_ms, corrected);
+}
+
 TEST_F(Repair, ACutTableKeepsItsFirstBlocks) {
   fill();
   stop();

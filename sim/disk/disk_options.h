@@ -171,6 +171,8 @@ struct DiskOptions {
 struct DamageSite {
   std::string path;
   std::uint64_t at = 0;
+  // If true, every kind of damage only flips a bit here.
+  bool only_flips = false;
 };
 
 }  // namespace holdfast::sim

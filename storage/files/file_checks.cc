@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "storage/files/file_env.h"
+
 namespace holdfast::storage {
 
 using leveldb::Slice;
@@ -124,7 +126,19 @@ Status LogFileScan::advance(leveldb::Env& env, std::size_t& budget) {
 }
 
 Status scan_log_file(leveldb::Env& env, const std::string& name, LogScan& scan) {
-  return scan_whole(env, name, scan, {});
+  Status status = scan_whole(env, name, scan, {});
+  if (!status.ok() || !scan.damage || scan.damage->intact_behind) return status;
+  std::uint64_t written = 0;
+  status = env.GetFileSize(name + std::string(kWrittenEnding), &written);
+  // An Env other than FileEnv has no sectors, and does not know that name.
+  if (status.IsNotFound()) return Status::OK();
+  const std::uint64_t offset = scan.damage->offset;
+  std::unique_ptr<leveldb::RandomAccessFile> file;
+  std::string block;
+  if (status.ok()) status = open_file(env, name, file);
+  if (status.ok()) status = read_piece(*file, last_block_start(offset + 1), kLogBlockBytes, block);
+  scan.damage->is_whole = status.ok() && is_whole_but_wrong(block, offset, written);
+  return status;
 }
 
 Status scan_manifest(leveldb::Env& env,

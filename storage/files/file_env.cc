@@ -260,7 +260,9 @@ Status FileEnv::NewWritableFile(const std::string& path, leveldb::WritableFile**
   }
   *file = new WatchedFile(
       new Writer(std::move(log->file), path, LogContents(log->generation, log->bytes, log_zeros_)),
-      [this](std::uint64_t bytes) { return status_of(synced_.on_synced(bytes), synced_.path()); });
+      [this](const Written& written) {
+        return status_of(synced_.on_synced(written.bytes), synced_.path());
+      });
   return Status::OK();
 }
 
@@ -299,21 +301,19 @@ Status FileEnv::RemoveDir(const std::string& path) {
 
 Status FileEnv::GetFileSize(const std::string& path, std::uint64_t* bytes) {
   *bytes = 0;
-  if (is_log(path)) {
-    std::unique_ptr<OpenFile> file;
-    if (const int error = files_.open(path, Opening::kRead, &file); error != 0) {
-      return status_of(error, path);
-    }
-    Generation generation = 0;
-    const Status status = find_generation(*file, path, &generation);
-    if (!status.ok()) return status;
-    if (generation != 0) {
-      const int error = files_.size(path, bytes);
-      *bytes = log_bytes(*bytes);
-      return status_of(error, path);
-    }
-  }
-  return status_of(files_.size(path, bytes), path);
+  const bool asks_written = path.ends_with(kWrittenEnding);
+  const std::string name = path.substr(0, path.size() - (asks_written ? kWrittenEnding.size() : 0));
+  if (!is_log(name)) return status_of(files_.size(path, bytes), path);
+  std::unique_ptr<OpenFile> file;
+  if (const int error = files_.open(name, Opening::kRead, &file); error != 0)
+    return status_of(error, name);
+  Generation generation = 0;
+  if (const Status status = find_generation(*file, name, &generation); !status.ok()) return status;
+  if (asks_written)
+    return status_of(generation == 0 ? 0 : written_log_bytes(*file, generation, bytes), name);
+  const int error = files_.size(name, bytes);
+  if (generation != 0) *bytes = log_bytes(*bytes);
+  return status_of(error, name);
 }
 
 Status FileEnv::RenameFile(const std::string& from, const std::string& to) {

@@ -21,6 +21,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <leveldb/env.h>
@@ -34,6 +35,10 @@ namespace holdfast::storage {
 
 // The default number of zero bytes that are appended ahead of a write-ahead log at a time.
 inline constexpr std::size_t kLogZeros = 256 << 10;
+
+// LevelDB's Env has no call that could ask for the stamps of sectors.  So GetFileSize() of a log's
+// path with this ending gives written_log_bytes() (log_sectors.h), or 0 for a log without sectors.
+inline constexpr std::string_view kWrittenEnding = ".written";
 
 // Each FileEnv serves a single database.
 class FileEnv final : public leveldb::Env {

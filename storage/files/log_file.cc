@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstring>
 #include <vector>
 
 #include "protocol/env/check.h"
+
+#include "storage/files/log_sectors.h"
 
 namespace holdfast::storage {
 
@@ -20,13 +23,17 @@ enum class RecordType : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast
 // Table k has the checksum of one byte that k zeros follow, so that eight bytes take one step.
 using CrcTables = std::array<std::array<std::uint32_t, 256>, 8>;
 
+constexpr std::uint32_t next_bit(std::uint32_t crc) {
+  return crc & 1 ? crc >> 1 ^ 0x82f63b78u : crc >> 1;
+}
+
 constexpr CrcTables crc_tables() {
   CrcTables tables{};
   for (std::uint32_t i = 0; i < 256; ++i) {
     std::uint32_t crc = i;
     for (auto& table : tables) {
       for (int bit = 0; bit < 8; ++bit)
-        crc = crc & 1 ? crc >> 1 ^ 0x82f63b78u : crc >> 1;
+        crc = next_bit(crc);
       table[i] = crc;
     }
   }
@@ -87,6 +94,37 @@ bool batch_begins_behind(std::string_view file, std::size_t offset) {
     if (begins && !in_trailer(offset) && intact(file, offset)) return true;
   }
   return false;
+}
+
+// Returns false for the zeros behind the last record, even if a few of their bits have flipped.
+bool has_header(std::string_view block, std::size_t at) {
+  return at + kHeaderBytes <= block.size() &&
+         std::popcount(little_endian(block.substr(at, kHeaderBytes))) > 2;
+}
+
+// Returns true if the checksum of the record is right for a length that differs in one bit.
+bool has_flipped_length(std::string_view block, std::size_t at) {
+  const Header header = header_at(block, at);
+  for (std::size_t bit = 1; bit <= 0x8000; bit *= 2)
+    if (header.crc == masked_crc(block.substr(at + 6, (header.length ^ bit) + 1))) return true;
+  return false;
+}
+
+// Returns the place of the byte in which one flipped bit explains the record's wrong checksum.
+std::optional<std::size_t> flipped_byte(std::string_view block, std::size_t at) {
+  if (!fits(block, at)) return std::nullopt;
+  const Header header = header_at(block, at);
+  const std::uint32_t found = masked_crc(block.substr(at + 6, header.length + 1));
+  if (std::has_single_bit(found ^ header.crc))
+    return at + static_cast<std::size_t>(std::countr_zero(found ^ header.crc)) / 8;
+  // The change of a CRC depends only on how far the flipped bit is from the end.
+  const std::uint32_t change = Crc::unmasked(found) ^ Crc::unmasked(header.crc);
+  std::uint32_t of_bit = 1;
+  for (std::size_t back = 0; back < 8 * (header.length + 1); ++back) {
+    of_bit = next_bit(of_bit);
+    if (of_bit == change) return at + 6 + header.length - back / 8;
+  }
+  return std::nullopt;
 }
 
 std::string describe(std::string_view file, std::size_t offset) {
@@ -224,6 +262,25 @@ bool all_zeros(std::string_view bytes) {
   return bytes.empty() || (bytes[0] == '\0' && bytes.starts_with(bytes.substr(1)));
 }
 
+bool is_whole_but_wrong(std::string_view block, std::uint64_t offset, std::uint64_t written) {
+  const std::size_t at = offset % kLogBlockBytes;
+  if (offset + kHeaderBytes > written || !has_header(block, at) || intact(block, at)) return false;
+  // With a wrong length, the record seems to reach into sectors that are not its own.
+  if (has_flipped_length(block, at)) return true;
+  const std::size_t bytes = kHeaderBytes + header_at(block, at).length;
+  if (at + bytes <= kLogBlockBytes && offset + bytes > written) return false;
+  // An earlier write may have ended before the header or before the data.  Its last sector has a
+  // stamp too, and zeros from there on if the next write of that sector is lost.
+  for (const std::size_t start : {std::size_t{0}, kHeaderBytes}) {
+    const std::size_t rest = kSectorData - (offset + start) % kSectorData;
+    if (start == bytes || rest == kSectorData || !all_zeros(block.substr(at + start, rest)))
+      continue;
+    const auto flipped = flipped_byte(block, at);
+    return flipped && (*flipped < at + start || *flipped >= at + start + rest);
+  }
+  return true;
+}
+
 bool lengths_add_up(std::string_view last_block) {
   HOLDFAST_REQUIRE(last_block.size() <= kLogBlockBytes, last_block.size());
   std::size_t offset = 0;
@@ -276,6 +333,10 @@ void Crc::add(std::string_view bytes) {
   for (const char c : bytes)
     crc = kCrcTables[0][(crc ^ static_cast<std::uint8_t>(c)) & 0xff] ^ crc >> 8;
   crc_ = crc;
+}
+
+std::uint32_t Crc::unmasked(std::uint32_t masked) {
+  return std::rotl(masked - kMaskOffset, 15);
 }
 
 std::uint32_t masked_crc(std::string_view bytes) {

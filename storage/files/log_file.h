@@ -10,6 +10,7 @@
 // acknowledged batch after it would be silently lost.  The two cases can be distinguished because
 // our store syncs every batch before it writes the next.  An unfinished write is therefore always
 // at the end of its file, and a bad record that is followed by an intact batch is real damage.
+// So is a bad record whose sectors have all been written.
 //
 // A log may be written over preallocated zeros, so zeros at the end of a file are neither data nor
 // damage.
@@ -32,6 +33,10 @@ struct LogDamage {
   std::string text;
   // True if an intact batch begins somewhere after the damage.
   bool intact_behind = false;
+  // True if all of the record is known to have reached the disk.  scan_log_file() sets it.
+  bool is_whole = false;
+
+  bool may_be_unfinished() const { return !intact_behind && !is_whole; }
 };
 
 struct LogScan {
@@ -75,6 +80,11 @@ class LogScanner {
 
 // Scans the contents of a whole file.
 LogScan scan_log(std::string_view file, LogScanner::OnBatch on_batch = {});
+
+// Returns true if the record at the file offset `offset` is bad, and a crash cannot have left it
+// so.  The log must consist of sectors (log_sectors.h), which it has written up to the offset
+// `written`.  `block` is the block that contains `offset`.
+bool is_whole_but_wrong(std::string_view block, std::uint64_t offset, std::uint64_t written);
 
 // Follows the length fields from record to record through the last block of a file.  Returns true
 // if they lead exactly to the end of the block, or to a point after which the block has only zeros.
@@ -123,9 +133,13 @@ class Crc {
   void add(std::string_view bytes);
 
   // Returns the checksum as LevelDB stores it.
-  std::uint32_t masked() const { return (~crc_ >> 15 | ~crc_ << 17) + 0xa282ead8u; }
+  std::uint32_t masked() const { return (~crc_ >> 15 | ~crc_ << 17) + kMaskOffset; }
+
+  static std::uint32_t unmasked(std::uint32_t masked);
 
  private:
+  static constexpr std::uint32_t kMaskOffset = 0xa282ead8u;
+
   std::uint32_t crc_ = 0xffffffffu;
 };
 

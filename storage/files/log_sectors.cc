@@ -52,6 +52,12 @@ Generation generation_in_stamp(std::string_view stamp, std::uint64_t sector) {
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
 }
 
+// Returns true if the log with this generation has never written the sector.
+bool is_unwritten(std::string_view sector, std::uint64_t number, Generation generation) {
+  const Generation found = generation_in_stamp(sector, number);
+  return found == 0 ? all_zeros(sector) : found < generation;
+}
+
 // Reads `bytes` bytes at the offset `at`, or fewer if the file ends before.
 int read_at(const OpenFile& file, std::uint64_t at, std::size_t bytes, std::string* found) {
   found->resize(bytes);
@@ -130,17 +136,32 @@ int read_log(const OpenFile& file,
   for (std::string_view left = sectors; left.size() >= kLogSectorBytes; ++number) {
     const std::string_view sector = left.substr(0, kLogSectorBytes);
     left.remove_prefix(kLogSectorBytes);
-    const Generation found = generation_in_stamp(sector, number);
-    if (found == generation) {
+    if (generation_in_stamp(sector, number) == generation) {
       log.append(sector.substr(kStampBytes));
     } else {
-      const bool empty = found == 0 ? all_zeros(sector) : found < generation;
-      log.append(kSectorData, empty ? '\0' : kDamaged);
+      log.append(kSectorData, is_unwritten(sector, number, generation) ? '\0' : kDamaged);
     }
   }
   const std::size_t skipped = at % kSectorData;
   if (skipped < log.size()) *got = log.copy(to.data(), to.size(), skipped);
   return 0;
+}
+
+int written_log_bytes(const OpenFile& file, Generation generation, std::uint64_t* bytes) {
+  std::string sectors;
+  std::string_view left;
+  for (std::uint64_t number = 1;; ++number, left.remove_prefix(kLogSectorBytes)) {
+    *bytes = (number - 1) * kSectorData;
+    if (left.empty()) {
+      const int error = read_at(file, number * kLogSectorBytes, kLogBlockBytes, &sectors);
+      if (error != 0) return error;
+      left = sectors;
+    }
+    if (left.size() < kLogSectorBytes ||
+        is_unwritten(left.substr(0, kLogSectorBytes), number, generation)) {
+      return 0;
+    }
+  }
 }
 
 SectorWriter::SectorWriter(Generation generation)

@@ -48,6 +48,10 @@ int read_log(const OpenFile& file,
              std::span<char> to,
              std::size_t* got);
 
+// Sets `*bytes` to the size of the log up to the first sector that it has never written.  A damaged
+// sector counts as written.  Returns 0 or an errno value.
+int written_log_bytes(const OpenFile& file, Generation generation, std::uint64_t* bytes);
+
 // Returns the size of the log, including trailing zeros, in a file of `file_bytes` bytes.
 constexpr std::uint64_t log_bytes(std::uint64_t file_bytes) {
   const std::uint64_t sectors = file_bytes / kLogSectorBytes;

@@ -4,6 +4,7 @@
 // each write-ahead log is durable.  With that, a scrub can verify these files while they grow.
 // It also follows the edits of the MANIFEST, so that it knows the files in use if that is damaged.
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -14,6 +15,7 @@
 #include <leveldb/env.h>
 
 #include "storage/files/log_file.h"
+#include "storage/files/watched_file.h"
 
 namespace holdfast::storage {
 
@@ -39,6 +41,15 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
   // log may already hold another log.
   bool was_removed(const std::string& name) const;
 
+  // Returns what is durable of the MANIFEST and of each log, by path.
+  std::map<std::string, Written> growing_files() const;
+
+  // Returns the path of the newest MANIFEST.
+  std::string manifest() const;
+
+  // Returns the sizes of at most `count` tables in use, from the number `first` on.
+  std::map<std::uint64_t, std::uint64_t> tables_from(std::uint64_t first, std::size_t count) const;
+
   // Returns the files in use according to the durable edits, and the present lengths.  Requires:
   // the database is closed.
   const Manifest& files() const { return files_; }
@@ -51,6 +62,7 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
  private:
   mutable std::mutex mutex_;
   Lengths lengths_;
+  std::map<std::string, Written> growing_;
   Manifest files_;
   // The bytes of the MANIFEST since its last sync.
   std::string unsynced_edits_;

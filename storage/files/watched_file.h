@@ -1,20 +1,40 @@
 #pragma once
 
-// A file of LevelDB that reports its length after each successful sync.
+// A file of LevelDB that reports its length and its two ends after each successful sync.
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <leveldb/env.h>
 
 namespace holdfast::storage {
 
+// The length of a file, and its first and last bytes.
+struct Written {
+  static constexpr std::size_t kEndBytes = 32;
+
+  std::uint64_t bytes = 0;
+  std::string head{};
+  std::string tail{};
+
+  void add(std::string_view more) {
+    bytes += more.size();
+    head.append(more.substr(0, kEndBytes - head.size()));
+    tail.append(more.substr(more.size() - std::min(more.size(), kEndBytes)));
+    tail.erase(0, tail.size() - std::min(tail.size(), kEndBytes));
+  }
+};
+
 class WatchedFile final : public leveldb::WritableFile {
  public:
-  // Gets the number of bytes that are durable.  Its result is that of the sync.
-  using OnSynced = std::function<leveldb::Status(std::uint64_t bytes)>;
+  // Gets what is durable.  Its result is that of the sync.
+  using OnSynced = std::function<leveldb::Status(const Written&)>;
 
   // Takes ownership of `file`, which must be empty.  All bytes are also appended to `copy`, unless
   // that is null.
@@ -24,14 +44,14 @@ class WatchedFile final : public leveldb::WritableFile {
         copy_(copy) {}
 
   leveldb::Status Append(const leveldb::Slice& bytes) override {
-    bytes_ += bytes.size();
+    written_.add({bytes.data(), bytes.size()});
     if (copy_ != nullptr) copy_->append(bytes.data(), bytes.size());
     return file_->Append(bytes);
   }
 
   leveldb::Status Sync() override {
     const leveldb::Status status = file_->Sync();
-    return status.ok() ? on_synced_(bytes_) : status;
+    return status.ok() ? on_synced_(written_) : status;
   }
 
   leveldb::Status Flush() override { return file_->Flush(); }
@@ -42,7 +62,7 @@ class WatchedFile final : public leveldb::WritableFile {
   const std::unique_ptr<leveldb::WritableFile> file_;
   const OnSynced on_synced_;
   std::string* const copy_;
-  std::uint64_t bytes_ = 0;
+  Written written_;
 };
 
 }  // namespace holdfast::storage

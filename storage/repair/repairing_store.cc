@@ -46,9 +46,10 @@ bool RepairingStore::close(const std::optional<StoreError>& failure) {
   const bool is_damage = failure && (failure->kind == StoreError::Kind::kCorrupt ||
                                      (repair_.rebuilds && is_device_error(*failure)));
   if (was_open && is_damage) maybe(note_damage(env_.get(), path_, failure->text));
+  const bool lacks_files = was_open && !store_->look_at_files(Look::kThorough);
   const bool is_noted = was_open && noted_damage(env_.get(), path_);
-  // A log may be damaged, while LevelDB still has its records in memory.
-  if (is_noted || is_damage) maybe(store_->flush().has_value());
+  // A log may be damaged or gone, while LevelDB still has its records in memory.
+  if (is_noted || is_damage || lacks_files) maybe(store_->flush().has_value());
   store_->close();
   return is_noted;
 }
@@ -67,6 +68,7 @@ StoreResult<Restored> RepairingStore::open() {
   auto restored = open_or_rebuild();
   if (!restored) return restored;
   is_open_ = true;
+  correct_times();
   is_repairing_ = replacement_.has_damaged();
   end_repair_if_due(restored->metadata);
   return restored;
@@ -91,6 +93,15 @@ StoreResult<Restored> RepairingStore::open_or_rebuild() {
   return refuse_failing_device().and_then([&] { return rebuild_store(error); }).and_then([this] {
     return open_store();
   });
+}
+
+// A finding that a wrong clock has dated in the future would stay recent until then.
+void RepairingStore::correct_times() {
+  const std::uint64_t now = wall_ms();
+  if (std::ranges::none_of(findings_, [now](const auto& each) { return each.at_ms > now; })) return;
+  for (PastFinding& finding : findings_)
+    finding.at_ms = std::min(finding.at_ms, now);
+  maybe(write_findings(env_.get(), path_, findings_).ok());
 }
 
 StoreResult<void> RepairingStore::refuse_failing_device() const {

@@ -58,9 +58,13 @@ class RepairingStore final : public ReplicaStore {
                                std::size_t bytes_max) override;
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override;
 
-  // Closes the database and writes the file STATE.  If the member has stopped for `failure`, and
-  // that is damage, it is noted for the next start.  Returns true if the store was open and such a
-  // note exists.  Requires: no other call runs or follows.
+  // See LevelDbStore::look_at_files().  A running member calls this once a second.
+  StoreResult<void> look_at_files() { return store_->look_at_files(Look::kQuick); }
+
+  // Looks at the files, closes the database and writes the file STATE.  If the look finds damage,
+  // or `failure`, for which the member has stopped, is damage, that is noted for the next start.
+  // Returns true if the store was open and such a note exists.  Requires: no other call runs or
+  // follows.
   bool close(const std::optional<StoreError>& failure = std::nullopt);
 
   // These three require that open() has returned.  See LevelDbStore::notes().
@@ -83,6 +87,7 @@ class RepairingStore final : public ReplicaStore {
   StoreResult<void> refuse_loss(const Salvage& salvage,
                                 const Rebuilt& rebuilt,
                                 const StoreError& damage) const;
+  void correct_times();
   void end_repair_if_due(const Metadata& metadata);
   void remove_damaged();
 

@@ -1,5 +1,6 @@
 #include "storage/repair/replacement.h"
 
+#include <cerrno>
 #include <vector>
 
 #include "storage/database.h"
@@ -10,6 +11,13 @@ namespace holdfast::storage {
 
 StoreResult<void> Replacement::result_of(int error) const {
   if (error == 0) return {};
+  if (error == EXDEV || error == EBUSY) {
+    return tl::unexpected(StoreError{
+        StoreError::Kind::kForeign,
+        path_ + ": is damaged, and a repair must rename this folder, which its file system cannot "
+                "do: it is a mount point, or in a lower layer of an overlay. Copy the data "
+                "directory to an ordinary file system, and start the member there"});
+  }
   return tl::unexpected(
       store_error(status_of(error, new_), path_, "putting a rebuilt copy in its place"));
 }

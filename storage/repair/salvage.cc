@@ -250,6 +250,9 @@ bool Salvage::read_log(std::uint64_t number, const BatchReader::OnBatch& on_batc
     block.resize(kLogBlockBytes);
     reader.add(block);
   }
+  LogScan scan;
+  if (is_whole && scan_log_file(env_, name, scan).ok() && scan.damage)
+    is_whole = scan.damage->may_be_unfinished();
   return is_whole && reader.end_of_batches() >= read_synced(env_, path_).bytes_of(number);
 }
 
