@@ -39,7 +39,7 @@ def build(root, context):
     image = {}
     for word, rest in (line.split(" ", 1) for line in text.splitlines() if line):
         if word == "FROM":
-            check(rest.startswith("debian:12"), f"the folder stands in for {rest}")
+            check(rest == "${BASE}" and image.get("ARG") == "BASE", "the builder names the base")
         elif word == "COPY":
             pattern, target = rest.split()
             (source,) = context.glob(pattern)
@@ -50,7 +50,7 @@ def build(root, context):
                 shutil.copy(f"/{lent}", root / lent)
             run(*inside(root, "/bin/sh", "-c", rest, user=image.get("USER", "0:0")))
         else:
-            check(word in ("USER", "VOLUME", "EXPOSE", "CMD"), f"this test knows {word}")
+            check(word in ("ARG", "USER", "VOLUME", "EXPOSE", "CMD"), f"this test knows {word}")
             image[word] = rest
     return image
 
