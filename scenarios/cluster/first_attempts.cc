@@ -57,6 +57,9 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       had_recovery_ |= has_cause && node.image().metadata().status != Status::kVoting &&
                        !node.listener().listens();
     });
+    for_each_machine([&](NodeId id, Node& node) {
+      if (node.listener().listens()) sent_before_[id] = bytes_sent_by(id);
+    });
     if (!run([&] { return !restless(); }))
       return may_lack_coordinator() ? std::nullopt : restless();
     make_calls(run);
@@ -141,6 +144,20 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     return is_found;
   }
 
+  std::uint64_t bytes_sent_by(NodeId from) const {
+    std::uint64_t bytes = 0;
+    for_each_node(sim::NodeSet::first(cluster_.members()) - sim::NodeSet::of(from),
+                  [&](NodeId to) { bytes += world_.bytes_sent(from, to); });
+    return bytes;
+  }
+
+  // Unlike TCP, the simulated network loses frames of a listener's connection without ending it.
+  // The last fault lasts until the listener has given up that question, and has asked again.
+  bool has_old_question(NodeId id) const {
+    const auto before = sent_before_.find(id);
+    return before != sent_before_.end() && before->second == bytes_sent_by(id);
+  }
+
   // Returns a machine that still recovers, has an append or a read in flight,
   // has a delayed job at its disk, or has learned less or more than the others.
   std::optional<NodeId> restless() {
@@ -152,7 +169,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       const bool votes = image.metadata().status == Status::kVoting;
       if (end != common_end.value_or(end) || node.window_bytes() != 0 ||
           node.reads_in_flight() != 0 || world_.disk(id).is_delayed() ||
-          !(votes || node.listener().listens()))
+          (node.listener().listens() ? has_old_question(id) : !votes))
         found = id;
       common_end = end;
     });
@@ -331,6 +348,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   // faults had ended.
   bool had_recovery_ = false;
   std::optional<Position> appended_;
+  // What each listener had sent when the judge began.
+  std::map<NodeId, std::uint64_t> sent_before_;
   // The calls that have no result yet.
   std::map<NodeId, Call> calls_;
 };
