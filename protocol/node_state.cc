@@ -199,6 +199,11 @@ void Witness::add_state(StateHash& hash) const {
     hash.add(last.from);
     hash.add(last.until);
   }
+  for (const auto& [id, until] : boot_asked_until_) {
+    if (until <= w_.scheduler.now()) continue;
+    hash.add(id);
+    hash.add(until);
+  }
   for (const auto& [key, value] : returned_)
     add_to(hash, WriteRequest{key.second, key.first, value});
   for (const auto& [id, frames] : held_) {

@@ -133,7 +133,8 @@ namespace holdfast {
   X(kScrubbed, "storage: a scrub has checked every record", true)                                 \
   X(kRunVoted, "acceptor: one decision votes for several positions", false)                       \
   X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
-  X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true)
+  X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true) \
+  X(kBootAsked, "marks: a frame of a boot that is not checked prompts a recall", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

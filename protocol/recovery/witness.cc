@@ -87,7 +87,7 @@ bool Witness::hear(const Envelope& envelope) {
     known.count = std::max(known.count, *envelope.count);
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
-    if (!is_checked(envelope)) recall(envelope.sender, RequestId{});
+    if (!is_checked(envelope)) ask_for_boot(envelope.sender);
     // The notice of what the sender has on disk is ignored until this member has accepted the
     // sender's process as the current one (is_marked()).  A second process on a copied directory
     // could otherwise make the original look old.  `envelope.count` shows that the log's format has
@@ -143,8 +143,19 @@ bool Witness::admits(const Envelope& envelope, const Frame& frame) {
   std::vector<Held>& held = held_[envelope.sender];
   std::erase_if(held, [&](const Held& each) { return each.kind == envelope.body.index(); });
   held.push_back({frame, envelope.body.index()});
-  recall(envelope.sender, RequestId{});
+  ask_for_boot(envelope.sender);
   return false;
+}
+
+// A link that was stalled delivers thousands of frames at once, and one recall serves them all.
+// The pause is shorter than that before a repeated request, so each repeat prompts another recall.
+void Witness::ask_for_boot(NodeId member) {
+  const Instant now = w_.scheduler.now();
+  Instant& until = boot_asked_until_[member];
+  if (now < until) return;
+  until = now + w_.options.resend_min / 4;
+  w_.ports.tracer.reach(Point::kBootAsked);
+  recall(member, RequestId{});
 }
 
 std::vector<Witness::Held> Witness::take_held(const Envelope& envelope) {
@@ -177,6 +188,7 @@ void Witness::on_members_changed() {
   std::erase_if(marks_, has_left);
   std::erase_if(held_, has_left);
   std::erase_if(continuations_, has_left);
+  std::erase_if(boot_asked_until_, has_left);
 }
 
 void Witness::check_self(NodeId witness, const std::optional<VoterMark>& known) {

@@ -92,6 +92,7 @@ class Witness {
   bool is_checked(const Envelope& envelope) const;
   void check_self(NodeId witness, const std::optional<VoterMark>& known);
   void object(NodeId witness, const Watermark& known);
+  void ask_for_boot(NodeId member);
   void recall(NodeId member, RequestId request, Position from = {});
   void answer(const Envelope& envelope, Position from);
   void on_request(const Envelope& envelope, const RecallRequest& request);
@@ -113,6 +114,8 @@ class Witness {
   std::set<NodeId> marked_by_;
   // The last such request to each member that has not returned all its votes yet.
   std::map<NodeId, Continuation> continuations_;
+  // Until when the frames of each member prompt no further recall.
+  std::map<NodeId, Instant> boot_asked_until_;
   // The votes that were returned while ask() waits for other members.
   std::map<std::pair<Position, Ballot>, Value> returned_;
   std::map<NodeId, std::vector<Held>> held_;

@@ -179,6 +179,31 @@ TEST_F(Marks, ACoordinatorGetsBackItsOwnLastVotes) {
   EXPECT_EQ(cluster.texts(3, 1, 3), (std::vector<std::string>{"old", "a", "b"}));
 }
 
+TEST_F(Marks, ABacklogOfFramesPromptsOneRecall) {
+  cluster.rule = test::drop([](const test::SentMessage& m) { return m.to == NodeId{2}; });
+  cluster.restart(2);
+  cluster.run_for(kDeadline * 2);
+  int recalls = 0;
+  cluster.rule = test::drop([&](const test::SentMessage& m) {
+    recalls += m.from == NodeId{2} && m.as<RecallRequest>() != nullptr ? 1 : 0;
+    return true;
+  });
+  const Frame frame = Codec().encode(Envelope{.cluster = cluster.node(2).options().cluster,
+                                              .log = cluster.node(2).options().log,
+                                              .config = cluster.node(2).members().founders(),
+                                              .sender = NodeId{1},
+                                              .boot = {7},
+                                              .version = 1,
+                                              .body = ChosenNotice{},
+                                              .count = 99});
+  for (int round = 1; round <= 2; ++round) {
+    for (int i = 0; i < 100; ++i)
+      cluster.deliver(NodeId{2}, frame);
+    cluster.run_for(cluster.node(2).options().resend_min);
+    EXPECT_EQ(recalls, round);
+  }
+}
+
 // Member 1 has crashed with votes that only member 3 shares, and each of them needs a reply.
 class ManyVotes : public Marks {
  protected:

@@ -2,6 +2,7 @@
 holdfast_layer(cluster
   HEADERS addresses.h application.h bad_requests.h certificates.h client_calls.h client_events.h client_pool.h cluster.h
     cluster_clients.h conditions.h disk_room.h durable_state.h eager_disk.h fault_history.h feed_check.h
+    recall_rate.h
     first_attempts.h foreign_frames.h copies/heard_votes.h last_commands.h link_watch.h member_dial.h membership_tracker.h
     copies/older_copies.h operator.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h

@@ -687,6 +687,10 @@ void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (LinkWatch* const watch = link_watch()) watch->on_point(id, point);
   if (point == Point::kWitnessMissing) on_witness_missing(id);
+  if (point == Point::kBootAsked && node(id) != nullptr &&
+      !machine(id).recalls.allows_one_more(
+          world_->now(), node(id)->options().resend_min, members()))
+    judge_set_.bounded()->object(id, "a backlog of frames prompts a recall for each of them");
   if (point == Point::kScrubbed && machine(id).damage) machine(id).damage->on_scrubbed();
   // The member is about to delete its truncated records, so its stored log is checked now.
   if (point == Point::kTombstoneStored) audit(id);

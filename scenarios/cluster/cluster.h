@@ -37,6 +37,7 @@
 #include "scenarios/cluster/copies/older_copies.h"
 #include "scenarios/cluster/durable_state.h"
 #include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/cluster/recall_rate.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
 #include "scenarios/plan/point_counts.h"
@@ -166,6 +167,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     DurableState durable;
     // Present in runs whose members repair damage.
     std::optional<DamagedDisk> damage;
+    RecallRate recalls;
     // What the last openings of the store have shown, until the judges are told.
     bool is_rebuilt = false;
     std::string wrong_repair;
