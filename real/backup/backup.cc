@@ -59,6 +59,7 @@ backup::Record record_of(const BackupHead& head) {
   written.set_end(head.end.value);
   written.set_taken(head.taken);
   if (head.access != Access()) written.set_access(encode_access(head.access));
+  if (head.has_checked_roles) written.set_has_checked_roles(true);
   if (head.format != kFormat2) written.set_format(head.format);
   if (!head.retention) return record;
   backup::Retention& retention = *written.mutable_retention();
@@ -175,6 +176,7 @@ BackupResult<void> BackupReader::take_head() {
   auto access = decode_access(head.access());
   if (!access) return in_->damaged("the header has invalid roles");
   head_.access = std::move(*access);
+  head_.has_checked_roles = head.has_checked_roles();
   head_.format = std::clamp(head.format(), kFormat2, kNewestFormat);
   if (!head.has_retention()) return {};
   auto retention = retention_of(head.retention());
@@ -226,6 +228,7 @@ BackupResult<BackupSurvey> survey_backup(
     sum.add(number);
   for (const auto& [key, name] : head.access.revoked)
     sum.add(key);
+  if (head.has_checked_roles) sum.add(encode_access(head.access));
   bool is_of_service = false;
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
@@ -254,7 +257,19 @@ Retention restored_retention(const BackupHead& head) {
   return retention_after_restore({head.begin, head.end, head.retention});
 }
 
+Access admitting_only(Access access, std::set<std::string> administrators) {
+  access.roles = {{"administer", std::move(administrators)}};
+  access.authors.try_emplace("first roles");
+  return access;
+}
+
 namespace {
+
+// A client may have lost a role since the backup was taken.
+Access restored_access(const BackupHead& head, const Config& config) {
+  if (head.has_checked_roles || head.access.roles.empty()) return head.access;
+  return config.tls ? admitting_only(head.access, {}) : Access{.revoked = head.access.revoked};
+}
 
 tl::unexpected<StoreError> failed(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
@@ -265,8 +280,8 @@ StoreResult<void> fill_store(BackupReader& reader,
                              ReplicaStore& store,
                              const BackupProgress& at) {
   const BackupHead& head = reader.head();
-  BackupRestorer restorer(store,
-                          {head.begin, head.end, head.retention, head.access, kNewestFormat});
+  BackupRestorer restorer(
+      store, {head.begin, head.end, head.retention, restored_access(head, config), kNewestFormat});
   for (bool is_first = true;; is_first = false) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());

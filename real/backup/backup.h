@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "protocol/client/encoding/page_run.h"
@@ -36,6 +37,8 @@ struct BackupHead {
   std::uint32_t format = kFormat2;
   // For writing: the entries are stored as runs, which releases 0.1.0 and 0.2.0 cannot read.
   bool has_runs = false;
+  // True in a copy whose roles were chosen for one restore.  Other roles may be out of date.
+  bool has_checked_roles = false;
 
   bool operator==(const BackupHead&) const = default;
 };
@@ -131,6 +134,9 @@ BackupResult<BackupSurvey> survey_backup(
 // retention_after_restore() in protocol/server/restore/restore.h.
 Retention restored_retention(const BackupHead& head);
 
+// Returns `access` with roles that admit only `administrators`, whatever the members' files say.
+Access admitting_only(Access access, std::set<std::string> administrators);
+
 // Checks that `config` has a cluster id that belongs to this backup (BackupSurvey).  If not, fails
 // with StoreError::Kind::kForeign and a text that gives one.  Reads the whole backup and changes
 // nothing.
@@ -140,7 +146,8 @@ StoreResult<void> check_restored_cluster(const std::string& file,
                                          const BackupProgress& at);
 
 // Fills the empty data directory of the member in `config` with the backup's entries, at their
-// original positions.  Fails with kForeign, and changes nothing, if the directory is not empty or
+// original positions.  Roles that are not checked admit no client, or are dropped without TLS.
+// Fails with kForeign, and changes nothing, if the directory is not empty or
 // check_restored_cluster() rejects the cluster id.  After any other error the directory must be
 // removed.  Requires: config.self is set, and this member has never voted in the new cluster,
 // because its Paxos promises would be forgotten.

@@ -73,7 +73,8 @@ BackupResult<void> copy_backup(const std::string& file,
   }
   head.begin = mover.moved(head.begin);
   head.end = mover.moved(end);
-  head.access.revoked.insert(changes.revoked.begin(), changes.revoked.end());
+  head.access = changes.access.value_or(head.access);
+  head.has_checked_roles = changes.access.has_value();
   if (changes.begin || !head.access.revoked.empty()) head.format = std::max(head.format, kFormat4);
   head.has_runs = head.format >= kFormat3;
   const auto writer = BackupWriter::create(copy, head);

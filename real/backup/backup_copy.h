@@ -37,8 +37,8 @@ struct BackupChanges {
   // For a service: the position at which the copy begins.  The service still applies each command
   // as if it had its earlier position.
   std::optional<Position> begin{};
-  // Added to the revocations of the backup.
-  KeyNames revoked{};
+  // Replaces the roles and revocations of the backup, which then count as checked.
+  std::optional<Access> access{};
 };
 
 // `copy` must not exist.  Requires: `changes.end` is within the backup.

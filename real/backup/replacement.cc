@@ -11,7 +11,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "protocol/text/units.h"
+
 #include "real/client/retry.h"
+#include "real/disk/ballast.h"
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
 #include "real/wire/monotonic.h"
@@ -27,6 +30,8 @@ namespace fs = std::filesystem;
 // moves last, so it says to whom the directory belongs.
 constexpr const char* kRestoring = "restoring";
 constexpr const char* kRestored = "restored";
+// An empty folder of this name in kRestoring says that the whole backup is there.
+constexpr const char* kStaged = "staged";
 
 StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
   if (code == 0) return {};
@@ -69,7 +74,8 @@ StoreResult<std::vector<std::string>> contents_of(const fs::path& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename();
-    if (name != "lock" && name != "lost+found" && name != kRestoring && !name.starts_with("old."))
+    if (name != "lock" && name != "lost+found" && name != kRestoring && name != kStaged &&
+        !name.starts_with("old."))
       names.push_back(name);
   }
   // While `filling` is there, the file `identity` does not count.
@@ -129,6 +135,59 @@ StoreResult<void> move_up(const fs::path& directory) {
       .and_then([&] { return remove_folder(restored); });
 }
 
+bool is_staged(const Config& config) {
+  const fs::path folder = fs::path(config.self->data_directory) / kRestoring;
+  return belongs_to(config, folder) && is_there(folder / kStaged);
+}
+
+// Requires: the folder kRestoring does not exist.
+StoreResult<void> write_backup(const std::string& file,
+                               const Config& config,
+                               const BackupProgress& at) {
+  const fs::path directory = config.self->data_directory;
+  Config staged = config;
+  staged.self->data_directory = directory / kRestoring;
+  auto written = restore(file, staged, at);
+  if (written) return written;
+  maybe(remove_folder(directory / kRestoring).has_value());
+  std::string& text = written.error().text;
+  text = text.substr(0, text.find("; then remove")) + "; the earlier contents of " +
+         directory.string() + " are unchanged";
+  if (written.error().kind == StoreError::Kind::kFull)
+    text += ": free space, or delete what you no longer need there, and repeat the command";
+  return written;
+}
+
+// The member that still runs in the directory must not run out of space, nor the restored one.
+StoreResult<void> check_room(const std::string& file, const Config& config) {
+  constexpr std::uint64_t kBytesPerPosition = 80;
+  const auto survey = survey_backup(file);
+  if (!survey) return tl::unexpected(StoreError{StoreError::Kind::kCorrupt, survey.error()});
+  std::error_code error;
+  const std::uint64_t needed = fs::file_size(file, error) + survey->entries * kBytesPerPosition +
+                               config.disk_reserve_bytes + Ballast::kBytesMax;
+  const fs::space_info room = fs::space(config.self->data_directory, error);
+  // A ramfs reports no capacity.
+  if (error || room.capacity == 0 || room.available >= needed) return {};
+  return tl::unexpected(StoreError{
+      StoreError::Kind::kFull,
+      config.self->data_directory + ": the restore needs " + size_text(needed) + ", but only " +
+          size_text(room.available) + " are free; free space there, and repeat the command"});
+}
+
+StoreResult<void> stage_locked(const std::string& file,
+                               const Config& config,
+                               const BackupProgress& at) {
+  const fs::path directory = config.self->data_directory;
+  if (belongs_to(config, directory) || belongs_to(config, directory / kRestored) ||
+      is_staged(config))
+    return {};
+  return remove_folder(directory / kRestoring)
+      .and_then([&] { return check_room(file, config); })
+      .and_then([&] { return write_backup(file, config, at); })
+      .and_then([&] { return make_folder(directory / kRestoring / kStaged); });
+}
+
 StoreResult<Replacement> replace_locked(const std::string& file,
                                         const Config& config,
                                         const BackupProgress& at) {
@@ -137,19 +196,16 @@ StoreResult<Replacement> replace_locked(const std::string& file,
     return remove_folder(directory / kRestored).map([] { return Replacement{.was_done = true}; });
   if (belongs_to(config, directory / kRestored))
     return move_up(directory).map([] { return Replacement(); });
-  Config staged = config;
-  staged.self->data_directory = directory / kRestoring;
-  if (auto removed = remove_folder(directory / kRestoring); !removed)
-    return tl::unexpected(removed.error());
   const bool is_member = config.listed_ids().founders().contains(config.self->id);
-  if (auto written = is_member ? restore(file, staged, at) : StoreResult<void>(); !written) {
-    maybe(remove_folder(directory / kRestoring).has_value());
-    std::string& text = written.error().text;
-    text = text.substr(0, text.find("; then remove")) + "; the earlier contents of " +
-           directory.string() + " are unchanged";
-    if (written.error().kind == StoreError::Kind::kFull)
-      text += ": free space, or delete what you no longer need there, and repeat the command";
-    return tl::unexpected(written.error());
+  if (!is_staged(config)) {
+    if (is_member && file.empty())
+      return tl::unexpected(
+          StoreError{StoreError::Kind::kForeign,
+                     directory.string() + ": the backup is not there yet; name it with --input"});
+    const auto written = remove_folder(directory / kRestoring).and_then([&] {
+      return is_member ? write_backup(file, config, at) : StoreResult<void>();
+    });
+    if (!written) return tl::unexpected(written.error());
   }
   const auto old = set_aside(directory);
   if (!old) return tl::unexpected(old.error());
@@ -163,6 +219,20 @@ StoreResult<Replacement> replace_locked(const std::string& file,
 }
 
 }  // namespace
+
+// The member that runs has the file `lock`, so two of these calls lock the directory itself.
+StoreResult<void> stage_directory(const std::string& file,
+                                  const Config& config,
+                                  const BackupProgress& at) {
+  const fs::path directory = config.self->data_directory;
+  if (auto made = make_folder(directory); !made) return made;
+  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return outcome_of(errno, directory, "opened");
+  maybe(::flock(fd, LOCK_EX) == 0);
+  auto staged = stage_locked(file, config, at);
+  ::close(fd);
+  return staged;
+}
 
 StoreResult<Replacement> replace_directory(const std::string& file,
                                            const Config& config,

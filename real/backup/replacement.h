@@ -16,8 +16,17 @@ struct Replacement {
   std::string old_folder{};
 };
 
+// Writes the backup `file` beside the contents of the data directory, which a member of another
+// cluster may be using, so that replace_directory() only has to move files.  Fails with kFull, and
+// writes nothing, if the disk would be left without room for a member to work.  Requires:
+// config.self is a member of `config.members`.
+StoreResult<void> stage_directory(const std::string& file,
+                                  const Config& config,
+                                  const BackupProgress& at);
+
 // Moves all that is of another cluster into a folder old.N of the data directory.  A member of
 // `config.members` then has the backup `file`, like after restore(); any other machine has nothing.
+// `file` may be empty after stage_directory().
 // The earlier contents are not touched until the backup is written.  Waits up to `patience` for
 // another process to release the directory.  Requires: config.self is set, and the machine has
 // never voted in the restored cluster, unless its directory shows that.

@@ -37,6 +37,7 @@
 #include "tools/holdfast/directory.h"
 #include "tools/holdfast/new_cluster_check.h"
 #include "tools/holdfast/restore_run.h"
+#include "tools/holdfast/setup/restored.h"
 
 namespace holdfast::tools {
 namespace {
@@ -55,9 +56,9 @@ constexpr const char* kBackupFooter =
     "refused, 7 no member answered in time.";
 
 constexpr const char* kRestoreFooter =
-    "With FOLDER, it stops each machine, moves its data into a folder old.N, restores it and "
-    "starts\n"
-    "it, by ssh as root unless the machine is on loopback.  It can be repeated at any moment.\n"
+    "With FOLDER, it first writes the backup at all members.  Then it stops each machine, moves\n"
+    "its data into a folder old.N, and starts it with the backup.  It uses ssh as root unless the\n"
+    "machine is on loopback, and can be repeated at any moment.\n"
     "With --config, it only creates the data directory of a member of a NEW cluster.  Run that "
     "for\n"
     "each member, with the same file, and never for one that has been started: a member whose "
@@ -105,6 +106,8 @@ struct RestoreArguments {
   std::string input;
   bool never_started = false;
   bool replaces = false;
+  bool stages = false;
+  bool drops_roles = false;
   std::string folder;
   std::string program = "holdfastd";
   std::string deadline = "60s";
@@ -319,28 +322,22 @@ int check_backup(const CheckArguments& arguments) {
   return 0;
 }
 
-void report_retention(const real::BackupHead& head) {
-  if (!head.access.roles.empty())
-    std::puts("roles: those of the old log; see `holdfast roles show`");
-  if (!head.access.revoked.empty())
-    std::puts("revocations: those of the old log; see `holdfast revoke`");
-  if (!head.retention) {
-    std::puts(
-        "retention: the backup does not say, so the log keeps every entry; if the old log had "
-        "holds, run `holdfast retention hold` for each before `holdfast retention set`");
-    return;
-  }
-  const Retention kept = real::restored_retention(head);
-  std::printf("retention: %s\n", stored_retention_text(kept).c_str());
-  if (kept.age_ms != head.retention->age_ms) {
-    std::puts(
-        "the age limit is left out, because it might empty the log at once; run `holdfast "
-        "retention set` when the readers have caught up");
-  } else if (std::ranges::count(kept.holds, real::restored_hold()) != 0) {
-    std::puts(
-        "the hold restored keeps every entry, because the age limit might empty the log at "
-        "once; run `holdfast retention release restored` when the readers have caught up");
-  }
+// Prints an error, and returns false, if the restore would drop roles without being told to.
+bool can_keep_roles(const RestoreArguments& arguments, const real::Config& config) {
+  const auto reader = BackupReader::open(arguments.input);
+  if (!reader || (*reader)->head().access.roles.empty() || config.tls) return true;
+  if (arguments.drops_roles && !(*reader)->head().has_checked_roles) return true;
+  complain(fmt::format("{} has roles, which need TLS; add [tls] to {}, or add --yes to drop the "
+                       "roles and let everybody in",
+                       arguments.input,
+                       config.file),
+           ExitCode::kRefused);
+  return false;
+}
+
+void report_roles(const real::BackupHead& head, const real::Config& config) {
+  if (config.tls && !head.has_checked_roles && !head.access.roles.empty())
+    fmt::print("{}", roles_to_confirm(head.access, "a member's file"));
 }
 
 int replace_directory(const RestoreArguments& arguments, Duration patience) {
@@ -355,8 +352,13 @@ int replace_directory(const RestoreArguments& arguments, Duration patience) {
   if (is_member && !arguments.never_started)
     return complain_of_file(
         "--replace: add --never-started, if this member has never run in the restored cluster");
-  if (is_member && arguments.input.empty()) return complain_of_file("--input is required");
   if (is_member && !is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
+  if (is_member && !can_keep_roles(arguments, *config)) return static_cast<int>(ExitCode::kRefused);
+  if (arguments.stages) {
+    if (!is_member) return 0;
+    const auto staged = real::stage_directory(arguments.input, *config, progress_of("restoring"));
+    return staged ? 0 : complain(staged.error().text, real::exit_code_of(staged.error().kind));
+  }
   const std::string& directory = config->self->data_directory;
   const auto done =
       real::replace_directory(arguments.input, *config, patience, progress_of("restoring"));
@@ -366,7 +368,7 @@ int replace_directory(const RestoreArguments& arguments, Duration patience) {
     fmt::print("the earlier data is in {}\n", real::terminal_text(done->old_folder));
   if (done->was_done)
     fmt::print("{} belongs to the restored cluster already\n", real::terminal_text(directory));
-  if (done->was_done || !is_member) return 0;
+  if (done->was_done || !is_member || arguments.input.empty()) return 0;
   const auto reader = BackupReader::open(arguments.input);
   if (!reader) return complain(reader.error(), ExitCode::kDamaged);
   const real::BackupHead& head = (*reader)->head();
@@ -375,6 +377,7 @@ int replace_directory(const RestoreArguments& arguments, Duration patience) {
              head.begin.value,
              head.end.value,
              real::terminal_text(directory));
+  report_roles(head, *config);
   report_retention(head);
   return 0;
 }
@@ -385,6 +388,7 @@ int restore_member(const RestoreArguments& arguments) {
   if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
   const auto reader = BackupReader::open(arguments.input);
   if (!reader) return complain(reader.error(), ExitCode::kDamaged);
+  if (!can_keep_roles(arguments, *config)) return static_cast<int>(ExitCode::kRefused);
   // The configuration's cluster id is checked against the backup first.  With a wrong id, asking
   // the other members below whether the cluster is in use would prove nothing.
   const auto fits = real::check_restored_cluster(arguments.input, *config, progress_of("checking"));
@@ -403,6 +407,7 @@ int restore_member(const RestoreArguments& arguments) {
               head.end.value,
               real::terminal_text(head.cluster_name).c_str(),
               config->self->data_directory.c_str());
+  report_roles(head, *config);
   report_retention(head);
   std::printf("clients: positions above %" PRIu64
               " will hold other entries than in the old log; a gRPC client notices that only if it "
@@ -454,7 +459,67 @@ void add_never_started(CLI::App& command, RestoreArguments& arguments) {
                    "do not answer");
 }
 
+void add_restore_command(CLI::App& app, const std::function<void(int)>& done) {
+  const auto restored = std::make_shared<RestoreArguments>();
+  CLI::App* const command =
+      app.add_subcommand("restore", "Make the machines of a new cluster from a backup");
+  CLI::Option* const folder =
+      command->add_option("FOLDER",
+                          restored->folder,
+                          "The folder that prepare-restore wrote, or that of one machine in it");
+  command
+      ->add_option(
+          "--config", restored->config, "Instead of FOLDER: the new member's configuration")
+      ->excludes(folder);
+  command->add_option(
+      "--input", restored->input, "A file that backup wrote; with FOLDER only if it has moved");
+  add_never_started(*command, *restored);
+  command->add_flag("--replace",
+                    restored->replaces,
+                    "Move the data of any other cluster into a folder old.N.  With --config, the "
+                    "command can then be repeated, and asks no other member");
+  command
+      ->add_flag("--stage",
+                 restored->stages,
+                 "With --config and --replace: only write the backup, beside the data of the "
+                 "running member.  A later --replace then needs no --input")
+      ->needs("--config", "--replace", "--input");
+  command
+      ->add_flag(
+          "--yes", restored->drops_roles, "With --config without [tls]: drop the backup's roles")
+      ->needs("--config");
+  command->add_option("--program", restored->program, "What runs a machine on loopback")
+      ->capture_default_str()
+      ->needs(folder);
+  command
+      ->add_option(
+          "--deadline", restored->deadline, "How long to wait for a machine to stop or to answer")
+      ->capture_default_str();
+  command->footer(kRestoreFooter);
+  command->callback([=] { done(restore(*restored)); });
+}
+
 }  // namespace
+
+void report_retention(const real::BackupHead& head) {
+  if (!head.retention) {
+    std::puts(
+        "retention: the backup does not say, so the log keeps every entry; if the old log had "
+        "holds, run `holdfast retention hold` for each before `holdfast retention set`");
+    return;
+  }
+  const Retention kept = real::restored_retention(head);
+  std::printf("retention: %s\n", stored_retention_text(kept).c_str());
+  if (kept.age_ms != head.retention->age_ms) {
+    std::puts(
+        "the age limit is left out, because it might empty the log at once; run `holdfast "
+        "retention set` when the readers have caught up");
+  } else if (std::ranges::count(kept.holds, real::restored_hold()) != 0) {
+    std::puts(
+        "the hold restored keeps every entry, because the age limit might empty the log at "
+        "once; run `holdfast retention release restored` when the readers have caught up");
+  }
+}
 
 bool is_file_or_complain(const std::string& input) {
   std::error_code ignored;
@@ -527,32 +592,7 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   command->footer(kCheckFooter);
   command->callback([=] { done(check_backup(*checked)); });
 
-  const auto restored = std::make_shared<RestoreArguments>();
-  command = app.add_subcommand("restore", "Make the machines of a new cluster from a backup");
-  CLI::Option* const folder =
-      command->add_option("FOLDER",
-                          restored->folder,
-                          "The folder that prepare-restore wrote, or that of one machine in it");
-  command
-      ->add_option(
-          "--config", restored->config, "Instead of FOLDER: the new member's configuration")
-      ->excludes(folder);
-  command->add_option(
-      "--input", restored->input, "A file that backup wrote; with FOLDER only if it has moved");
-  add_never_started(*command, *restored);
-  command->add_flag("--replace",
-                    restored->replaces,
-                    "Move the data of any other cluster into a folder old.N.  With --config, the "
-                    "command can then be repeated, and asks no other member");
-  command->add_option("--program", restored->program, "What runs a machine on loopback")
-      ->capture_default_str()
-      ->needs(folder);
-  command
-      ->add_option(
-          "--deadline", restored->deadline, "How long to wait for a machine to stop or to answer")
-      ->capture_default_str();
-  command->footer(kRestoreFooter);
-  command->callback([=] { done(restore(*restored)); });
+  add_restore_command(app, done);
 
   const auto imported = std::make_shared<RestoreArguments>();
   command = app.add_subcommand("import-mesos", "Make a member from the log of a Mesos replica");

@@ -13,12 +13,17 @@
 
 #include "protocol/model/member_list.h"
 
+#include "real/backup/backup.h"
+
 namespace holdfast::tools {
 
 void add_backup_commands(CLI::App& app, const std::function<void(int exit_code)>& done);
 
 // Prints an error and returns false if the --input of a restore is a pipe.
 bool is_file_or_complain(const std::string& input);
+
+// Prints the limits and holds with which a restore of this backup begins.
+void report_retention(const real::BackupHead& head);
 
 // Describes a backup's retention settings: its limits on age and size, and its holds.  A hold has a
 // name, and prevents the deletion of the entries at and after a given position.  An example of the

@@ -16,6 +16,7 @@
 #include "real/disk/machine_files.h"
 #include "real/wire/monotonic.h"
 
+#include "tools/holdfast/backup.h"
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
@@ -43,7 +44,7 @@ bool is_set_by_restore(const std::string& key) {
 }
 
 // Adds to the machine's file in the folder the keys that only `on_machine` has, so that the restore
-// does not undo an edit that was made there.  Warns of keys with other values.
+// does not undo an edit that was made there.  Fails if a key has two values.
 SetupResult<void> keep_edits(const Holder& machine, const std::string& on_machine) {
   const auto in_folder = real::values_by_key(machine.config.text);
   ConfigText text(machine.config);
@@ -61,13 +62,13 @@ SetupResult<void> keep_edits(const Holder& machine, const std::string& on_machin
   const auto file = text.as_file(machine.config.file);
   if (!file) replaced.insert(replaced.end(), kept.begin(), kept.end());
   if (!replaced.empty()) {
-    warn(
-        fmt::format("{}: the folder's values of {} replace those on the machine, whose file stays "
-                    "there under a name with ~",
-                    machine.name,
-                    fmt::join(replaced, ", ")));
+    return tl::unexpected(SetupError{
+        fmt::format("the file on its machine differs from {} in {}; give both the right values",
+                    machine.config.file,
+                    fmt::join(replaced, ", ")),
+        ExitCode::kRefused});
   }
-  if (!file || kept.empty()) return {};
+  if (kept.empty()) return {};
   fmt::print("{}: keeps {} from the file on its machine\n",
              machine.name,
              real::terminal_text(fmt::format("{}", fmt::join(kept, ", "))));
@@ -83,12 +84,11 @@ class RestoreRun {
     std::error_code ignored;
     holdfast_ = fs::read_symlink("/proc/self/exe", ignored);
     if (!arguments.input.empty()) plan_.backup = arguments.input;
-    if (arguments.replaces_any) plan_.replaced = 0;
-    if (const auto backup = real::BackupReader::open(plan_.backup))
-      backup_end_ = (*backup)->head().end;
+    if (!arguments.replaces_any) replaced_ = plan_.replaced;
+    if (const auto backup = real::BackupReader::open(plan_.backup)) head_ = (*backup)->head();
   }
 
-  // An empty `name` stands for all machines.  One that fails does not hold up the others.
+  // An empty `name` stands for all machines.
   int run(const std::string& name) {
     std::vector<const Holder*> machines;
     for (const Holder& holder : folder_.holders) {
@@ -103,12 +103,15 @@ class RestoreRun {
           ExitCode::kUsage);
     if (const auto checked = check_backup(machines); !checked)
       return complain(checked.error().text, checked.error().code);
-    int code = 0;
+    if (const int code = stage_all(machines); code != 0) return code;
+    // After a failure no further machine is stopped, because the rest may be the old majority.
     for (const Holder* const machine : machines) {
       const auto done = prepare(*machine).and_then([&] { return start(*machine); });
-      if (!done) code = complain(machine->name + ": " + done.error().text, done.error().code);
+      if (done) continue;
+      return complain(machine->name + ": " + done.error().text + "; no further machine was stopped",
+                      done.error().code);
     }
-    return code != 0 ? code : finish();
+    return finish();
   }
 
  private:
@@ -145,23 +148,53 @@ class RestoreRun {
         is_ours ? static_cast<ExitCode>(code) : ExitCode::kNoAnswer});
   }
 
-  // The mark changes before the first start, so a machine with the old mark has never voted.
-  SetupResult<void> prepare(const Holder& machine) const {
+  // Stages the backup at `chosen`.  Before the first machine is stopped, it does so at all others
+  // too, and demands that the new cluster gets a majority.  Returns the exit code.
+  int stage_all(const std::vector<const Holder*>& chosen) const {
+    std::size_t ready = 0;
+    int code = 0;
+    bool lacks_chosen = false;
+    for (const Holder& machine : folder_.holders) {
+      const bool is_chosen = std::ranges::count(chosen, &machine) != 0;
+      if (!machine.is_machine() || (!is_chosen && !folder_.awaits_restore())) continue;
+      const auto staged = stage(machine);
+      if (staged && is_founder(machine)) ++ready;
+      if (staged) continue;
+      code = complain(machine.name + ": " + staged.error().text, staged.error().code);
+      lacks_chosen |= is_chosen;
+    }
+    const bool has_majority = !folder_.awaits_restore() || 2 * ready > folder_.members().size();
+    if (code == 0 || (has_majority && !lacks_chosen)) return 0;
+    complain(fmt::format("no machine was stopped{}; to give the restore up, delete the folder "
+                         "`restoring` in each data directory",
+                         has_majority ? "; to go on without a machine, name the folder of each "
+                                        "other one in turn"
+                                      : ""),
+             ExitCode::kDone);
+    return code;
+  }
+
+  SetupResult<void> stage(const Holder& machine) const {
     if (!machine.has_mark(kToPrepare)) return {};
     const MachineSteps steps = machine.steps_with_key();
     std::string on_machine;
     return in_shell(steps.show_configuration(), "reaching the machine", &on_machine)
         .and_then([&] {
           const bool is_expected =
-              plan_.replaced == 0 ||
               real::values_by_key(on_machine)["cluster.id"] == std::to_string(plan_.replaced);
           return keep_edits(machine, is_expected ? on_machine : "");
         })
         .and_then([&] {
-          return in_shell(steps.replace_directory(
-                              is_founder(machine) ? plan_.backup : "", plan_.replaced, holdfast_),
-                          "the restore");
-        })
+          return in_shell(
+              steps.stage_directory(is_founder(machine) ? plan_.backup : "", replaced_, holdfast_),
+              "writing the backup");
+        });
+  }
+
+  // The mark changes before the first start, so a machine with the old mark has never voted.
+  SetupResult<void> prepare(const Holder& machine) const {
+    if (!machine.has_mark(kToPrepare)) return {};
+    return in_shell(machine.steps_with_key().replace_directory(replaced_, holdfast_), "the restore")
         .and_then([&]() -> SetupResult<void> {
           const fs::path own = fs::path(machine.config.file).parent_path();
           if (real::machine_files().rename(own / kToPrepare, own / kPrepared) == 0 &&
@@ -231,9 +264,10 @@ class RestoreRun {
     }
     fmt::print("The restored cluster works. Give each client its file from {}.\n",
                folder_.path.string());
-    if (backup_end_)
-      fmt::print("A reader that has got beyond position {} must go back to there.\n",
-                 backup_end_->value);
+    if (!head_) return 0;
+    report_retention(*head_);
+    fmt::print("A reader that has got beyond position {} must go back to there.\n",
+               head_->end.value);
     return 0;
   }
 
@@ -241,7 +275,9 @@ class RestoreRun {
   const ClusterFolder folder_;
   RestorePlan plan_;
   std::string holdfast_;
-  std::optional<Position> backup_end_;
+  // Unset if the directories of any cluster may be set aside.
+  std::optional<std::uint64_t> replaced_;
+  std::optional<real::BackupHead> head_;
 };
 
 }  // namespace

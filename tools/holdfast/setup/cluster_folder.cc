@@ -18,6 +18,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr const char* kRevokedFile = "authorities/revoked";
+
 SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
   std::vector<Holder> holders;
   std::error_code error;
@@ -128,6 +130,18 @@ NodeId id_in(const std::vector<real::Config::Member>& members,
 }
 
 }  // namespace
+
+SetupResult<void> remember_revoked(const std::string& file, const KeyNames& keys) {
+  std::error_code ignored;
+  const fs::path record =
+      fs::weakly_canonical(fs::absolute(file, ignored), ignored).parent_path().parent_path() /
+      kRevokedFile;
+  if (!fs::is_directory(record.parent_path(), ignored)) return {};
+  std::string lines;
+  for (const auto& [key, name] : keys)
+    lines += key + "\n";
+  return replace_files({{record, lines}});
+}
 
 unsigned Holder::number_as(const std::string& kind) const {
   unsigned number = 0;
@@ -242,6 +256,19 @@ std::vector<std::string> ClusterFolder::keys_to_revoke(const Holder& holder) con
   for (std::string key; lines >> key;) {
     const bool is_done = access && access->revoked.contains(key);
     if (real::is_key_fingerprint(key) && !is_done && !(own && own->key == key)) keys.push_back(key);
+  }
+  return keys;
+}
+
+KeyNames ClusterFolder::revoked_keys() const {
+  if (access) return access->revoked;
+  KeyNames keys;
+  std::istringstream lines(read_setup_file(path / kRevokedFile).value_or(""));
+  for (std::string key; lines >> key;)
+    if (real::is_key_fingerprint(key)) keys.try_emplace(key);
+  for (const Holder& holder : holders) {
+    for (const std::string& key : keys_to_revoke(holder))
+      keys.try_emplace(key);
   }
   return keys;
 }

@@ -54,6 +54,10 @@ inline constexpr const char* kRestorePlanFile = ".restore";
 // This file has a line for each name that the machines' certificates have besides their hosts.
 inline constexpr const char* kFurtherNamesFile = "authorities/members.names";
 
+// Records the revoked `keys` of the log in the cluster's folder that contains the configuration
+// `file`, if there is one.  A restore needs them if the cluster no longer answers.
+SetupResult<void> remember_revoked(const std::string& file, const KeyNames& keys);
+
 struct ClusterFolder {
   std::filesystem::path path;
   // Members, listeners, clients.  At least one is a machine.
@@ -99,6 +103,9 @@ struct ClusterFolder {
 
   // Returns the keys that --new-key has replaced, unless they are known to be revoked.
   std::vector<std::string> keys_to_revoke(const Holder& holder) const;
+
+  // Returns the keys that the log has revoked, or else those that the folder knows of.
+  KeyNames revoked_keys() const;
 
   // Asks a machine what it uses.  It fails with kBadRequest at release 0.3.0 or older.
   real::ClientResult<real::MachineFiles> files_at(const Holder& machine) const;

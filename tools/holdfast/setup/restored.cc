@@ -5,9 +5,11 @@
 #include <ctime>
 #include <map>
 #include <random>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "protocol/service/records.h"
 #include "protocol/text/terminal_text.h"
@@ -112,6 +114,18 @@ bool is_left_out(const Holder& holder, const Seats& seats) {
   return holder.is_machine() && !holder.is_listener() && !seats.contains(holder.name);
 }
 
+// Returns the keys that only machines which are left out have.
+KeyNames keys_left_out(const ClusterFolder& folder, const Seats& seats) {
+  KeyNames keys;
+  for (const Holder& holder : folder.holders)
+    if (const auto own = holder.certificate(); own && is_left_out(holder, seats))
+      keys[own->key] = own->name;
+  for (const Holder& holder : folder.holders)
+    if (const auto own = holder.certificate(); own && !is_left_out(holder, seats))
+      keys.erase(own->key);
+  return keys;
+}
+
 std::string restore_steps(const ClusterFolder& folder,
                           const Seats& seats,
                           const fs::path& root,
@@ -159,6 +173,7 @@ class Preparation {
     const auto original = real::survey_backup(arguments_.input);
     if (!original) return tl::unexpected(SetupError{original.error(), real::ExitCode::kDamaged});
     backup_ = *original;
+    if (const auto fits = check_origin(); !fits) return tl::unexpected(fits.error());
     note_differences();
     const auto fill = [this](const fs::path& draft) {
       return choose_backup(draft).and_then([this] { return files(); });
@@ -170,16 +185,58 @@ class Preparation {
   }
 
  private:
-  void note_differences() {
-    if (backup_.head.cluster != folder_.model().config.cluster) {
-      notes_ += fmt::format("Note: the backup is of another cluster, {} with the id {}.\n",
-                            real::terminal_text(backup_.head.cluster_name),
-                            backup_.head.cluster);
+  // The backup may also be of the cluster from which the folder's one was restored.
+  SetupResult<void> check_origin() const {
+    const real::BackupHead& head = backup_.head;
+    const real::Config& own = folder_.model().config;
+    const auto refuse = [](std::string text) {
+      return tl::unexpected(SetupError{std::move(text), real::ExitCode::kRefused});
+    };
+    if (arguments_.is_forced) return {};
+    if (const auto earlier = RestorePlan::read(folder_.path);
+        head.cluster != own.cluster && !(earlier && earlier->replaced == head.cluster)) {
+      return refuse(
+          fmt::format("{} is the backup of {} with the id {}, but {} is the folder of {} "
+                      "with the id {}; name the right backup, or add --yes",
+                      arguments_.input,
+                      head.cluster_name,
+                      head.cluster,
+                      folder_.path.string(),
+                      own.cluster_name,
+                      own.cluster));
     }
+    if (own.tls || head.access.roles.empty()) return {};
+    return refuse(
+        fmt::format("{} has roles, which need TLS; use a folder with TLS, or add --yes to "
+                    "drop the roles and let everybody in",
+                    arguments_.input));
+  }
+
+  // The roles of a backup may be out of date, so only those of a cluster that answers are taken.
+  // Machines that are left out lose their keys, as when they are removed.
+  Access restored_access() {
+    Access access = backup_.head.access;
+    if (!folder_.model().config.tls) return {.revoked = access.revoked};
+    access.revoked.merge(folder_.revoked_keys());
+    access.revoked.merge(keys_left_out(folder_, seats_));
+    if (folder_.access) {
+      access.roles = folder_.access->roles;
+      access.authors = folder_.access->authors;
+      return access;
+    }
+    const auto administrator = folder_.find("client");
+    auto own = administrator ? (*administrator)->certificate() : std::nullopt;
+    if (own && access.revoked.contains(own->key)) own.reset();
+    const fs::path file = fs::path(arguments_.output) / (own ? "client" : seats_.begin()->first);
+    notes_ += "The old cluster does not answer. " + roles_to_confirm(access, for_shell(file));
+    return real::admitting_only(access, own ? std::set{own->name} : std::set<std::string>());
+  }
+
+  void note_differences() {
     if (folder_.other_cluster_at) {
       notes_ += fmt::format(
-          "Warning: another cluster than that of {} runs at {}.\n"
-          "The steps stop it, and take away all that it has acknowledged.\n",
+          "Another cluster than that of {} runs at {}.\n"
+          "The steps refuse to stop it and set its entries aside, unless you add --replace.\n",
           folder_.path.string(),
           folder_.other_cluster_at->text());
     }
@@ -195,16 +252,6 @@ class Preparation {
           "acknowledged since\nthe backup, or acknowledges during the restore, stays only in the "
           "folders old.N.\n";
     }
-    if (folder_.access && folder_.access->roles != backup_.head.access.roles) {
-      notes_ += fmt::format(
-          "Warning: the old cluster has other roles than the backup{}.\nNote down `holdfast roles "
-          "show` now, and set those roles again afterwards.\n",
-          backup_.head.access.roles.empty() ? ", whose log lets every client do everything" : "");
-    }
-    if (!folder_.access && folder_.model().config.tls)
-      notes_ +=
-          "Note: the old cluster does not answer. If you have changed roles or revoked a "
-          "certificate\nsince the backup, do so again afterwards.\n";
   }
 
   SetupResult<Position> raised_begin() const {
@@ -225,12 +272,12 @@ class Preparation {
       if (!begin) return tl::unexpected(begin.error());
       changes.begin = *begin;
     }
-    const Access access = folder_.access.value_or(Access());
-    for (const auto& revoked : access.revoked)
-      if (!backup_.head.access.revoked.contains(revoked.first)) changes.revoked.insert(revoked);
+    if (Access access = restored_access();
+        folder_.model().config.tls || access != backup_.head.access)
+      changes.access = std::move(access);
     std::error_code ignored;
     path_ = fs::absolute(arguments_.input, ignored);
-    if (!changes.end && !changes.begin && changes.revoked.empty()) return {};
+    if (!changes.end && !changes.begin && !changes.access) return {};
     path_ = kCopyFile;
     const auto copy = real::copy_backup(arguments_.input, draft / path_, changes).and_then([&] {
       return real::survey_backup(draft / path_);
@@ -244,13 +291,14 @@ class Preparation {
     // Each restore gets a new id.  With the id of an earlier restore, its machines and clients
     // would mix two logs.
     const std::uint64_t new_id = backup_.other_cluster(std::random_device()());
-    const std::uint64_t replaced = folder_.other_cluster_at ? 0 : folder_.model().config.cluster;
+    const std::uint64_t replaced = folder_.model().config.cluster;
     std::vector<File> files{{kRestorePlanFile, fmt::format("{}\n{}", replaced, path_.string())}};
     auto copied = copy_credentials(folder_, "authorities", files);
     for (const Holder& holder : folder_.holders) {
       if (!copied || is_left_out(holder, seats_)) continue;
       if (const auto own = holder.certificate();
-          holder.is_machine() && own && backup_.head.access.revoked.contains(own->key)) {
+          own && backup_.head.access.revoked.contains(own->key)) {
+        if (!holder.is_machine()) continue;
         return bad_usage(
             fmt::format("{0} is revoked, and could not take part; delete that folder, or run "
                         "`holdfast renew-certificates {1} {0} --new-key`",
@@ -276,6 +324,20 @@ class Preparation {
 };
 
 }  // namespace
+
+std::string roles_to_confirm(const Access& access, const std::string& config) {
+  std::string text = fmt::format(
+      "The backup's roles may be out of date, so they are not in force.\n"
+      "After the restore, repeat any later revocations that `holdfast revoke` does not list.\n"
+      "Then let the clients in with `holdfast roles set ROLE CLIENT...`, using {}.\n",
+      config);
+  for (const auto& [role, names] : access.roles) {
+    text += real::terminal_text(
+                fmt::format("The backup gives {} to: {}", role, fmt::join(names, ", "))) +
+            "\n";
+  }
+  return text;
+}
 
 SetupResult<RestorePlan> RestorePlan::read(const fs::path& folder) {
   const std::string text = read_setup_file(folder / kRestorePlanFile).value_or("");

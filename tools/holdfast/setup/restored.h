@@ -20,16 +20,22 @@ struct RestoredArguments {
   bool raises_positions = false;
   // The last position to keep, if that is not the end of the backup.
   std::optional<Position> end;
+  // The backup may be of another cluster, and its roles are dropped if the folder has no TLS.
+  bool is_forced = false;
 };
 
 // What `holdfast restore FOLDER` needs to know.  It is stored in that folder.
 struct RestorePlan {
-  // The cluster whose directories are set aside, or 0 for any.
+  // The cluster whose directories are set aside.
   std::uint64_t replaced = 0;
   std::string backup;
 
   static SetupResult<RestorePlan> read(const std::filesystem::path& folder);
 };
+
+// Returns the lines that show the roles of a backup, which are not in force, and say how to confirm
+// them with the configuration that `config` describes.
+std::string roles_to_confirm(const Access& access, const std::string& config);
 
 // Returns the steps that restore and start the cluster.  `folder` is only read.
 SetupResult<std::string> write_restored_cluster(const ClusterFolder& folder,

@@ -13,10 +13,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr const char* kUnpack = "cd /etc/holdfast && tar -xom --backup=numbered";
-constexpr const char* kRefuseOlderRelease =
-    "holdfast restore --help | grep -q -e --replace ||\n"
-    "    { echo \"This machine has an older release of holdfast, or none: install this one.\"; "
-    "exit 2; }\n    ";
+constexpr const char* kRestore = "restore --replace --never-started --config";
 
 }  // namespace
 
@@ -153,40 +150,60 @@ std::string MachineSteps::show_configuration() const {
   return is_local_ ? "" : by_ssh(fmt::format("[ ! -e {0} ] || cat {0}", file_on_machine_));
 }
 
-// The systemd unit is disabled, so that a reboot cannot start the machine before its new data is in
-// place.  The backup is saved in a temporary file, because a restore reads its input several times.
-std::string MachineSteps::replace_directory(const std::string& backup,
-                                            std::uint64_t replaced,
-                                            const std::string& holdfast) const {
-  const std::string guard = replaced == 0 ? "" : refuse_other_cluster(replaced);
-  const auto restore = [&](const std::string& input) {
-    return fmt::format("restore --replace --never-started --config {}{}",
+// The new configuration has a name of its own until the data fits it.  The backup is saved in a
+// temporary file, because a restore reads its input several times.
+std::string MachineSteps::stage_directory(const std::string& backup,
+                                          std::optional<std::uint64_t> replaced,
+                                          const std::string& holdfast) const {
+  const std::string guard = replaced ? refuse_other_cluster(*replaced) : "";
+  if (is_local_) {
+    if (backup.empty()) return guard;
+    return fmt::format("{}{} {} {} --stage --input {}",
+                       guard,
+                       for_shell(holdfast),
+                       kRestore,
                        file_on_machine_,
-                       backup.empty() ? "" : " --input " + input);
-  };
+                       for_shell(backup));
+  }
+  const std::string there = fmt::format(
+      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
+      "    mkdir -p -m 750 {0} && chown holdfast: {0}/ $f &&\n"
+      "    runuser -u holdfast -- holdfast {1} {2}.new --stage --input $f",
+      data_,
+      kRestore,
+      file_on_machine_);
+  return fmt::format(
+      "{} < {} && {} < {}",
+      by_ssh(fmt::format("{0}cat > {1}.new && chmod 644 {1}.new", guard, file_on_machine_)),
+      for_shell(file_),
+      by_ssh(there),
+      backup.empty() ? "/dev/null" : for_shell(backup));
+}
+
+// The systemd unit is disabled, so that a reboot cannot start the machine before its new data is in
+// place.
+std::string MachineSteps::replace_directory(std::optional<std::uint64_t> replaced,
+                                            const std::string& holdfast) const {
+  const std::string guard = replaced ? refuse_other_cluster(*replaced) : "";
   if (is_local_) {
     return fmt::format(
-        "{0}{1} || [ ! -e {2}/lock ] || fuser -s -k -TERM {2}/lock 2>/dev/null\n{3} {4}",
+        "{0}{1} || [ ! -e {2}/lock ] || fuser -s -k -TERM {2}/lock 2>/dev/null\n{3} {4} {5}",
         guard,
         is_of_this_cluster(),
         data_,
         for_shell(holdfast),
-        restore(for_shell(backup)));
+        kRestore,
+        file_on_machine_);
   }
   const std::string there = fmt::format(
-      "f=$(mktemp -p /var/tmp) && trap \"rm $f\" EXIT && cat > $f &&\n"
-      "    mkdir -p -m 750 {0} && chown holdfast: {0}/ $f{1} || exit\n"
-      "    {2} || systemctl disable --now {3} || exit\n"
-      "    runuser -u holdfast -- holdfast {4}",
-      data_,
-      backup.empty() ? "" : " && holdfast check-backup $f >/dev/null",
+      "{0}{1} || systemctl disable --now {2} || exit\n"
+      "    runuser -u holdfast -- holdfast {3} {4}.new && mv --backup=numbered {4}.new {4}",
+      guard,
       is_of_this_cluster(),
       unit_,
-      restore("$f"));
-  return fmt::format("{} && {} < {}",
-                     copy("*", kRefuseOlderRelease + guard + kUnpack + give_key()),
-                     by_ssh(there),
-                     backup.empty() ? "/dev/null" : for_shell(backup));
+      kRestore,
+      file_on_machine_);
+  return by_ssh(there) + " && " + copy_folder();
 }
 
 std::string MachineSteps::start_quietly(const std::string& program) const {

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "real/config/config.h"
@@ -72,11 +73,17 @@ class MachineSteps {
   // Prints the configuration that the machine has, if any.  Empty on loopback.
   std::string show_configuration() const;
 
-  // Copies the folder, stops the machine, and runs `restore --replace` there.  `backup` is empty
-  // for a listener.  It fails at a directory of another cluster than this one and `replaced`,
-  // unless that is 0.  `holdfast` is the path of that program on this machine.
-  std::string replace_directory(const std::string& backup,
-                                std::uint64_t replaced,
+  // The next two fail at a directory of another cluster than this one and `replaced`, unless that
+  // is unset.  `holdfast` is the path of that program on this machine.
+
+  // Writes the backup beside the data of the machine, which keeps running with its old files.
+  // `backup` is empty for a listener.
+  std::string stage_directory(const std::string& backup,
+                              std::optional<std::uint64_t> replaced,
+                              const std::string& holdfast) const;
+
+  // Stops the machine, and gives it the staged data and then the files of its folder.
+  std::string replace_directory(std::optional<std::uint64_t> replaced,
                                 const std::string& holdfast) const;
 
   // `program` is for a machine on loopback.
