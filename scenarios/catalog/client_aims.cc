@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "scenarios/catalog/shares.h"
 
@@ -10,6 +11,16 @@ namespace {
 
 // The member that is away during a move, or whose disk stalls while the roles change.
 constexpr NodeId kBehind{3};
+constexpr Duration kMillisecond = Duration::milliseconds(1);
+
+// A restored log begins with entries that have no time.  Returns when a member loses its disk, so
+// that it has no later entries while clients begin to follow the log there since a later time.
+std::optional<Duration> loss_before_tails(const RunPlan& plan, Aim aim) {
+  if (aim != Aim::kNone || plan.cluster.clients.restored_entries == 0 ||
+      members_in(plan.world, plan.cluster) - plan.cluster.newcomers < kBehind.value)
+    return std::nullopt;
+  return plan.world.length * 3 / 4;
+}
 
 }  // namespace
 
@@ -51,12 +62,18 @@ void adapt_to_aim(ClusterOptions& options, Aim aim) {
 }
 
 void add_faults_of_aim(std::vector<sim::Fault>& faults, const RunPlan& plan, Aim aim) {
-  if (aim != Aim::kSilentMove && aim != Aim::kOldRoles) return;
-  faults.push_back(
-      {.kind = aim == Aim::kOldRoles ? sim::FaultKind::kDiskStall : sim::FaultKind::kCrashLost,
-       .at = plan.world.length / 8,
-       .duration = plan.world.length * 7 / 8,
-       .target = kBehind});
+  if (const auto at = loss_before_tails(plan, aim)) {
+    faults.push_back(
+        {.kind = sim::FaultKind::kWipe, .at = *at, .duration = kMillisecond, .target = kBehind});
+  } else if (aim == Aim::kSilentMove || aim == Aim::kOldRoles) {
+    faults.push_back(
+        {.kind = aim == Aim::kOldRoles ? sim::FaultKind::kDiskStall : sim::FaultKind::kCrashLost,
+         .at = plan.world.length / 8,
+         .duration = plan.world.length * 7 / 8,
+         .target = kBehind});
+  } else {
+    return;
+  }
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
@@ -66,7 +83,14 @@ void add_operations_of_aim(std::vector<Operation>& operations,
   using enum OperationKind;
   const Duration at = plan.world.length / 7;
   const Aim aim = aim_of(run);
-  if (aim == Aim::kSilentMove) {
+  if (const auto loss = loss_before_tails(plan, aim)) {
+    for (std::int64_t i = 1; i <= 12; ++i) {
+      if (i <= 3)
+        operations.push_back({.at = at * i, .node = kBehind, .kind = kRpcRead, .arg = 30});
+      operations.push_back(
+          {.at = *loss + kMillisecond * (1 + i * i), .node = kBehind, .kind = kRpcTail, .arg = 1});
+    }
+  } else if (aim == Aim::kSilentMove) {
     std::erase_if(operations, [](const Operation& each) { return each.kind == kMemberMove; });
     operations.push_back({.at = at, .node = NodeId{1}, .kind = kRenumber, .arg = 2});
   } else if (aim == Aim::kOldRoles) {

@@ -453,26 +453,6 @@ void add_streams_at_changes(std::vector<Operation>& operations,
   }
 }
 
-// A restored log begins with entries that have no time.  Follows it since a later time at members
-// that have just lost their disk, and so have nothing but these entries for a moment.
-void add_tails_at_empty_members(std::vector<Operation>& operations, const RunPlan& plan) {
-  if (plan.cluster.clients.restored_entries == 0) return;
-  for (const sim::Fault& fault : plan.faults) {
-    const NodeId* const member = std::get_if<NodeId>(&fault.target);
-    const Duration back = fault.at + fault.duration;
-    if (fault.kind != sim::FaultKind::kWipe || member == nullptr || back >= plan.world.length)
-      continue;
-    operations.push_back(
-        {.at = fault.at / 2, .node = *member, .kind = OperationKind::kRpcRead, .arg = 30});
-    for (std::int64_t i = 1; i <= 6; ++i) {
-      operations.push_back({.at = std::min(back + ms(i * i), plan.world.length - ms(1)),
-                            .node = *member,
-                            .kind = OperationKind::kRpcTail,
-                            .arg = 1});
-    }
-  }
-}
-
 // Adds commands with which non-voting machines become members, and other members leave.  Some of
 // these changes are cancelled soon after they start.
 void add_member_commands(std::vector<Operation>& operations,
@@ -609,7 +589,6 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   add_operations_of_aim(operations, plan, run);
   add_streams_at_stops(operations, key.at("stops"));
   add_streams_at_changes(operations, plan, key.at("changes"));
-  add_tails_at_empty_members(operations, plan);
   if (const auto outage = draw_outage(plan, run)) {
     // The stream is longer than the window, so only its first appends are written.
     const bool is_native = sim::chance(run.at("outage").draw(4), 400'000);
