@@ -85,11 +85,14 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
                              Duration patience,
                              OpenGoal open) {
   const Instant deadline = w_.scheduler.now() + patience;
+  const bool was_current = version == w_.members.version();
+  const std::uint64_t members_before = w_.members.describe().members_version();
   news_.await([&] { return !changes_retention_; });
   if (open == OpenGoal::kReplaced) news_.await([&] { return !stepping_; });
   if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
   MemberList list = w_.members.describe();
-  if (version && *version != list.version) {
+  // A change of the settings that this call has waited for is no obstacle.
+  if (version && (!was_current || list.members_version() != members_before)) {
     return {.failure = Failure::kBusy, .why = "the members have changed in the meantime"};
   }
   if (stepping_ || (open == OpenGoal::kStays && !list.goal.empty())) {

@@ -99,11 +99,12 @@ std::vector<NodeId> accepted_by(const std::vector<std::pair<NodeId, PromiseReply
 // Returns the delay before a request is first resent.  The delay is short for a request with
 // `whole`, which asks members to confirm that they have the whole log before the member list
 // changes: appends wait for that, and a member that lacks a few entries answers only when it is
-// asked again.
+// asked again.  It still includes the time that the links need.
 Duration first_resend(const Message& message, const Proposer::Wiring& w) {
   const auto* const promise = std::get_if<PromiseRequest>(&message);
   if (promise == nullptr || !promise->whole) return Links(w).resend_delay();
-  return std::max(w.options.resend_min / 16, Duration::microseconds(100));
+  const Duration for_links = Links(w).resend_delay() - w.options.resend_min;
+  return std::max(w.options.resend_min / 16 + for_links, Duration::microseconds(100));
 }
 
 // Watches the links during a request that carries an entry, or whose replies may.
