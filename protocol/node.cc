@@ -262,13 +262,14 @@ bool Node::must_drop_for_overload(const Message& message) const {
 
 // Returns true if the message must be dropped because its sender has another version of the member
 // list.  Votes and most requests need the same list on both sides.  Learned values and fetches are
-// valid under any list.
+// valid under any list.  But values wait for the sender's newer list, which may say who reads them.
 bool Node::is_fenced(const Envelope& envelope) {
   if (envelope.version == members_.version()) return false;
   peers_.settle_lists(envelope);
-  const bool is_fact = std::holds_alternative<Learned>(envelope.body) ||
-                       std::holds_alternative<FetchRequest>(envelope.body) ||
-                       std::holds_alternative<FetchReply>(envelope.body);
+  const bool has_values = std::holds_alternative<Learned>(envelope.body) ||
+                          std::holds_alternative<FetchReply>(envelope.body);
+  const bool is_fact = has_values ? envelope.version < members_.version()
+                                  : std::holds_alternative<FetchRequest>(envelope.body);
   if (!is_fact) ports_.tracer.reach(Point::kFenced);
   return !is_fact;
 }

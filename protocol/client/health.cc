@@ -56,13 +56,14 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
                     : "its service is restoring a snapshot, applying the log, or stuck in a call";
   // A depth above 0 means a listener, which has no vote and copies the log from another machine.
   // It only serves readers, so it is ready unless it is stale.
-  if (branch.depth > 0) return staleness;
+  if (branch.depth > 0) return staleness.empty() ? status.refuses_clients : staleness;
   // A listener has the status EMPTY whatever it has learned, so that word would mislead.
   if (status.status == Status::kEmpty && status.waits_for.starts_with("this machine is a listener"))
     return status.waits_for;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;
   }
+  if (!status.refuses_clients.empty()) return status.refuses_clients;
   if (!status.coordinator) return "no coordinator is known";
   if (status.refuses_appends) return "appends are refused: " + trouble_of(*status.disk);
   return is_silent(status) ? trouble_of(*status.disk) : staleness;
@@ -80,6 +81,8 @@ Health health_of(std::span<const ClientResult<MemberStatus>> members) {
     if (status->status == Status::kVoting && !is_silent(*status) && answers_coordinator) ++voting;
     health.has_coordinator |= status->role == MemberRole::kCoordinator;
     health.appends_refused |= status->refuses_appends;
+    if (status->role == MemberRole::kCoordinator && !status->refuses_clients.empty())
+      health.appends_refused = true;
   }
   health.quorum_votes = Quorum(members.size()).reached(voting);
   return health;

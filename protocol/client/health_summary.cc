@@ -149,18 +149,11 @@ std::optional<HealthSummary> summary_of_trouble(const SeenMember& member) {
           Level::kRefused,
           "Appends are refused: " + name + " coordinates, and has too many requests in progress.",
           "Reduce the load. If the requests do not end, read the log of " + name + "."};
-    case CoordinatorTrouble::kCannotTellClients:
-      return HealthSummary{
-          Level::kRefused,
-          "Appends are refused: the log has roles, and " + name +
-              ", which coordinates, cannot tell its clients apart.",
-          "Give the members required [tls] with a client_authority that signs only clients. "
-          "Without TLS, run `holdfast roles off`."};
     case CoordinatorTrouble::kStuck:
       return HealthSummary{
           Level::kStopped,
           "Appends do not work: " + name + " coordinates, but no quorum confirms its writes.",
-          "Look for a slow disk or link, and for frame_too_large in the log of " + name + "."};
+          "Look for a slow disk or link."};
   }
   HOLDFAST_UNREACHABLE("trouble of a coordinator");
 }
@@ -182,6 +175,25 @@ std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember>
   for (const SeenMember& member : members)
     if (auto summary = summary_of_trouble(member)) return summary;
   return std::nullopt;
+}
+
+std::optional<HealthSummary> summary_of_refusal(const MemberStatus& status) {
+  if (status.status != Status::kVoting || status.refuses_clients.empty()) return std::nullopt;
+  const bool coordinates = status.role == MemberRole::kCoordinator;
+  return HealthSummary{coordinates ? Level::kRefused : Level::kAtRisk,
+                       (coordinates ? "Appends are refused: " : "Appends may fail: ") +
+                           named({status.member}) + " refuses all clients.",
+                       "It says: " + status.refuses_clients + "."};
+}
+
+// Returns the summary for a member that refuses all clients, preferably the coordinator.
+std::optional<HealthSummary> summary_of_refusals(std::span<const SeenMember> members) {
+  std::optional<HealthSummary> found;
+  for (const SeenMember& member : members) {
+    auto summary = member.status ? summary_of_refusal(*member.status) : std::nullopt;
+    if (summary && (!found || summary->level == Level::kRefused)) found = std::move(summary);
+  }
+  return found;
 }
 
 HealthSummary summary_without_coordinator(const Groups& groups) {
@@ -269,6 +281,7 @@ HealthSummary summary_of_log(const MemberStatus& own, std::size_t members) {
   constexpr const char* kAsk = "Run `holdfast status`, which asks all members.";
   if (own.status != Status::kVoting)
     return {Level::kAtRisk, "This machine does not vote, and cannot tell if appends work.", kAsk};
+  if (auto summary = summary_of_refusal(own)) return std::move(*summary);
   if (own.refuses_appends)
     return {Level::kRefused, "Appends are refused: " + disks_are_full({}) + ".", kMakeSpace};
   if (!own.coordinator)
@@ -312,6 +325,8 @@ std::string_view name_of(HealthSummary::Level level) {
 
 HealthSummary health_summary_of(std::span<const SeenMember> members) {
   HealthSummary summary = summary_of_log(members);
+  if (auto refusal = summary_of_refusals(members); refusal && refusal->level >= summary.level)
+    summary = std::move(*refusal);
   const bool is_of_service = is_log_of_service(members);
   const auto is_ready = [](const SeenMember& member) {
     return member.status && member.status->service && member.status->service->is_ready;

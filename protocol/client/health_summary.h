@@ -16,11 +16,10 @@ namespace holdfast::protocol_client {
 // What further questions (survey.h) have shown about a member that coordinates.
 enum class CoordinatorTrouble : std::uint8_t {
   kNone,
-  kUnreachable,        // other members hear it, but its client address does not answer
-  kOverloaded,         // it refuses requests, because it has too many in progress
-  kHasRival,           // another member coordinates too, and each is connected to a quorum
-  kCannotTellClients,  // the log has roles, and its [tls] does not identify clients
-  kStuck,              // a quorum does not confirm its writes
+  kUnreachable,  // other members hear it, but its client address does not answer
+  kOverloaded,   // it refuses requests, because it has too many in progress
+  kHasRival,     // another member coordinates too, and each is connected to a quorum
+  kStuck,        // a quorum does not confirm its writes
 };
 
 struct SeenMember {

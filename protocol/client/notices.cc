@@ -38,14 +38,15 @@ void note_hold(const Survey& found, Notices& notices) {
     return row.status && row.status->disk && row.status->disk->wanted_bytes;
   });
   if (!exceeds_limit && !lacks_space) return;
+  // The name is empty on pages that need no role.
+  const std::string& name = hold->name;
+  const std::string word = name.empty() ? "NAME" : name.starts_with('-') ? "-- " + name : name;
   notices.push_back({"retention",
-                     "The hold " + hold->name + " keeps the positions from " +
+                     (name.empty() ? "A hold" : "The hold " + name) + " keeps the positions from " +
                          std::to_string(hold->from.value) + " on, " +
                          (exceeds_limit ? "and so keeps the log above its limit."
                                         : "so they cannot be truncated."),
-                     "If no reader needs them, run `holdfast retention release " +
-                         std::string(hold->name.starts_with('-') ? "-- " : "") + hold->name +
-                         "`."});
+                     "If no reader needs them, run `holdfast retention release " + word + "`."});
 }
 
 void note_lags(const Survey& found, Notices& notices) {
@@ -269,26 +270,6 @@ void note_versions(const Survey& found, Notices& notices) {
                      "Upgrade the rest, one at a time."});
 }
 
-void note_roles(const Survey& found, Notices& notices) {
-  // Maps the digest of each table of roles to the first machine that has this table.
-  std::map<std::uint64_t, std::string> tables;
-  for (const Survey::Row& row : found.rows) {
-    if (row.status && row.status->roles_digest)
-      tables.try_emplace(*row.status->roles_digest, "member " + id_of(row));
-  }
-  for (const Survey::Listener& each : found.listeners) {
-    if (each.branch && each.branch->roles_digest)
-      tables.try_emplace(*each.branch->roles_digest, "listener " + each.address);
-  }
-  if (tables.size() < 2) return;
-  notices.push_back({"roles",
-                     "There are different [roles] in the files of " + tables.begin()->second +
-                         " and " + tables.rbegin()->second + ".",
-                     "Run `holdfast roles import --config FILE` with the file that is right, so "
-                     "that its table binds every machine. Then give all files that table or none, "
-                     "and send SIGHUP."});
-}
-
 void note_entry_limits(const Survey& found, Notices& notices) {
   // Maps each value of entry_bytes_max to the first member that has this value.
   std::map<std::size_t, std::string> limits;
@@ -301,7 +282,7 @@ void note_entry_limits(const Survey& found, Notices& notices) {
   notices.push_back({"limits",
                      "The tunable entry_bytes_max is " + text_of(*limits.begin()) + ", and " +
                          text_of(*limits.rbegin()) +
-                         ". An entry between these sizes can stop all appends.",
+                         ". Whether a large entry is taken depends on which member coordinates.",
                      "Give all members the larger value, and restart them one at a time."});
 }
 
@@ -346,7 +327,6 @@ Notices notices_of(const Survey& found) {
   note_scrubs(found, notices);
   note_listeners(found, notices);
   note_gone_listeners(found, notices);
-  note_roles(found, notices);
   note_clocks(found, notices);
   note_versions(found, notices);
   return notices;

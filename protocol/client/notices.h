@@ -14,7 +14,7 @@ namespace holdfast::protocol_client {
 
 struct Notice {
   // One of "change", "damage", "logs", "retention", "members", "listeners", "certificate", "scrub",
-  // "roles", "versions", "clock", "service" and "limits".
+  // "versions", "clock", "service" and "limits".
   std::string topic;
   // The problem and the recommended action, each in whole sentences.
   std::string text;

@@ -102,7 +102,7 @@ Roles::Roles() {
 
 std::optional<Failed> Roles::refusal_of(const Request& request) const {
   return refusal_by_table(table_, request, [](const std::string& role) {
-    return "to roles." + role + " on all members and send them SIGHUP";
+    return "with `holdfast roles add " + role + " NAME`";
   });
 }
 

@@ -192,9 +192,8 @@ bool has_moving_backlog(const MemberStatus& before, const MemberStatus& after) {
   });
 }
 
-// Asks the coordinator for the retention settings.  The request also reveals whether this client
-// lacks an access role, and whether writes are stuck, because the coordinator answers only when its
-// writes in flight are chosen.
+// Asks the coordinator for the retention settings.  The request also reveals whether writes are
+// stuck, because the coordinator answers only when its writes in flight are chosen.
 void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Duration patience) {
   const Address& at = row.member.address;
   auto report = client.show_retention(at, std::min(patience, client.options().silence));
@@ -216,8 +215,6 @@ void ask_for_holds(ClusterClient& client, Survey& found, Survey::Row& row, Durat
       return;
     }
     if (coordinates(row)) row.trouble = CoordinatorTrouble::kStuck;
-  } else if (report.error().text.find(kClientsUnknownText) != std::string::npos) {
-    row.trouble = CoordinatorTrouble::kCannotTellClients;
   } else {
     return;
   }

@@ -72,6 +72,15 @@ Duration Feeds::age() const {
   return std::clamp(w_.scheduler.now() - freshness_.complete_at(), Duration(), kAgeTold);
 }
 
+bool Feeds::knows_settings() const {
+  const Metadata& metadata = w_.replica.image().metadata();
+  // A rebuilt store has kept its entries and lost its list.  The first list that it is told may
+  // come from a machine that is behind those entries.
+  if (metadata.is_rebuilt_empty()) return freshness_.has_heard_of_all();
+  // A voter or an upstream without a list shows that the log has none.
+  return w_.members.list() || metadata.status != Status::kEmpty || listener_.was_fed();
+}
+
 // Returns true if this machine has not been up to date for too long.  The limit grows with the
 // number of machines through which a listener gets the log, because in an idle cluster each of them
 // delays the coordinator's news by feed_hold().
@@ -88,7 +97,7 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   // A listener (a machine without a vote) that has lost the machine that it copies the log from
   // refuses new listeners.  It keeps serving the present ones while it searches for another source.
   const bool has_log = votes() || (is_known ? listener_.was_fed() : listener_.is_fed());
-  if (!has_log) return FeedRefusal::kNotVoting;
+  if (!has_log || (has_elector() && !knows_settings())) return FeedRefusal::kNotVoting;
   if (coordinator_.claims() && !request.last_resort) return FeedRefusal::kCoordinates;
   const std::vector<DirectoryId> path = this->path();
   const bool is_above = std::ranges::find(path, request.directory) != path.end();
@@ -192,6 +201,8 @@ void Feeds::add_state(StateHash& hash) const {
     hash.add(until);
   }
   if (keeps_age()) freshness_.add_state(hash);
+  if (has_elector() && w_.replica.image().metadata().is_rebuilt_empty())
+    hash.add(std::uint64_t{knows_settings()});
   for (const auto& [line, place] : places_) {
     hash.add(line);
     hash.add(place.listener.address);

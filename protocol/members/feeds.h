@@ -78,6 +78,10 @@ class Feeds {
   // the application elects.
   bool is_out_of_touch() const;
 
+  // Returns false while this machine may have entries that are newer than its member list, and so
+  // cannot tell who may read them (docs/internals/proofs.md, Roles and revocations).
+  bool knows_settings() const;
+
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 

@@ -26,7 +26,7 @@ class Freshness {
 
   // Counts the age from `now`.
   void restart(Instant now) {
-    complete_at_ = now;
+    started_ = complete_at_ = now;
     awaited_ = latest_ = {.next = {}, .at = now};
   }
 
@@ -35,7 +35,11 @@ class Freshness {
     complete_at_ = complete_at();
     latest_ = {upto.next(), std::max(at, latest_.at)};
     if (has(awaited_)) awaited_ = latest_;
+    if (at >= started_ && image_.end() <= upto) has_heard_of_all_ = true;
   }
+
+  // True once news that is younger than the start has called all stored positions chosen.
+  bool has_heard_of_all() const { return has_heard_of_all_; }
 
   Instant complete_at() const {
     if (has(latest_)) return latest_.at;
@@ -65,7 +69,9 @@ class Freshness {
   bool has(const News& news) const { return image_.first_missing(Position{}) >= news.next; }
 
   const LogImage& image_;
+  Instant started_;
   Instant complete_at_;
+  bool has_heard_of_all_ = false;
   // Under load a machine may never have the positions of the latest news, so older news is kept
   // until it has those.  The age may therefore be up to twice the machine's true lag.
   News awaited_;

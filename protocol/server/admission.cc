@@ -1,32 +1,67 @@
 #include "protocol/server/admission.h"
 
-#include "protocol/env/hash.h"
+#include <utility>
 
-#include "protocol/client/causes.h"
 #include "protocol/client/request_traits.h"
-#include "protocol/model/access_codec.h"
+#include "protocol/server/wanted_retention.h"
 
 namespace holdfast::protocol_service {
+namespace {
 
-Admission::Admission(Loop& loop, Journal& journal, std::optional<Roles> roles, Machine machine)
+bool removes_all_roles(const Request& request) {
+  const auto* const body = std::get_if<RetentionRequest>(&request.body);
+  return body != nullptr && body->purpose == RetentionRequest::Purpose::kSetRoles &&
+         body->roles.empty();
+}
+
+}  // namespace
+
+Admission::Admission(Loop& loop, Journal& journal, Machine machine)
     : loop_(loop),
       journal_(journal),
-      roles_(std::move(roles)),
       machine_(std::move(machine)) {}
 
 bool Admission::log_has_roles() const {
-  const Members* const members = machine_.members;
-  return members != nullptr && members->list() && !members->list()->access.roles.empty();
+  return machine_.members.list() && !machine_.members.list()->access.roles.empty();
 }
 
-// A revocation must not cut off the machines and the client that could take it back.
-std::optional<Failed> Admission::refusal_to_revoke(const Request& request) const {
+bool Admission::is_in_doubt() const {
+  return machine_.callers != Callers::kAnonymous && !machine_.knows_settings();
+}
+
+std::string Admission::why_all_are_refused() const {
+  if (is_in_doubt()) {
+    return "this machine does not know the present roles and revocations yet; ask another one, or "
+           "wait until it has reached a coordinator";
+  }
+  if (machine_.callers == Callers::kAnonymous && log_has_roles()) {
+    return "the log has roles, which a machine in clear text cannot check; give it [tls], or run "
+           "`holdfast roles off`";
+  }
+  if (machine_.callers == Callers::kIdentified && !log_has_roles() && !machine_.first_roles) {
+    return "the log has no roles, so no client may do anything; run `holdfast roles set "
+           "administer NAME --config FILE` with a member's file";
+  }
+  return "";
+}
+
+// Refuses the changes that would have no effect, or cut off those who could take them back.
+std::optional<Failed> Admission::refusal_of_change(const Request& request) const {
+  using Purpose = RetentionRequest::Purpose;
   const auto* const body = std::get_if<RetentionRequest>(&request.body);
-  if (body == nullptr || body->purpose != RetentionRequest::Purpose::kRevoke) return std::nullopt;
+  if (body == nullptr) return std::nullopt;
   const auto refuse = [](const std::string& why) {
-    return Failed{.kind = ErrorKind::kChangeRefused, .text = "nothing was revoked: " + why};
+    return Failed{.kind = ErrorKind::kChangeRefused, .text = "nothing was changed: " + why};
   };
-  if (!machine_.has_tls) return refuse("this machine has no [tls], and asks for no certificate");
+  const bool is_identified = machine_.callers == Callers::kIdentified;
+  if (removes_all_roles(request)) {
+    if (!is_identified) return std::nullopt;
+    return refuse("with TLS, a log needs roles; to admit all, run `holdfast roles set ROLE '*'`");
+  }
+  if (body->purpose == Purpose::kSetRoles && machine_.callers == Callers::kAnonymous)
+    return refuse("a machine in clear text cannot check roles; turn TLS on first");
+  if (body->purpose != Purpose::kRevoke) return std::nullopt;
+  if (!is_identified) return refuse("this machine accepts callers without any certificate");
   if (request.peer != nullptr && body->keys.contains(request.peer->key))
     return refuse("this request came with that certificate; use another client's file");
   if (machine_.own_key && body->keys.contains(machine_.own_key()))
@@ -35,40 +70,24 @@ std::optional<Failed> Admission::refusal_to_revoke(const Request& request) const
 }
 
 std::optional<Failed> Admission::refusal_of(const Request& request) const {
-  if (machine_.members != nullptr) {
-    if (auto refusal = refusal_of_revoked(machine_.members->list(), request)) return refusal;
+  const MemberListPtr& list = machine_.members.list();
+  if (auto refusal = refusal_of_revoked(list, request)) return refusal;
+  if (request.peer == nullptr || !role_for(request)) return std::nullopt;
+  // In clear text any client may remove all roles, since any client could also act as a member.
+  if (machine_.callers == Callers::kAnonymous && removes_all_roles(request)) return std::nullopt;
+  if (const std::string why = why_all_are_refused(); !why.empty()) {
+    // A member's certificate needs no role.  But it may be revoked, and so it gets no entries from
+    // a machine that cannot tell.
+    const bool is_doubted = is_in_doubt();
+    if (request.client || (is_doubted && machine_.has_entries())) {
+      return Failed{.kind = is_doubted ? ErrorKind::kNotReady : ErrorKind::kNotAllowed,
+                    .text = "nothing was done: " + why};
+    }
   }
-  if (auto refusal = roles_ ? roles_->refusal_of(request) : std::nullopt) return refusal;
-  if (machine_.members == nullptr || request.peer == nullptr || !role_for(request))
-    return std::nullopt;
-  const auto* const settings = std::get_if<RetentionRequest>(&request.body);
-  const bool sets_roles =
-      settings != nullptr && settings->purpose == RetentionRequest::Purpose::kSetRoles;
-  // Without TLS any client may remove all roles, since any client could also act as a member.  An
-  // operator needs this after restoring a backup with roles into a cluster without TLS.
-  if (sets_roles && settings->roles.empty() && !machine_.has_tls) return std::nullopt;
-  if ((log_has_roles() || sets_roles) && !machine_.identifies_clients()) {
-    return Failed{
-        .kind = ErrorKind::kNotAllowed,
-        .text =
-            "nothing was done: this machine " + std::string(kClientsUnknownText) +
-            ", which roles in the log need; give it required [tls] with a client_authority that "
-            "signs only clients" +
-            (machine_.has_tls || sets_roles ? "" : ", or run `holdfast roles off`")};
+  if (machine_.first_roles && !(list && has_first_roles(list->access))) {
+    if (auto refusal = machine_.first_roles->refusal_of(request)) return refusal;
   }
-  return refusal_by_list(machine_.members->list(), request);
-}
-
-// Adds a digest of this machine's roles to the response, so that `holdfast status` and `holdfast
-// doctor` can compare the machines' configurations.
-Admission::Reply Admission::with_digest(Reply reply) const {
-  const std::uint64_t digest = roles_ ? hash_bytes(encode_access({.roles = roles_->table()})) : 0;
-  return [digest, reply = std::move(reply)](Response response) {
-    if (auto* const status = std::get_if<MemberStatus>(&response.body))
-      status->roles_digest = digest;
-    if (auto* const branch = std::get_if<Branch>(&response.body)) branch->roles_digest = digest;
-    reply(std::move(response));
-  };
+  return refusal_by_list(list, request);
 }
 
 // Checks the role again when the response is ready, because a read may wait for a long time, during
@@ -82,17 +101,16 @@ Admission::Reply Admission::checked_again(const Request& request, Reply reply) c
 
 std::optional<Failed> Admission::admit(Request& request, Reply& reply) {
   if (request.peer != nullptr && !request.peer->is_member) request.client = request.peer->name;
-  if (!role_for(request)) reply = with_digest(std::move(reply));
   auto refusal = refusal_of(request);
-  if (!refusal) refusal = refusal_to_revoke(request);
+  if (!refusal) refusal = refusal_of_change(request);
   const bool may_be_revoked = request.peer != nullptr && !request.peer->key.empty();
   const RequestTraits traits = traits_of(request);
   if (!refusal && (traits.role_check == RequestTraits::RoleCheck::kAlsoOnResponse ||
                    (may_be_revoked && traits.effect == RequestTraits::Effect::kNone)))
     reply = checked_again(request, std::move(reply));
-  // A machine without TLS lets any client remove all of the log's access roles.  The client's
-  // identity is dropped here, so that RequestHandler's own check of the roles allows that too.
-  if (!refusal && !machine_.has_tls && log_has_roles()) {
+  // The client's identity is dropped here, so that RequestHandler's own check of the roles also
+  // lets a client in clear text remove them.
+  if (!refusal && machine_.callers == Callers::kAnonymous && log_has_roles()) {
     request.peer = nullptr;
     request.client.reset();
   }

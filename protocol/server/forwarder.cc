@@ -45,6 +45,11 @@ bool is_write(const Request& request) {
   return traits_of(request).forwarding == RequestTraits::Forwarding::kToCoordinator;
 }
 
+const char* why_redirected(const Request& request) {
+  return is_write(request) ? "this listener has member.listener_writes = \"refuse\"; ask a member"
+                           : "this machine has no vote; ask the coordinator";
+}
+
 // True if nothing was written and another coordinator will take the write.  An error about this
 // member's own state goes to the client instead, which may know a better member.
 bool is_worth_another_try(ErrorKind kind, bool is_local) {
@@ -116,17 +121,7 @@ void Forwarder::ask_for_role(Request request, Dispatcher::Reply reply) {
 bool Forwarder::only_redirects(const Request& request) const {
   if (!listens()) return false;
   if (traits_of(request).forwarding == RequestTraits::Forwarding::kListenerRedirects) return true;
-  if (!is_write(request)) return false;
-  return settings_.listener_refuses_writes ||
-         (request.peer != nullptr && !request.peer->is_member && !settings_.checks_roles());
-}
-
-const char* Forwarder::why_redirected(const Request& request) const {
-  if (!is_write(request)) return "this machine has no vote; ask the coordinator";
-  if (settings_.listener_refuses_writes)
-    return "this listener has member.listener_writes = \"refuse\"; ask a member";
-  return "this listener has [tls] but no [roles], so it passes no writes on; "
-         "ask a member, or give it the members' [roles]";
+  return is_write(request) && settings_.listener_refuses_writes;
 }
 
 // The request is replaced by a status request, whose response names the coordinator for the client.

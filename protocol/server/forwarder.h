@@ -34,10 +34,6 @@ class Forwarder {
   struct Settings {
     // The maximum number of writes in progress.
     std::size_t writes_max = 0;
-    // The coordinator grants a listener the rights of a member.  So a listener that does not check
-    // the roles (access rights) of its clients must not write on their behalf.  While this returns
-    // false, a listener redirects writing clients to the coordinator instead.
-    std::function<bool()> checks_roles;
     // If true, a listener redirects all writing clients.
     bool listener_refuses_writes = false;
   };
@@ -81,7 +77,6 @@ class Forwarder {
   bool listens() const { return node_.is_ready() && node_.listener().listens(); }
 
   bool only_redirects(const Request& request) const;
-  const char* why_redirected(const Request& request) const;
   void redirect(Request request, Dispatcher::Reply reply);
   void ask_for_role(Request request, Dispatcher::Reply reply);
   void enqueue(Request request, Dispatcher::Reply reply);

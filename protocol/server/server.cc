@@ -9,6 +9,7 @@
 #include "protocol/client/health.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/server/follow_members.h"
+#include "protocol/server/wanted_retention.h"
 #include "protocol/service/replicator.h"
 
 namespace holdfast::protocol_service {
@@ -31,6 +32,7 @@ Server::Reply checked_reply(std::uint64_t id, Server::Reply reply) {
 Server::Server(Node& node, Host host, Settings settings)
     : node_(node),
       host_(std::move(host)),
+      first_roles_(settings.roles),
       disk_(host_.loop,
             host_.journal,
             settings.disk_reserve_bytes,
@@ -51,10 +53,6 @@ Server::Server(Node& node, Host host, Settings settings)
                  dispatcher_,
                  context_,
                  {.writes_max = settings.limits.requests_max,
-                  .checks_roles =
-                      [this, has_tls = settings.has_tls] {
-                        return !has_tls || has_roles() || log_has_roles();
-                      },
                   .listener_refuses_writes = settings.listener_refuses_writes}),
       retention_(node,
                  dispatcher_,
@@ -64,11 +62,12 @@ Server::Server(Node& node, Host host, Settings settings)
       guard_(node, dispatcher_, context_, host_.mesh, forwarder_),
       admission_(host_.loop,
                  host_.journal,
-                 std::move(settings.roles),
-                 {&node.members(),
-                  settings.has_tls,
-                  host_.identifies_clients,
-                  [this] { return host_.files().key; }}),
+                 {.members = node.members(),
+                  .callers = settings.callers,
+                  .first_roles = settings.roles,
+                  .knows_settings = [this] { return node_.feeds().knows_settings(); },
+                  .has_entries = [this] { return node_.image().end().has_value(); },
+                  .own_key = [this] { return host_.files().key; }}),
       shutdown_(host_.loop,
                 node,
                 dispatcher_,
@@ -83,6 +82,7 @@ Dispatcher::Limits Server::completed(Dispatcher::Limits limits) const {
     for (const auto& [to, link] : links_to_members(node_, host_.mesh()))
       if (link.up)
         status.links.push_back({to, link.round_trip, link.backlog_bytes, link.backlog_age});
+    if (node_.is_ready()) status.refuses_clients = admission_.why_all_are_refused();
     if (describe) describe(status);
   };
   return limits;
@@ -99,7 +99,37 @@ Duration Server::commit_waits() const {
   return node_.is_ready() ? host_.commit_waits() : Duration();
 }
 
+// Writes the [roles] of the file into the log, once in the life of that log.  Only the coordinator
+// succeeds.  A request for the settings that is dispatched afterwards sees the result.
+void Server::propose_first_roles() {
+  const Members& members = node_.members();
+  if (!first_roles_ || proposes_first_roles_ || !node_.is_ready() || members.format() < kFormat3 ||
+      has_first_roles(members.list()->access))
+    return;
+  proposes_first_roles_ = true;
+  const RetentionRequest request{.purpose = RetentionRequest::Purpose::kSetRoles,
+                                 .now_ms = std::max<std::uint64_t>(dispatcher_.wall_ms(), 1),
+                                 .roles = first_roles_->table()};
+  dispatcher_.handle({.body = request}, [this](const Response& response) {
+    proposes_first_roles_ = false;
+    const auto* const failed = std::get_if<Failed>(&response.body);
+    if (failed == nullptr || failed->kind != ErrorKind::kBadRequest) return;
+    first_roles_.reset();
+    host_.journal.say(
+        Level::kError,
+        "configuration_refused",
+        {{"why", "the log cannot take [roles]: " + failed->text},
+         {"next", "correct the table, and restart; until then it applies to this member"}});
+  });
+}
+
+void Server::on_term() {
+  if (node_.coordinating()) propose_first_roles();
+  dispatcher_.on_term();
+}
+
 void Server::on_disk_checked() {
+  if (node_.coordinating()) propose_first_roles();
   if (service_ != nullptr) service_->watch();
   update_fitness();
   note_listeners();
@@ -153,6 +183,8 @@ void Server::handle(Request request, Reply reply) {
     note_listeners();
     if (attendance_.forget(kick->address)) return reply({request.id, dispatcher_.branch()});
   }
+  // Otherwise a backup could lack the first roles, or `holdfast roles add` could replace them.
+  if (std::holds_alternative<RetentionRequest>(request.body)) propose_first_roles();
   guard_.handle(std::move(request), std::move(reply));
 }
 
@@ -161,10 +193,8 @@ void Server::handle(Request request, Reply reply) {
 void Server::update_fitness() {
   if (!node_.is_ready()) return;
   const bool is_short_of_space = disk_.wanted_bytes().has_value();
-  // A member that cannot identify clients by their certificates cannot enforce the log's access
-  // roles, and is unfit.  As a side effect, identifies_clients() makes the port for members refuse
-  // clients' certificates, which must happen even on a member that gets no requests.
-  const bool refuses_clients = log_has_roles() && !host_.identifies_clients();
+  const bool refuses_clients = node_.image().metadata().status == Status::kVoting &&
+                               !admission_.why_all_are_refused().empty();
   const bool is_unfit = is_short_of_space || refuses_clients ||
                         (service_ != nullptr && service_->is_unfit()) ||
                         (host_.certificates_are_ending && host_.certificates_are_ending());

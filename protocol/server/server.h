@@ -65,8 +65,6 @@ class Server {
     std::function<bool()> certificates_are_ending = {};
     // Called after each periodic check of the disk, when is_ready() may have changed.
     std::function<void()> disk_checked = {};
-    // See Admission::Machine.  It is called only if the log has roles, or is about to get them.
-    std::function<bool()> identifies_clients = [] { return false; };
     // Describes the machine's configuration and certificates.
     std::function<MachineFiles()> files = [] { return MachineFiles(); };
   };
@@ -74,10 +72,9 @@ class Server {
   struct Settings {
     // The limits on requests.  The server sets `disk` itself, and adds the links to each status.
     Dispatcher::Limits limits = {};
-    // What each client may do.  Without roles, every client may do everything.
+    // The roles with which the log begins, unless it has its first roles.
     std::optional<Roles> roles = {};
-    // True if clients present certificates.
-    bool has_tls = false;
+    Callers callers = Callers::kAnonymous;
     // The first message (the hello) and the limits of the connections on which this member acts as
     // a client of another member.
     Hello hello = {};
@@ -119,7 +116,7 @@ class Server {
   void handle(Request request, Reply reply);
 
   // The host calls this when the member becomes the coordinator or stops being it.
-  void on_term() { dispatcher_.on_term(); }
+  void on_term();
 
   // The host calls this when the member has learned the chosen value of a position.
   void on_learned() { dispatcher_.on_learned(); }
@@ -141,13 +138,6 @@ class Server {
   // True once the shutdown is complete and the process may exit.
   bool has_shut_down() const { return shutdown_.is_over(); }
 
-  bool has_roles() const { return admission_.has_roles(); }
-
-  bool log_has_roles() const { return admission_.log_has_roles(); }
-
-  // Replaces the roles, also for clients that are already connected.
-  void set_roles(std::optional<Roles> roles) { admission_.set_roles(std::move(roles)); }
-
   // The parts of the server, for status pages, metrics and invariant checks in tests.
   const Dispatcher& dispatcher() const { return dispatcher_; }
 
@@ -164,6 +154,7 @@ class Server {
   std::optional<std::uint64_t> free_bytes() const;
   Duration commit_waits() const;
   void on_disk_checked();
+  void propose_first_roles();
   void note_listeners();
   Reply with_details(ListenersRequest::Detail detail, Reply reply);
   Dispatcher::Limits completed(Dispatcher::Limits limits) const;
@@ -172,6 +163,9 @@ class Server {
   const Host host_;
   // The value that was last given to Host::set_unfit.
   bool is_unfit_ = false;
+  // The [roles] of the file; reset if the log refuses them.
+  std::optional<Roles> first_roles_;
+  bool proposes_first_roles_ = false;
   Replicator* service_ = nullptr;
   DiskGauge disk_;
   Dispatcher dispatcher_;

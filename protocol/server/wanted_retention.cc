@@ -68,6 +68,37 @@ std::string apply_roles(const RoleTable& wanted, MemberList& list) {
              : "";
 }
 
+// Returns the table that allows a client exactly what both tables allow it.
+RoleTable allowed_by_both(RoleTable one, RoleTable other) {
+  const auto both_allow = [&](Role role, const std::string& name) {
+    return has_role(one, role, name) && has_role(other, role, name);
+  };
+  RoleTable both;
+  for (std::size_t index = 0; index < kRoleNames.size(); ++index) {
+    const auto role = static_cast<Role>(index);
+    const std::string key(kRoleNames[index]);
+    std::set<std::string>& names = both[key];
+    // A client that one table names for the role may have it from `administer` in the other.
+    for (RoleTable* const table : {&one, &other}) {
+      for (const std::string& name : (*table)[key])
+        if (both_allow(role, name)) names.insert(name);
+      for (const std::string& name : (*table)["administer"])
+        if (both_allow(role, name) && !both_allow(Role::kAdminister, name)) names.insert(name);
+    }
+  }
+  return both;
+}
+
+// Until this change a request needs the consent of the file and of the log, so no client gains a
+// right by it.
+std::string apply_first_roles(const RetentionRequest& request, MemberList& list) {
+  Access& access = list.access;
+  if (has_first_roles(access)) return "";
+  access.authors[kFirstRoles] = {kByMember, request.now_ms};
+  return apply_roles(
+      access.roles.empty() ? request.roles : allowed_by_both(access.roles, request.roles), list);
+}
+
 std::string apply_revocations(const RetentionRequest& request, MemberList& list) {
   if (list.format < kFormat4)
     return "revocations need format 4: run `holdfast upgrade --finish` first";
@@ -115,10 +146,16 @@ void note_author(const Access::Author& author, const MemberList& before, MemberL
     access.authors.erase("hold " + hold.name);
     access.owners.erase(hold.name);
   }
-  if (access.roles.empty()) access.owners.clear();
+  if (!access.roles.empty()) return;
+  access.owners.clear();
+  access.authors.erase(kFirstRoles);
 }
 
 }  // namespace
+
+bool has_first_roles(const Access& access) {
+  return !access.roles.empty() && access.authors.contains(kFirstRoles);
+}
 
 Retention::Hold restored_hold() {
   return {.name = "restored", .from = Position{0}};
@@ -154,7 +191,9 @@ std::optional<Failed> apply_settings(const Request& request,
   const MemberListPtr before(list);
   if (auto refusal = refusal_by_list(before, request)) return refusal;
   if (auto refusal = refusal_by_owner(request, list.access)) return refusal;
-  std::string why = body.purpose == Purpose::kSetRoles ? apply_roles(body.roles, list)
+  const bool sets_roles = body.purpose == Purpose::kSetRoles;
+  std::string why = sets_roles && body.now_ms != 0     ? apply_first_roles(body, list)
+                    : sets_roles                       ? apply_roles(body.roles, list)
                     : body.purpose >= Purpose::kRevoke ? apply_revocations(body, list)
                                                        : apply(body, list.retention);
   if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};

@@ -12,13 +12,19 @@ namespace holdfast::protocol_service {
 // backup.  The hold is removed when an operator next sets a limit on the log's age or size.
 Retention::Hold restored_hold();
 
+// The key in Access::authors which says that the log has taken over the [roles] of the files.
+inline constexpr const char* kFirstRoles = "first roles";
+
+// Returns true if the log alone decides about roles, and [roles] in files have no effect.
+bool has_first_roles(const Access& access);
+
 // Changes `retention` as `request` asks.  Returns "" on success, and otherwise the reason for
 // refusing the request.
 std::string apply(const RetentionRequest& request, Retention& retention);
 
 // Like apply(), for all settings of `list`: also its roles and revocations, the owners of its
 // holds, and the authors. `now_ms` is the Unix time.  Requires: the body of `request` is a
-// RetentionRequest.
+// RetentionRequest.  kSetRoles with `now_ms` proposes the first roles.
 std::optional<Failed> apply_settings(const Request& request,
                                      std::uint64_t now_ms,
                                      MemberList& list);

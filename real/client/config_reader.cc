@@ -285,6 +285,11 @@ void ConfigReader::read_tls() {
   if (tls == nullptr) return;
   enter("tls");
   known(*tls, {"certificate", "key", "authority", "client_authority", "mode"});
+  if ((*tls)["mode"] == "off") {
+    if (tls->size() > 1)
+      fail(*tls->get("mode"), "tls.mode", "is \"off\", so remove the other keys of [tls]");
+    return;
+  }
   const auto path = [&](const char* key, Need need) {
     const std::string type = "a string: the path of a PEM file";
     const auto written = text(*tls, key, type, need);
@@ -296,7 +301,7 @@ void ConfigReader::read_tls() {
                                              .authority = path("authority", Need::kRequired)},
                                    .client_authority = path("client_authority", Need::kOptional)};
   if (security.client_authority.empty()) security.client_authority = security.files.authority;
-  const std::string modes = "\"allow\", \"prefer\" or \"require\"";
+  const std::string modes = "\"off\", \"allow\", \"prefer\" or \"require\"";
   const auto mode = text(*tls, "mode", modes, Need::kOptional);
   if (mode == "allow") {
     security.mode = TlsMode::kAllow;

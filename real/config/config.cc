@@ -25,8 +25,6 @@ std::string text_of(const std::optional<Address>& address) {
   return address ? address->text() : "";
 }
 
-// Returns advice for a name in [roles] that probably matches no client, or an empty string if the
-// name looks right.
 bool is_web_origin(std::string_view text) {
   const std::size_t scheme = text.find("://");
   if (scheme == 0 || scheme == std::string_view::npos) return false;
@@ -319,8 +317,8 @@ class Loader : public ConfigReader {
       for (const toml::node& entry : *names) {
         std::string name = entry.value_exact<std::string>().value_or("");
         if (name.empty()) fail(entry, full(key), "must be " + type);
-        if (const std::string warning = warning_of_name(name); !warning.empty())
-          warn(entry, full(key), warning);
+        if (const std::string why = warning_of_name(name); !why.empty())
+          fail(entry, full(key), why + "; for that very name, use `holdfast roles add --literal`");
         config_.roles->grant(static_cast<Role>(role), std::move(name));
       }
     }
@@ -462,6 +460,7 @@ class Loader : public ConfigReader {
     config_.log = cluster().log;
     config_.members = cluster().members;
     config_.tls = cluster().tls;
+    config_.accepts_clear_text = root()["tls"]["mode"] == "off";
     config_.seeds = cluster().seeds;
     NodeOptions& node = config_.node;
     std::vector<NodeId> ids;

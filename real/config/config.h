@@ -65,7 +65,7 @@ struct Config {
   // Unset if connections use plain text.
   std::optional<Security> tls;
 
-  // The access rights of clients.  If unset, every client may do everything.
+  // The roles with which the log begins (docs/operate/access.md).
   std::optional<Roles> roles;
 
   LogOptions logging;
@@ -99,6 +99,10 @@ struct Config {
   bool repairs_damage = true;
   // Set by `holdfastd --repair`: this start repairs damage, also after many findings.
   bool repairs_at_start = false;
+  // True if tls.mode is "off".  Otherwise a machine without `tls` listens only on loopback.
+  bool accepts_clear_text = false;
+  // The key store.in_memory: the data directory may be on a tmpfs or a ramfs.
+  bool may_be_in_memory = false;
 
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;

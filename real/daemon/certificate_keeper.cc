@@ -37,20 +37,13 @@ void CertificateKeeper::supply(ClientEndpoint& endpoint) {
   endpoint_->use_certificates(security_.clients);
 }
 
-bool CertificateKeeper::turn_roles_on() {
-  constexpr auto kYes = Certificates::WithRoles::kYes;
-  return security_.members->certificates()->source().roles == kYes ||
-         (!has_tried_roles_ && reload(kYes));
-}
-
-bool CertificateKeeper::reload(Certificates::WithRoles roles) {
-  has_tried_roles_ = roles == Certificates::WithRoles::kYes;
+bool CertificateKeeper::reload() {
   if (security_.members == nullptr) {
     journal_.say(Level::kInfo, "certificates_read", {{"tls", "off"}});
     return true;
   }
   const Stamp before = stamp();
-  const auto read = security_.members->certificates()->read_again(roles);
+  const auto read = security_.members->certificates()->read_again();
   const auto used = read.and_then([this](const CertificatesPtr& certificates) {
     return Tls::use(std::array{security_.members, security_.clients}, certificates);
   });
@@ -110,10 +103,9 @@ void CertificateKeeper::look_at_files() {
   const Stamp now = stamp();
   if (std::exchange(seen_, now) != now || now == supplied_) return;
   const CertificatesPtr in_use = security_.clients->certificates();
-  const auto tls =
-      in_use->read_again(in_use->source().roles).and_then([this](const CertificatesPtr& read) {
-        return Tls::make(read, Tls::Others::kMembersAndClients, security_.clients->mode());
-      });
+  const auto tls = in_use->read_again().and_then([this](const CertificatesPtr& read) {
+    return Tls::make(read, Tls::Others::kMembersAndClients, security_.clients->mode());
+  });
   if (tls) {
     supplied_ = now;
     endpoint_->use_certificates(*tls);

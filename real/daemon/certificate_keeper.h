@@ -32,11 +32,7 @@ class CertificateKeeper {
 
   // Reads the files again for all ports, and logs the result.  Returns false if the new
   // certificates are rejected, in which case the old ones stay in use.
-  bool reload(Certificates::WithRoles roles);
-
-  // Reads the files again with roles, unless that was tried since the last reload().  Returns true
-  // if the certificates in use have roles.  Requires: the member uses TLS.
-  bool turn_roles_on();
+  bool reload();
 
   // Logs that the old certificates stay in use, with the reason `why`.
   void keep(const std::string& why);
@@ -70,7 +66,6 @@ class CertificateKeeper {
   Stamp refused_;
   bool are_ending_ = false;
   Timer timer_;
-  bool has_tried_roles_ = false;
 };
 
 }  // namespace holdfast::real

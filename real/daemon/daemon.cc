@@ -93,8 +93,18 @@ bool pause_in_crash_loop(const FlightRecord& flight, const Signals& signals, Jou
   return signals.pause(pause);
 }
 
+bool is_of_roles(const std::string& key) {
+  return key.starts_with("roles.");
+}
+
+// Returns false for a key whose change needs a restart.  A restart does not apply [roles] either.
 bool is_reloaded(const std::string& key) {
-  return key == "log.level" || key.starts_with("roles.");
+  return key == "log.level" || is_of_roles(key);
+}
+
+Callers callers_of(const Config& config) {
+  if (!config.tls || config.tls->mode == TlsMode::kAllow) return Callers::kAnonymous;
+  return config.tls->mode == TlsMode::kPrefer ? Callers::kMixed : Callers::kIdentified;
 }
 
 // Returns the changed keys that SIGHUP does not apply, with commas between them.
@@ -183,7 +193,6 @@ class Daemon final : public MemberPorts {
 
   bool end_for_restart(Config& config) override {
     config.repairs_at_start = false;
-    config.roles = reloaded_roles_;
     // The text must go on to differ from the file while another key waits for a real restart.
     if (std::ranges::all_of(changed_keys(config.text, reloaded_text_), is_reloaded))
       config.text = reloaded_text_;
@@ -262,7 +271,6 @@ class Daemon final : public MemberPorts {
             .requests_waiting = [this] { return requests_waiting(); },
             .certificates_are_ending = [this] { return certificates_.are_ending(); },
             .disk_checked = tell_readiness,
-            .identifies_clients = [this] { return identifies_clients(); },
             .files = [this] { return files(); }};
   }
 
@@ -295,7 +303,7 @@ class Daemon final : public MemberPorts {
     };
     return {.limits = {.founders = config_.founders(), .describe = describe},
             .roles = config_.roles,
-            .has_tls = config_.tls.has_value(),
+            .callers = callers_of(config_),
             .hello = client_port_options().hello,
             .connection_limits = ClientConnectionsOptions().limits,
             .disk_reserve_bytes = config_.disk_reserve_bytes,
@@ -406,13 +414,6 @@ class Daemon final : public MemberPorts {
     return client_port_.waiting() + (endpoint_ == nullptr ? 0 : endpoint_->waiting());
   }
 
-  // Returns true if certificates can identify clients, which is needed to enforce the access roles
-  // that are stored in the log.  If the certificates are unfit for that, SIGHUP checks them again.
-  bool identifies_clients() {
-    if (!config_.tls || config_.tls->mode != TlsMode::kRequire) return false;
-    return certificates_.turn_roles_on();
-  }
-
   void refuse(const std::string& why) {
     journal_.say(
         Level::kError,
@@ -421,9 +422,8 @@ class Daemon final : public MemberPorts {
     certificates_.keep("the configuration was refused");
   }
 
-  // Reads the configuration again.  The clients' access roles are safe only with certificates that
-  // were checked to tell clients from members, so both change or neither does.  New roles also
-  // apply to open connections.  The [tls] table stays as it was at the start.
+  // Reads the configuration and the certificates again.  The [tls] table stays as it was at the
+  // start.
   void reload() {
     const auto config = load_config(config_.file);
     if (!config) {
@@ -435,8 +435,14 @@ class Daemon final : public MemberPorts {
     const std::string no_start = config_.file + ": the member could not start with this file: ";
     if (const auto why = pending.empty() ? "" : why_foreign(config_, *config); !why.empty())
       return refuse(no_start + why);
-    if (config->roles && (!config_.tls || config_.tls->mode != TlsMode::kRequire))
-      return refuse("roles: this member runs without required TLS; restart it");
+    if (config->roles &&
+        std::ranges::any_of(changed_keys(reloaded_text_, config->text), is_of_roles)) {
+      journal_.say(
+          Level::kError,
+          "configuration_refused",
+          {{"why", config_.file + ": [roles] only has the roles with which a log begins"},
+           {"next", "no role has changed; use `holdfast roles add` or `holdfast roles set`"}});
+    }
     if (options_.reread) options_.reread(*config);
     say_warnings(*config, journal_);
     if (!pending.empty()) {
@@ -447,21 +453,7 @@ class Daemon final : public MemberPorts {
       if (const auto why = why_restart_fails(config_, *config, options_.extras); !why.empty())
         journal_.say(Level::kError, "restart_would_fail", {{"why", no_start + why}});
     }
-    const bool is_about_roles = config->roles || server_.has_roles();
-    using WithRoles = Certificates::WithRoles;
-    if (!certificates_.reload(config->roles || server_.log_has_roles() ? WithRoles::kYes
-                                                                       : WithRoles::kNo)) {
-      if (!is_about_roles) return;
-      return journal_.say(
-          Level::kError,
-          "configuration_refused",
-          {{"why", "roles: the old ones stay, since the certificates were refused"}});
-    }
-    reloaded_text_ = config->text;
-    reloaded_roles_ = config->roles;
-    if (!is_about_roles) return;
-    server_.set_roles(config->roles);
-    journal_.say(Level::kInfo, "roles_read", {{"roles", config->roles ? "on" : "off"}});
+    if (certificates_.reload()) reloaded_text_ = config->text;
   }
 
   void on_ready() {
@@ -491,7 +483,6 @@ class Daemon final : public MemberPorts {
   std::optional<int> signal_;
   // The configuration file as of the start, or of the last SIGHUP that accepted it.
   std::string reloaded_text_ = config_.text;
-  std::optional<Roles> reloaded_roles_ = config_.roles;
   Metrics metrics_;
   CertificateKeeper certificates_;
   Ballast ballast_;

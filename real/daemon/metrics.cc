@@ -273,13 +273,12 @@ void add_retention(prometheus::Registry& scrape,
         "1 while this member coordinates, and a reader's hold keeps entries that retention would "
         "delete",
         now.kept && !now.kept->held_by.empty() ? 1 : 0);
-  auto& holds = prometheus::BuildGauge()
-                    .Name("holdfast_hold_position")
-                    .Help("The first position that this reader holds")
-                    .Labels(labels)
-                    .Register(scrape);
-  for (const Retention::Hold& hold : now.retention.holds)
-    holds.Add({{"reader", hold.name}}).Set(static_cast<double>(hold.from.value));
+  // The names of holds need the role `read`, which the HTTP port cannot ask for.
+  if (const Retention::Hold* const hold = now.retention.lowest_hold()) {
+    gauge("holdfast_hold_position",
+          "The lowest position that a reader holds; absent without holds",
+          static_cast<double>(hold->from.value));
+  }
   if (!now.kept) return;
   gauge("holdfast_log_bytes",
         "Bytes of the entries that have a time; reported by the coordinator if the log has a limit",

@@ -219,10 +219,8 @@ std::vector<std::string> warnings_before_start(const Config& config) {
   std::vector<std::string> all;
   if (std::string why = why_log_is_apart(config); !why.empty()) all.push_back(std::move(why));
   if (config.tls) {
-    if (const auto certificates = Certificates::read(certificate_source(config))) {
+    if (const auto certificates = Certificates::read(certificate_source(config)))
       all = (*certificates)->warnings(::time(nullptr));
-      if (auto why = (*certificates)->overlap(); !why.empty()) all.push_back(std::move(why));
-    }
   }
   for (const ConfigError& warning : config.warnings)
     all.push_back(warning.to_text());

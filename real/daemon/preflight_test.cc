@@ -71,6 +71,8 @@ TEST_F(PreflightTest, ADirectoryOfAnotherUserIsLeftAlone) {
 
 TEST_F(PreflightTest, AnAddressOfAnotherMachineIsWarnedOf) {
   config_.self->reached.client_address = {"192.0.2.1", 7101};
+  EXPECT_EQ(obstacle().code, ExitCode::kUsage);
+  config_.accepts_clear_text = true;
   EXPECT_EQ(obstacle().code, ExitCode::kDone);
   EXPECT_THAT(obstacle().text, HasSubstr("192.0.2.1 is not an address of this machine"));
 }
@@ -78,7 +80,7 @@ TEST_F(PreflightTest, AnAddressOfAnotherMachineIsWarnedOf) {
 TEST_F(PreflightTest, CertificatesAreReadAndNotOver) {
   TestAuthority authority(root_, "ours");
   const TlsFiles sound = authority.issue("one");
-  config_.tls = Config::Security{sound, sound.authority};
+  config_.tls = Config::Security{sound, TestAuthority(root_, "clients").issue("shop").authority};
   EXPECT_THAT(obstacle().text, HasSubstr("certificate valid until 20"));
   config_.tls->files = authority.issue("two", -60);
   EXPECT_EQ(obstacle().code, ExitCode::kUsage);

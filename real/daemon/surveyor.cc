@@ -35,6 +35,17 @@ tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr&
   return options;
 }
 
+// The survey was made with this member's certificate, but its pages are open to anybody.  So it
+// loses the names that need the role `read`.
+Survey without_names(Survey found) {
+  if (!found.retention) return found;
+  found.retention->access = {};
+  for (Retention::Hold& hold : found.retention->retention.holds)
+    hold.name.clear();
+  if (!found.retention->held_by.empty()) found.retention->held_by = "a reader";
+  return found;
+}
+
 }  // namespace
 
 Surveyor::~Surveyor() {
@@ -83,7 +94,7 @@ void Surveyor::work() {
       if (options) client = std::make_unique<Client>(*options);
       if (!options) found = tl::unexpected(options.error());
     }
-    if (client) found = survey_with_holds(*client, kPatience);
+    if (client) found = without_names(survey_with_holds(*client, kPatience));
     lock.lock();
     latest_ = std::move(found);
     made_ = monotonic_now();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <arpa/inet.h>
 #include <time.h>
 
 #include "protocol/model/events.h"
@@ -41,19 +42,45 @@ NodeOptions node_options(const Config& config, const MemberExtras& extras) {
   return options;
 }
 
+// Any other name may lead to another address tomorrow, so it is not looked up.
+bool is_loopback_host(const std::string& host) {
+  in_addr v4{};
+  in6_addr v6{};
+  if (::inet_pton(AF_INET, host.c_str(), &v4) == 1) return ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET;
+  if (::inet_pton(AF_INET6, host.c_str(), &v6) == 1) return IN6_IS_ADDR_LOOPBACK(&v6);
+  return host == "localhost";
+}
+
+// Requires: the configuration has no certificates.
+std::string why_open_to_strangers(const Config& config) {
+  if (!config.self || config.accepts_clear_text) return "";
+  const Config::Member at = config.self->listens();
+  for (const std::optional<Address>& address : {std::optional(at.address),
+                                                std::optional(at.client_address),
+                                                at.http_address,
+                                                at.grpc_address}) {
+    if (!address || is_loopback_host(address->host)) continue;
+    return config.file + ": has no [tls], and " + address->text() +
+           " is not a loopback address, so anyone could use this machine; turn TLS on "
+           "(docs/operate/access.md), or accept clear text with `mode = \"off\"` under [tls]";
+  }
+  return "";
+}
+
 }  // namespace
 
 Certificates::Source certificate_source(const Config& config) {
   HOLDFAST_REQUIRE(config.tls.has_value());
   if (!config.self) return {.files = config.tls->files};
-  using WithRoles = Certificates::WithRoles;
-  return {config.tls->files,
-          config.tls->client_authority,
-          config.roles ? WithRoles::kYes : WithRoles::kNo};
+  return {config.tls->files, config.tls->client_authority, Certificates::WithRoles::kYes};
 }
 
 tl::expected<Security, std::string> load_security(const Config& config) {
-  if (!config.tls) return Security{};
+  if (!config.tls) {
+    if (std::string why = why_open_to_strangers(config); !why.empty())
+      return tl::unexpected(std::move(why));
+    return Security{};
+  }
   const auto certificates = Certificates::read(certificate_source(config));
   if (!certificates) return tl::unexpected(certificates.error());
   auto members = Tls::make(*certificates, Tls::Others::kMembers, config.tls->mode);
@@ -69,8 +96,6 @@ void say_warnings(const Config& config, Journal& journal) {
 }
 
 void say_warnings(const Certificates& certificates, Journal& journal) {
-  if (std::string why = certificates.overlap(); !why.empty())
-    journal.say(Level::kWarning, "configuration_warning", {{"why", std::move(why)}});
   const std::int64_t now = ::time(nullptr);
   for (std::string& warning : certificates.warnings(now)) {
     journal.say(certificates.end().at < now ? Level::kError : Level::kWarning,

@@ -246,7 +246,6 @@ tl::expected<void, std::string> Certificates::read_files() {
   clients_ = std::move(*clients);
   own_ = std::move(**own);
   key_ = std::move(*key);
-  client_signers_ = find_client_signers();
   end_ = find_end();
   return {};
 }
@@ -260,24 +259,14 @@ tl::expected<CertificatesPtr, std::string> Certificates::read(Source source) {
   return made;
 }
 
-tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles roles) const {
-  auto made = read({source_.files, source_.client_authority, roles});
+tl::expected<CertificatesPtr, std::string> Certificates::read_again() const {
+  auto made = read(source_);
   if (!made) return made;
   if (const std::string why = (*made)->why_untrusted(); !why.empty() && why_untrusted().empty()) {
     return tl::unexpected(source_.files.certificate + ": the authority in " +
                           source_.files.authority +
                           " did not sign this certificate for a member (" + why +
                           "), so others would refuse this member");
-  }
-  // The new certificate is refused if an authority that has so far stood for clients has signed it,
-  // which is possible when one authority is listed both for members and for clients.  That
-  // authority would become the members' authority, and its clients would count as members.
-  const std::vector<X509*> own = pointers_to((*made)->own_);
-  if (!(*made)->overlap().empty() && !members_vouch_for_clients() &&
-      bearer_of(own, own) == Bearer::kClient) {
-    return tl::unexpected(
-        source_.files.certificate + ": an authority of clients in " + source_.client_authority +
-        " signed it, so those clients would pass all roles; have the members' authority sign it");
   }
   const std::int64_t now = std::time(nullptr);
   if (auto why = (*made)->why_dates_invalid(now); !why.empty() && why_dates_invalid(now).empty())
@@ -286,10 +275,15 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again(WithRoles ro
 }
 
 std::string Certificates::why_unfit_for_roles() const {
+  if (source_.client_authority == source_.files.authority) {
+    return source_.files.authority +
+           ": would sign both members and clients, so each client could act as a member; name an "
+           "authority of the clients' own in tls.client_authority (docs/operate/access.md)";
+  }
   if (members_vouch_for_clients()) {
     return source_.client_authority + ": the members' authority in " + source_.files.authority +
-           " vouches for all clients, so each could act as a member; [roles] needs an authority "
-           "of the clients' own in tls.client_authority, and tls.authority without it or its root";
+           " vouches for all clients, so each could act as a member; name an authority of the "
+           "clients' own in tls.client_authority, and tls.authority without it or its root";
   }
   if (bearer_of(pointers_to(own_), pointers_to(own_)) != Bearer::kClient) return "";
   return source_.client_authority + ": has the authority that signed " + source_.files.certificate +
@@ -302,10 +296,10 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   std::vector<X509*> all(chain.begin(), chain.end());
   all.insert(all.end(), extra.begin(), extra.end());
   const List to_members = chain_to(members_.store.get(), chain.front(), chain).value_or(List());
-  std::size_t client = distance_to(client_signers_, to_members);
+  std::size_t client = distance_to(clients_.all, to_members);
   const auto follow = [&](X509* link, std::size_t height) {
     const List rest = chain_to(clients_.store.get(), link, all).value_or(List());
-    if (const std::size_t more = distance_to(client_signers_, rest); more != SIZE_MAX)
+    if (const std::size_t more = distance_to(clients_.all, rest); more != SIZE_MAX)
       client = std::min(client, height + more);
   };
   follow(chain.front(), 0);
@@ -317,26 +311,6 @@ Certificates::Bearer Certificates::bearer_of(Chain chain, Chain extra) const {
   }
   if (distance_to(members_.all, to_members) < client) return Bearer::kMember;
   return client == SIZE_MAX ? Bearer::kUnknown : Bearer::kClient;
-}
-
-// Returns the authorities whose signature marks a certificate as a client's.  The clients'
-// authority file may also contain the members' authority, so that members' certificates work with
-// gRPC.  That authority is then left out of the result.
-List Certificates::find_client_signers() const {
-  List signers = clients_.all;
-  const auto chain = chain_to(members_.store.get(), own_.front().get(), pointers_to(own_));
-  if (!chain || members_vouch_for_clients()) return signers;
-  std::erase_if(signers,
-                [&](const auto& each) { return have_same_key(each.get(), chain->back().get()); });
-  return signers;
-}
-
-std::string Certificates::overlap() const {
-  if (source_.roles == WithRoles::kNo || client_signers_.size() == clients_.all.size()) return "";
-  return source_.client_authority + ": also has the members' authority of " +
-         source_.files.authority +
-         ", whose certificates pass all roles, except at the gRPC port; let it sign no client, or "
-         "remove it from this file";
 }
 
 bool Certificates::members_vouch_for_clients() const {

@@ -39,8 +39,8 @@ class Certificates {
   // quarter of a MiB.
   static constexpr std::uint64_t kFileBytesMax = 16 << 20;
 
-  // Whether access control by roles (the [roles] table of the configuration) is enabled.  If so,
-  // members must be distinguishable from clients, because members may do everything.
+  // Whether the files are those of a machine that checks roles.  If so, members must be
+  // distinguishable from clients, because members may do everything.
   enum class WithRoles : std::uint8_t { kNo, kYes };
 
   struct Source {
@@ -74,21 +74,17 @@ class Certificates {
 
   // Reads the same files again.  In addition to the errors of read(), it fails if peers would
   // reject the new certificates for a reason that does not apply to the current ones.
-  tl::expected<CertificatesPtr, std::string> read_again(WithRoles roles) const;
+  tl::expected<CertificatesPtr, std::string> read_again() const;
 
   // Decides whether the first certificate of `chain` belongs to a member or a client.  The function
   // follows the certificate's issuers up to the first one that is a configured authority.  The
   // members' authority gives kMember, and the clients' authority gives kClient.  An authority that
-  // is configured for both gives kMember if it signed our certificate, and kClient otherwise.
+  // is configured for both gives kClient.
   //
   // Authorities are compared by public key, so two certificates with the same key count as one
   // authority.  The certificates in `extra` are also considered as issuers, but can only lead to
   // kClient, never to kMember.  Validity dates are ignored.
   Bearer bearer_of(Chain chain, Chain extra) const;
-
-  // If roles are enabled, returns a warning if the authority that signed our certificate is listed
-  // for both members and clients.  Otherwise returns an empty string.
-  std::string overlap() const;
 
   // Returns true if every authority of the clients is the members' authority or is signed by it.
   bool members_vouch_for_clients() const;
@@ -146,15 +142,12 @@ class Certificates {
   tl::expected<void, std::string> read_files();
   std::string why_unfit_for_roles() const;
   Expiry find_end() const;
-  List find_client_signers() const;
 
   Source source_;
   List own_;
   std::shared_ptr<evp_pkey_st> key_;
   Authorities members_;
   Authorities clients_;
-  // The authorities in `clients_` whose signature identifies a certificate as a client's.
-  List client_signers_;
   Expiry end_;
 };
 

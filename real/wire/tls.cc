@@ -172,7 +172,7 @@ tl::expected<void, std::string> Tls::reload(std::span<const TlsPtr> all) {
   std::vector<CertificatesPtr> renewed;
   for (const TlsPtr& tls : all) {
     const CertificatesPtr old = tls->certificates();
-    auto certificates = old->read_again(old->source().roles);
+    auto certificates = old->read_again();
     if (!certificates) return tl::unexpected(std::move(certificates.error()));
     renewed.push_back(std::move(*certificates));
   }

@@ -54,7 +54,7 @@ class Tls {
   enum class Side : std::uint8_t { kCaller, kCalled };
 
   // The kinds of peers that the context accepts.  With kMembers, a peer with a client's certificate
-  // is refused, but only if [roles] is configured.
+  // is refused, if the certificates were read with Certificates::WithRoles::kYes.
   enum class Others : std::uint8_t { kMembers, kMembersAndClients };
 
   // Creates a context from certificates that have been read already.  The error names the file that

@@ -192,8 +192,9 @@ bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
                        kind == ErrorKind::kUnreachable || kind == ErrorKind::kRefused ||
                        kind == ErrorKind::kStopping || kind == ErrorKind::kOverloaded;
   // A member checks the client's permissions first.  So if the request must fail with kNotAllowed,
-  // only an error in `is_lost` may come instead.
-  if (is_lost || bad.error == ErrorKind::kNotAllowed) return is_lost;
+  // only an error in `is_lost` may come instead, or that of a machine that lacks the roles.
+  if (is_lost || bad.error == ErrorKind::kNotAllowed)
+    return is_lost || kind == ErrorKind::kNotReady;
   // A member refuses all requests about retention until the operator has finished the upgrade of
   // the log's format.
   const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);

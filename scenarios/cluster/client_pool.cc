@@ -180,11 +180,10 @@ bool ClientPool::append_by(SimClient& client,
 void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
-  const std::uint64_t way = calls_.below(3);
-  const bool is_in_log = way == 1
+  const bool is_in_log = calls_.below(3) != 0
                              ? operator_.revoke_in_log()
-                             : way == 2 && operator_.set_revoked(Certificate::kContractor, true);
-  if (!is_in_log) host_.revoke();
+                             : operator_.set_revoked(Certificate::kContractor, true);
+  if (!is_in_log) return;
   // The client's permission to append is now revoked.  It tries every machine, because some may
   // still have an old member list that grants the permission.
   for (int i = 0; i < calls_.host().machines; ++i) {

@@ -31,8 +31,6 @@ class ClientPool final : public Process {
     // Called after each round of the probe, with whether its append was acknowledged, and whether
     // the members' statuses say that appends work.
     std::function<void(bool acknowledged, bool status_says_yes)> probed;
-    // Takes the role of Certificate::kContractor away, on all machines.
-    std::function<void()> revoke;
     // The functions of Conditions (conditions.h) with these names.
     std::function<std::optional<Position>()> overdue;
     std::function<Duration()> reachable_for;

@@ -111,6 +111,12 @@ ClusterClients::ClusterClients(Host host)
                                         kNsPerMs);
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
+  // The members' files act like a command that may take effect at any time.
+  if (judge_set_.settings() != nullptr) {
+    judge_set_.settings()->began(
+        std::numeric_limits<std::uint64_t>::max(),
+        {properties::SettingsJudge::roles(roles_of_certificates(false).table())});
+  }
   check_clocks_of(host_.membership.founders());
   // Members read each other's wall clocks to give entries their times.  A machine whose clock jumps
   // drops all those readings, so the jump is recorded as a fault.
@@ -159,10 +165,16 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
       times->truncates(event.node, to, age_ns, event.at.ns());
     }
   }
+  if (event.kind == EventKind::kRestored || event.kind == EventKind::kLearned ||
+      event.kind == EventKind::kMembersChanged)
+    read_if_roles_are_old(node);
   if (event.kind != EventKind::kMembersChanged) return;
   const MemberList list = with_addresses(node.members().describe());
   if (list.version > version_) {
     version_ = list.version;
+    if (list.access.roles != access_.roles || list.access.revoked != access_.revoked)
+      access_versions_[judge_set_.facts().chosen().frontier()] = list.version;
+    access_ = list.access;
     if (std::exchange(listed_, list.members) != list.members) listed_at_ = event.at;
   }
   if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(event.node, list);
@@ -187,15 +199,6 @@ void ClusterClients::check_clocks_of(sim::NodeSet members) {
   const auto wrong = sim::NodeSet::first(static_cast<int>(host_.options.clients.wrong_clocks));
   if (judge_set_.times() != nullptr && 2 * (members & wrong).size() >= members.size())
     judge_set_.times()->stop_watching();
-}
-
-// Acts like an operator who edits every configuration file, and sends SIGHUP to every machine that
-// is up.
-void ClusterClients::revoke() {
-  is_revoked_ = true;
-  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
-    if (SimServer* const server = host_.server(id)) server->set_roles(roles_of_certificates(true));
-  });
 }
 
 // The restart counts as a lasting fault, because the addresses in the member list are now wrong.
@@ -326,7 +329,6 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
           .life = boot,
           .addresses = addresses_,
           .probed = probed,
-          .revoke = [this] { revoke(); },
           .overdue =
               [this] { return conditions_ ? conditions_->overdue(world_.now()) : std::nullopt; },
           .reachable_for =
@@ -383,7 +385,7 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .files = world_.disk(id).files(),
                       .free_bytes = free_bytes,
                       .later_members = std::move(later_members),
-                      .roles = roles_of_certificates(is_revoked_),
+                      .roles = roles_of_certificates(false),
                       .addresses = addresses_,
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
@@ -426,6 +428,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     const NodeId id = node.options().self;
     check_encoding(id, response);
     if (tells) check_freshness(node, response);
+    check_roles_known(node, response);
     tell_of_answer(*times, id, response, world_.now());
     compare_with_backup(id, response);
   };
@@ -456,6 +459,49 @@ void ClusterClients::check_encoding(NodeId member, const protocol_client::Respon
     judge_set_.object(properties::kReports,
                       member,
                       "a client would decode another response than this member has made");
+}
+
+// A machine that has entries from after a change of the roles, but not the change, is mostly told
+// of it within a round trip.  No random read would come in time, so this one comes at once.
+void ClusterClients::read_if_roles_are_old(const Node& node) {
+  if (access_versions_.empty() || node.members().version() >= access_versions_.rbegin()->second)
+    return;
+  const NodeId id = node.options().self;
+  world_.at(world_.now(), id, [this, id] {
+    const Node* const now = host_.node(id);
+    if (now == nullptr || !now->is_ready()) return;
+    const std::vector<Interval> learned = now->image().learned_intervals();
+    const auto unknown = std::ranges::find_if(access_versions_, [&](const auto& change) {
+      return change.second > now->members().version();
+    });
+    if (learned.empty() || unknown == access_versions_.end() ||
+        learned.back().last < unknown->first)
+      return;
+    const protocol_client::ReadRequest read{.from = std::max(learned.back().first, unknown->first),
+                                            .to = learned.back().last};
+    host_.server(id)->server().handle(
+        {.body = read,
+         .peer = std::make_shared<const protocol_link::Peer>(peer_of(Certificate::kReader))},
+        [](const protocol_client::Response&) {});
+    host_.server(id)->end_step();
+  });
+}
+
+// A machine may give out an entry only if it has the roles and revocations from before that entry.
+// Whether this client is shut out by them does not matter, because the machine cannot tell.
+void ClusterClients::check_roles_known(const Node& node,
+                                       const protocol_client::Response& response) {
+  const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
+  if (page == nullptr || page->entries.empty()) return;
+  const Position last = page->entries.back().position;
+  const auto after = access_versions_.upper_bound(last);
+  if (after == access_versions_.begin() || std::prev(after)->second <= node.members().version())
+    return;
+  judge_set_.object(properties::kAccess,
+                    node.options().self,
+                    "this machine gives a client the entry at position " +
+                        std::to_string(last.value) +
+                        ", but lacks an earlier change of the roles or revocations");
 }
 
 void ClusterClients::check_freshness(const Node& node, const protocol_client::Response& response) {

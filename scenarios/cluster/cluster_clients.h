@@ -128,7 +128,6 @@ class ClusterClients {
   bool may_lack_right_clocks(const Node& coordinator) const;
   void check_links(const Node& node);
   void check_clocks_of(sim::NodeSet members);
-  void revoke();
   void restart_all();
   MemberList with_addresses(MemberList list) const;
   bool start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange);
@@ -136,6 +135,8 @@ class ClusterClients {
   void check_move(const Node& node, const protocol_client::ChangeMembersRequest& done);
   void check_encoding(NodeId member, const protocol_client::Response& response);
   void check_freshness(const Node& node, const protocol_client::Response& response);
+  void read_if_roles_are_old(const Node& node);
+  void check_roles_known(const Node& node, const protocol_client::Response& response);
   void watch();
   std::function<void(const protocol_client::Response&)> observe(
       const Node& node, const protocol_client::Request& request);
@@ -152,8 +153,10 @@ class ClusterClients {
   std::map<NodeId, sim::NodeSet> marked_by_;
   // The addresses at which the operator has told members to call a moved member.
   std::set<std::pair<NodeId, std::string>> told_addresses_;
-  // True once the role of Certificate::kContractor has been taken away.
-  bool is_revoked_ = false;
+  // The newest roles and revocations.  For each change of them: a position after that of its list,
+  // and the version of the list.
+  Access access_;
+  std::map<Position, std::uint64_t> access_versions_;
   std::map<NodeId, Instant> mute_until_;
   // The ids and addresses of the newest list, its version, and when they have last changed.
   std::vector<ListedMember> listed_;

@@ -225,15 +225,14 @@ protocol_service::Server::Host SimServer::server_host() {
           .set_unfit = [this](bool is_unfit) { node_.set_unfit(is_unfit); },
           .observe = observe,
           .wind_down = wind_down,
-          .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); },
-          .identifies_clients = [] { return true; }};
+          .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); }};
 }
 
 protocol_service::Server::Settings SimServer::server_settings() const {
   if (settings_.is_production != 0) {
     return {.limits = {.founders = founders_of(node_.options(), host_.addresses)},
             .roles = host_.roles,
-            .has_tls = true,
+            .callers = protocol_service::Callers::kIdentified,
             .hello = connection_options_.hello,
             .connection_limits = connection_options_.limits};
   }
@@ -242,7 +241,7 @@ protocol_service::Server::Settings SimServer::server_settings() const {
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
                      .founders = founders_of(node_.options(), host_.addresses)},
           .roles = host_.roles,
-          .has_tls = true,
+          .callers = protocol_service::Callers::kIdentified,
           .hello = connection_options_.hello,
           .connection_limits = connection_options_.limits,
           .call_deadline = settings_.bound / kWelcomeParts,

@@ -175,9 +175,6 @@ class SimServer final : private protocol_link::Journal,
 
   bool is_stopping() const { return is_stopping_; }
 
-  // Replaces the roles, as SIGHUP does in holdfastd.
-  void set_roles(protocol_client::Roles roles) { server_.set_roles(std::move(roles)); }
-
   // True if the member can serve clients, which is what /readyz reports in holdfastd.
   bool is_ready() const { return server_.is_ready(); }
 

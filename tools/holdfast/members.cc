@@ -25,6 +25,7 @@
 
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
+#include "tools/holdfast/revoke.h"
 #include "tools/holdfast/service.h"
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/status.h"
@@ -52,6 +53,7 @@ struct MemberArguments : CommonArguments {
   std::vector<std::string> write;
   bool instead = false;
   bool two = false;
+  bool keeps_key = false;
   bool yes = false;
   bool all = false;
   bool old_machine_is_off = false;
@@ -81,21 +83,6 @@ constexpr const char* kRiskOfOneMember =
 
 // A member gets this long to report its status.
 constexpr Duration kAnswer = Duration::seconds(3);
-
-// Asks repeatedly for the member list, because members that have just started may not listen or
-// answer yet.
-real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
-  const Duration pause = client.options().pause;
-  const Instant end = client.dialer().now() + patience;
-  auto list = client.members(patience);
-  while (
-      !list && client.dialer().now() + pause * 2 < end &&
-      (list.error().kind == ErrorKind::kUnreachable || list.error().kind == ErrorKind::kNotReady)) {
-    client.dialer().sleep_until(client.dialer().now() + pause);
-    list = client.members(std::max(end - client.dialer().now(), pause));
-  }
-  return list;
-}
 
 // --- changes
 
@@ -207,12 +194,16 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
   const auto call = prepare(arguments);
   auto remove = ids_of(arguments.remove);
   if (!call || !remove) return static_cast<int>(ExitCode::kUsage);
-  return run_change(*call,
-                    {.add = arguments.add,
-                     .remove = std::move(*remove),
-                     .purpose = purpose,
-                     .instead = arguments.instead,
-                     .two = arguments.two});
+  const auto run = [&] {
+    return run_change(*call,
+                      {.add = arguments.add,
+                       .remove = *remove,
+                       .purpose = purpose,
+                       .instead = arguments.instead,
+                       .two = arguments.two});
+  };
+  const bool revokes = call->config.tls && !remove->empty() && !arguments.keeps_key;
+  return revokes ? remove_and_revoke(*call, *remove, run) : run();
 }
 
 // Removes members, and first asks a person at a terminal for confirmation if only one would be
@@ -695,6 +686,19 @@ void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>
 
 }  // namespace
 
+real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
+  const Duration pause = client.options().pause;
+  const Instant end = client.dialer().now() + patience;
+  auto list = client.members(patience);
+  while (
+      !list && client.dialer().now() + pause * 2 < end &&
+      (list.error().kind == ErrorKind::kUnreachable || list.error().kind == ErrorKind::kNotReady)) {
+    client.dialer().sleep_until(client.dialer().now() + pause);
+    list = client.members(std::max(end - client.dialer().now(), pause));
+  }
+  return list;
+}
+
 void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
   using Purpose = ChangeMembersRequest::Purpose;
   CLI::App* const member =
@@ -748,6 +752,11 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
 
   const auto removing = changes("remove", "Remove members", remove_members);
   removing.first->add_option("ID", removing.second->remove, "The members' ids")->required();
+  for (const auto& [command, given] : {replacing, removing})
+    command->add_flag(
+        "--keep-key",
+        given->keeps_key,
+        "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
   removing.first->add_flag(
       "--yes", removing.second->yes, "Do not ask when one member would be left");
 

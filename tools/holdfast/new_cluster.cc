@@ -178,7 +178,7 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
       app, "new-client", "Write the files of a new client", done, [=](const ClusterFolder& folder) {
         return report_steps(write_new_client(folder, *client));
       });
-  command->add_option("CLIENT", *client, "NAME:ROLE,ROLE; only NAME if the cluster has no roles")
+  command->add_option("CLIENT", *client, "NAME:ROLE,ROLE; only NAME if the cluster has no TLS")
       ->required();
 
   add_renewal_command(app, done);
@@ -200,6 +200,10 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
                     restored->raises_positions,
                     "For a service: go on above all positions of the old cluster, so that fencing "
                     "tokens and ids keep rising");
+  command->add_flag(
+      "--yes",
+      restored->is_forced,
+      "Accept the backup of another cluster, and drop its roles if the folder has no TLS");
   add_limit_options(*command, *limit);
 }
 
@@ -212,22 +216,29 @@ void add_new_cluster_command(CLI::App& app, const std::function<void(int)>& done
       ->required();
   command->add_option("--name", arguments->name, "The cluster's name")->capture_default_str();
   command->add_option("--output", arguments->output, "The folder to create (default: the name)");
-  CLI::Option* const tls =
-      command->add_flag("--tls", arguments->tls, "Also make certificates, for mutual TLS");
+  CLI::Option* const clear = command->add_flag(
+      "--no-tls",
+      arguments->clear_text,
+      "Use clear text, so that anyone who reaches a port may read and change the log");
+  command
+      ->add_flag("--tls",
+                 arguments->tls,
+                 "Make certificates for mutual TLS even if all hosts are loopback")
+      ->excludes(clear);
   command
       ->add_option("--client",
                    arguments->clients,
                    "NAME:ROLE,ROLE: also make a client with only these of the roles read, append, "
                    "truncate and administer; may be repeated")
       ->allow_extra_args(false)
-      ->needs(tls);
+      ->excludes(clear);
   command
       ->add_option("--also-name",
                    arguments->further_names,
                    "A further name for the certificates of all members, such as that of a load "
                    "balancer, or *.example.net; may be repeated")
       ->allow_extra_args(false)
-      ->needs(tls);
+      ->excludes(clear);
   command->add_option("--port", arguments->port, "The first port at which members call each other")
       ->check(CLI::Range(1, 65'300))
       ->capture_default_str();

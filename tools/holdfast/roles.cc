@@ -15,7 +15,7 @@
 #include "real/wire/certificates.h"
 
 #include "tools/holdfast/config.h"
-#include "tools/holdfast/setup/config_text.h"
+#include "tools/holdfast/setup/files.h"
 #include "tools/holdfast/setup/names.h"
 #include "tools/holdfast/times.h"
 
@@ -23,8 +23,8 @@ namespace holdfast::tools {
 namespace {
 
 constexpr const char* kRolesFooter =
-    "A request needs the consent of these roles and of [roles] in the file of the machine that it\n"
-    "reaches.  A member's certificate may do everything.  Each command can be repeated.\n"
+    "The roles are kept in the log.  A client without a role may do nothing, and a member's\n"
+    "certificate may do everything.  Each command can be repeated.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time (in both\n"
     "cases nothing was changed), 8 outcome unknown: repeat it.";
 
@@ -32,8 +32,7 @@ struct RolesArguments : CommonArguments {
   std::string role;
   std::vector<std::string> clients;
   bool nobody = false;
-  // The file that `roles add` edits in the place of the log.
-  std::string write;
+  bool literal = false;
 };
 
 void print_roles(const Access& access, bool as_json) {
@@ -65,8 +64,8 @@ int show_roles(const RolesArguments& arguments, const Call& call) {
   return 0;
 }
 
-// Returns true if `table` lets the client do what needs `role`.  Without roles, all clients may do
-// everything.
+// Returns true if `table` lets the client do what needs `role`.  A machine in clear text lets all
+// clients do everything while the log has no roles.
 bool allows(const RoleTable& table, std::size_t role, const std::string& name) {
   return table.empty() || real::has_role(table, static_cast<real::Role>(role), name);
 }
@@ -97,40 +96,11 @@ void warn_of_losses(const RoleTable& before, const RoleTable& after, const Call&
   }
 }
 
-// A request needs the consent of a machine's file too, so a new name in the log may change nothing.
-void warn_of_files(const RoleTable& before, const RoleTable& after, const Call& call) {
-  std::set<std::string> names;
-  for (std::size_t role = 0; role < real::kRoleNames.size(); ++role) {
-    const auto holders = after.find(real::kRoleNames[role]);
-    if (before.empty() || holders == after.end()) continue;
-    for (const std::string& name : holders->second)
-      if (!allows(before, role, name) &&
-          !(call.config.roles && allows(call.config.roles->table(), role, name)))
-        names.insert(name);
-  }
-  if (names.empty()) return;
-  real::Client client(call.client);
-  const auto member = real::choose_voter(client, kFirstAnswerTime);
-  const auto status =
-      member.and_then([&](NodeId id) { return client.status(id, kFirstAnswerTime); });
-  if (!status || status->roles_digest.value_or(0) == 0) return;
-  warn(
-      fmt::format("member {} also has [roles] in its file, which must allow {} too; remove that "
-                  "table from all files and reload, so that the log alone decides",
-                  status->member.value,
-                  fmt::join(names, ", ")));
-}
-
-// Returns the roles in the log.  A change needs more than this question, so a refusal names that
-// role.
 real::ClientResult<RoleTable> roles_before(const Call& call) {
   auto report = real::Client(call.client).show_retention(call.patience);
   if (report) return report->access.roles;
-  std::string& text = report.error().text;
-  for (const std::string_view words : {"the role read", "roles.read"}) {
-    if (const std::size_t at = text.find(words); at != std::string::npos)
-      text.replace(at + words.size() - 4, 4, "administer");
-  }
+  if (report.error().kind == real::ErrorKind::kNotAllowed)
+    report.error().text += "; to change roles, a client needs the role administer";
   return tl::unexpected(report.error());
 }
 
@@ -142,11 +112,10 @@ int store_roles(const RolesArguments& arguments,
   if (!report) return complain(report.error());
   print_roles(report->access, arguments.json);
   warn_of_losses(before, report->access.roles, call);
-  warn_of_files(before, report->access.roles, call);
   return 0;
 }
 
-// Prints an error for an unknown role, and warns of names that are probably mistakes.
+// Prints an error for an unknown role, and for a name that is probably a mistake.
 bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
   if (std::ranges::count(real::kRoleNames, arguments.role) == 0) {
     complain(fmt::format("roles {}: there is no role \"{}\"; the roles are {}",
@@ -156,8 +125,12 @@ bool is_role_or_complain(const char* command, const RolesArguments& arguments) {
              real::ExitCode::kUsage);
     return false;
   }
-  for (const std::string& name : arguments.clients)
-    if (const std::string warning = real::warning_of_name(name); !warning.empty()) warn(warning);
+  for (const std::string& name : arguments.clients) {
+    const std::string why = arguments.literal ? "" : real::warning_of_name(name);
+    if (why.empty()) continue;
+    complain(why + "; if a certificate has that very name, add --literal", real::ExitCode::kUsage);
+    return false;
+  }
   return true;
 }
 
@@ -166,30 +139,12 @@ int add_to_role(const RolesArguments& arguments, const Call& call) {
   const auto before = roles_before(call);
   if (!before) return complain(before.error());
   if (before->empty() && arguments.role != "administer") {
-    return complain(
-        "the log has no roles to add to; begin with `holdfast roles import`, or with the role "
-        "administer",
-        real::ExitCode::kRefused);
+    return complain("the log has no roles to add to; begin with the role administer",
+                    real::ExitCode::kRefused);
   }
   auto names = RoleTable(*before)[arguments.role];
   if (!names.contains("*")) names.insert(arguments.clients.begin(), arguments.clients.end());
   return store_roles(arguments, call, *before, {{arguments.role, names}});
-}
-
-int add_to_file(const RolesArguments& arguments) {
-  const auto config =
-      is_role_or_complain("add", arguments) ? load_or_complain(arguments.write) : std::nullopt;
-  if (!config) return static_cast<int>(real::ExitCode::kUsage);
-  if (!config->roles) {
-    warn(config->file + " has no [roles], so it shuts nobody out, and stays as it is");
-    return 0;
-  }
-  ConfigText text(*config);
-  for (const std::string& name : arguments.clients)
-    text.add_to_list("roles", arguments.role, toml_text(name));
-  const auto done =
-      text.as_file(config->file).and_then([](const File& file) { return replace_files({file}); });
-  return done ? 0 : complain(done.error().text, done.error().code);
 }
 
 int set_role(const RolesArguments& arguments, const Call& call) {
@@ -201,31 +156,14 @@ int set_role(const RolesArguments& arguments, const Call& call) {
   // Once the log stores any role, a role without stored clients is granted to no client.  So the
   // first role must be "administer", or the caller could never change the roles again.
   if (before->empty() && arguments.role != "administer") {
-    return complain(
-        "the log has no roles yet, so this would shut all other clients out; begin with `holdfast "
-        "roles import`, "
-        "or with `holdfast roles set administer '*'`",
-        real::ExitCode::kRefused);
+    return complain("the log has no roles yet; begin with the role administer",
+                    real::ExitCode::kRefused);
   }
   return store_roles(
       arguments,
       call,
       *before,
       {{arguments.role, std::set(arguments.clients.begin(), arguments.clients.end())}});
-}
-
-int import_roles(const RolesArguments& arguments, const Call& call) {
-  if (!call.config.roles) {
-    return complain(call.config.file + " has no [roles]; give a member's file with --config",
-                    real::ExitCode::kUsage);
-  }
-  for (const real::ConfigError& warning : call.config.warnings)
-    if (warning.to_text().find("roles.") != std::string::npos) warn(warning.to_text());
-  const auto before = roles_before(call);
-  if (!before) return complain(before.error());
-  // While the log has no roles, those of the file decide.
-  const RoleTable& table = call.config.roles->table();
-  return store_roles(arguments, call, before->empty() ? table : *before, table);
 }
 
 }  // namespace
@@ -248,7 +186,6 @@ void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
     command->add_flag("--json", arguments->json, "Print one JSON object (docs/operate/access.md)");
     command->footer(kRolesFooter);
     command->callback([=] {
-      if (!arguments->write.empty()) return done(add_to_file(*arguments));
       const auto call = prepare(*arguments);
       done(call ? run(*arguments, *call) : static_cast<int>(real::ExitCode::kUsage));
     });
@@ -265,11 +202,14 @@ void add_roles_commands(CLI::App& app, const std::function<void(int)>& done) {
   adding->add_option("ROLE", arguments->role, "read, append, truncate or administer")->required();
   adding->add_option("CLIENT", arguments->clients, "The common names of their certificates")
       ->required();
-  adding->add_option(
-      "--write", arguments->write, "Add them to [roles] of this file, and not to the log");
-  add("import", "Replace the roles in the log by [roles] of the configuration file", import_roles);
+  for (CLI::App* const command : {setting, adding}) {
+    command->add_flag(
+        "--literal",
+        arguments->literal,
+        "Accept names with commas, =, * or spaces at their ends, which are usually mistakes");
+  }
   add("off",
-      "Remove the roles from the log, so that only the files decide",
+      "Remove the roles from the log of a cluster that does not require TLS",
       [](const RolesArguments& given, const Call& call) {
         return store_roles(given, call, {}, {});
       });

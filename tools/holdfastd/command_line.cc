@@ -39,7 +39,7 @@ namespace {
 using real::ExitCode;
 
 constexpr const char* kFooter =
-    "SIGTERM and SIGINT end it cleanly; SIGHUP reloads certificates, roles and the log\n"
+    "SIGTERM and SIGINT end it cleanly; SIGHUP reloads certificates and the log\n"
     "level.  Log lines go to stderr.\n"
     "Exit codes: 0 ended by a signal, 2 bad usage or configuration, 3 damaged directory, 4\n"
     "directory of another member, 5 directory in use, 9 cannot listen, 10 the disk failed, 11\n"
@@ -130,10 +130,9 @@ void add_help(CLI::App& app, const real::ServiceRunner* service) {
            "fails.  The unit holdfastd@NAME runs the member of /etc/holdfast/NAME.toml.",
        .see_also = "holdfast(1), /usr/share/doc/holdfast/operate/deploy.md, "
                    "/etc/holdfast/example.toml",
-       .examples = {
-           {"See whether the member would start, also while it runs:",
-            "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
-           {"Read changed certificates and roles:", "systemctl reload holdfastd@orders"}}});
+       .examples = {{"See whether the member would start, also while it runs:",
+                     "runuser -u holdfast -- holdfastd --check --config /etc/holdfast/orders.toml"},
+                    {"Read changed certificates:", "systemctl reload holdfastd@orders"}}});
 }
 
 void add_settings_flag(CLI::App& app) {

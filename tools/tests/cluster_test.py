@@ -102,7 +102,7 @@ def keys(cluster, log):
     check(first.returncode == DONE, "an append with a key succeeds", cluster, first)
     log.note(int(first.stdout), "keyed")
     log.append(2)
-    again = cluster.call("append", "--key", "7:1", "not looked at", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE)
+    again = cluster.call("append", "--key", "7:1", "keyed", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE)
     check((again.returncode, again.stdout) == (DONE, first.stdout), "its key is known", cluster, again)
     log.check_everywhere()
     for text in ("", "7", "7:", ":7", "x:1", "7:1x", "-1:1", "0:0", f"{2 ** 64}:1"):
@@ -487,7 +487,7 @@ def tls(plain):
     plain.stop_all()
     folder = plain.folder.parent / "secured"
     members, clients = Authority(folder / "pki", "members"), Authority(folder / "pki", "clients")
-    trusted = f'client_authority = "{clients.certificate}"\n'
+    trusted = f'client_authority = "{clients.certificate}"\n[roles]\nadminister = ["client"]\n'
 
     def tables(bearer):
         if bearer != "client":
@@ -581,8 +581,10 @@ def mistakes(cluster):
     file.write_text("dear")
 
     def tls(certificate=certificate, key=key, authority=pki.certificate):
-        return text + f'\n[tls]\ncertificate = "{certificate}"\nkey = "{key}"\nauthority = "{authority}"\n'
+        return text + f'\n[tls]\ncertificate = "{certificate}"\nkey = "{key}"\nauthority = "{authority}"\n' + (
+            f'client_authority = "{pki.of_clients.certificate}"\n')
 
+    clear_text = '\n[tls]\nmode = "off"\n'
     return [
         ("no file", None, USAGE, "cannot be read"),
         ("no TOML", "[cluster\n" + text, USAGE, ":1: is not valid TOML"),
@@ -608,7 +610,7 @@ def mistakes(cluster):
         ("bad gRPC address", text.replace("\nhttp_address", '\ngrpc_address = "nowhere"\nhttp_address', 1), USAGE,
          "members[1].grpc_address"),
         ("HTTP port twice", replaced(text, f":{ports[2]}", f":{ports[1]}"), USAGE, "members[1].http_address"),
-        ("not our HTTP address", replaced(text, f"127.0.0.1:{ports[2]}", f"192.0.2.1:{ports[2]}"), ADDRESS, "192.0.2.1"),
+        ("not our HTTP address", replaced(text, f"127.0.0.1:{ports[2]}", f"192.0.2.1:{ports[2]}") + clear_text, ADDRESS, "192.0.2.1"),
         ("empty file", "", USAGE, "cluster: is missing"),
         ("no members", text.split("[[members]]")[0], USAGE, "members: is missing"),
         ("directory is a file", replaced(text, data, f'data_directory = "{file.name}"'), 10, str(file)),
@@ -620,7 +622,7 @@ def mistakes(cluster):
         ("key of another", tls(key=other_key), USAGE, str(other_key)),
         ("bad level", text + '\n[log]\nlevel = "loud"\n', USAGE, "log.level: must be"),
         ("bad size", text + '\n[store]\nreserve = "much"\n', USAGE, "store.reserve"),
-        ("not our address", replaced(text, f"127.0.0.1:{ports[0]}", f"192.0.2.1:{ports[0]}"), ADDRESS, "192.0.2.1"),
+        ("not our address", replaced(text, f"127.0.0.1:{ports[0]}", f"192.0.2.1:{ports[0]}") + clear_text, ADDRESS, "192.0.2.1"),
     ]
 
 

@@ -1,6 +1,7 @@
 """What tests of real clusters have in common: checks that show what the members said, a log that is checked
 everywhere, certificates."""
 
+import functools
 import json
 import pathlib
 import re
@@ -143,6 +144,9 @@ def memory(cluster):
                for process in cluster.processes.values()) // 1024
 
 
+ALL_MAY = '\n[roles]\nadminister = ["*"]\n'
+
+
 class Authority:
     """Signs certificates, as files of a folder."""
 
@@ -152,6 +156,10 @@ class Authority:
         self.certificate = folder / f"{name}.pem"
         self.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1",
                      "-keyout", folder / f"{name}.key", "-out", self.certificate, "-subj", f"/CN={name}")
+
+    @functools.cached_property
+    def of_clients(self):
+        return Authority(self.folder, f"{self.name}-clients")
 
     def openssl(self, *arguments):
         subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True)
@@ -170,7 +178,10 @@ class Authority:
         return certificate, key
 
     def table(self, bearer, more=""):
+        """Unless `more` names the clients' authority, a member gets one, and roles that admit every client."""
         certificate, key = self.issue(bearer)
+        if bearer.startswith("member") and "client_authority" not in more:
+            more += f'client_authority = "{self.of_clients.certificate}"\n{ALL_MAY}'
         return (f'\n[tls]\ncertificate = "{certificate}"\nkey = "{key}"\nauthority = "{self.certificate}"\n{more}')
 
 

@@ -277,7 +277,7 @@ def test_tls(build, folder):
 
     def tables(bearer):
         if bearer != "client":
-            return members.table(bearer, f'client_authority = "{trusted.certificate}"\n')
+            return members.table(bearer, f'client_authority = "{trusted.certificate}"\n[roles]\nadminister = ["*"]\n')
         certificate, key = trusted.issue(bearer)
         return f'\n[tls]\ncertificate = "{certificate}"\nkey = "{key}"\nauthority = "{members.certificate}"\n'
 

@@ -104,8 +104,13 @@ def check_unit(root, program):
 
 # --- a life of the package, in a root of its own
 
+def completed(example):
+    """The example with an id, and without the certificates, which loopback does not need."""
+    return re.sub(r"(?s)\[tls].*?(?=\[\[members)", "", example.replace("# id =", "id = 7"))
+
+
 def configuration(ports):
-    example = pathlib.Path("/etc/holdfast/example.toml").read_text()
+    example = completed(pathlib.Path("/etc/holdfast/example.toml").read_text())
     head, _, first = example.partition("[[members]]")
     own = first.partition("[[members]]")[0]
     for written, port in zip((":7001", ":7101", ":7201"), ports):
@@ -315,8 +320,8 @@ def main():
         for program, section in (("holdfast", 1), ("holdfastd", 8), ("holdfast-sim", 1)):
             run(root / "usr/bin" / program, "--help")
             check_manual(root, program, section)
-        # The example is a sound configuration, once it has a directory to be in.
-        example = (root / "etc/holdfast/example.toml").read_text()
+        # The example is a sound configuration, once it has an id and a directory.
+        example = completed((root / "etc/holdfast/example.toml").read_text())
         config = folder / "example.toml"
         config.write_text(example.replace("/var/lib/holdfast/NAME", str(folder / "data")).replace("10.0.0.", "127.0.0."))
         run(root / "usr/bin/holdfast", "init", "--config", config)

@@ -66,10 +66,6 @@ class Comparison {
     note_open_work();
     if (findings_.empty())
       findings_.push_back({kFine, "folder", path_ + ", the machines and the log agree"});
-    if (const real::Config& model = folder_.model().config;
-        model.tls && !model.roles && folder_.access && !folder_.has_log_roles())
-      findings_.push_back(
-          {kFine, "roles", "there are no roles, so every client may do everything"});
     return std::move(findings_);
   }
 
@@ -302,11 +298,6 @@ class Comparison {
                       path_,
                       1 + has_round_1 + has_round_2));
     }
-    if (folder_.has_log_roles() && folder_.model().config.roles)
-      add("roles",
-          "both the log and the machines' files have roles, and a request needs the consent of "
-          "both",
-          "Remove [roles] from the files, and reload the machines.");
   }
 
   const ClusterFolder& folder_;

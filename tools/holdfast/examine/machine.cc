@@ -62,7 +62,6 @@ void examine_certificates(const real::Config& config, Findings& findings) {
   const real::Certificates& certificates = **read;
   const std::int64_t now = std::time(nullptr);
   const char* const reload = "SIGHUP makes a member read the new file.";
-  if (auto why = certificates.overlap(); !why.empty()) add(kWarning, std::move(why), reload);
   if (auto why = certificates.why_dates_invalid(now); !why.empty())
     return add(kProblem, std::move(why), reload);
   const std::vector<std::string> warnings = certificates.warnings(now);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/setup/names.h"
@@ -136,80 +137,40 @@ std::string source_of_members(const ClusterFolder& folder) {
                      folder.model().config.file);
 }
 
-// Returns the folder of another client than `client` and the administrator, or "".
-std::string other_client(const std::string& client, const ClusterFolder& folder) {
-  for (const Holder& holder : folder.holders)
-    if (holder.name.starts_with("client-") && holder.name != "client-" + name_in(client))
-      return holder.name;
-  return "";
-}
-
-// Returns the name of the administrator's certificate if the log can get its first roles without
-// shutting out another client of the folder, and otherwise "".
-std::string first_administrator(const std::string& client, const ClusterFolder& folder) {
-  const real::Config& model = folder.model().config;
-  if (!folder.access || folder.has_log_roles() || folder.format < kFormat3 || model.roles)
-    return "";
-  const auto administrator = folder.find("client");
-  const auto certificate = administrator && other_client(client, folder).empty()
-                               ? (*administrator)->certificate()
-                               : std::nullopt;
-  return certificate ? certificate->name : "";
-}
-
 std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
   const real::Config& model = folder.model().config;
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
-  if (model.roles || folder.has_log_roles()) return problem_of_client_roles(client);
-  if (client == name_in(client)) return "";
-  if (!first_administrator(client, folder).empty()) return problem_of_client_roles(client);
-  if (const std::string other = other_client(client, folder); folder.access && !other.empty()) {
+  const bool has_roles = client != name_in(client);
+  if (model.tls && !has_roles) {
     return fmt::format(
-        "{} has no [roles], nor has the log, and the first ones would shut out {}; give the name "
-        "alone, or first give the present clients "
-        "their roles with `holdfast roles add`, beginning with administer",
-        model.file,
-        other);
+        "a client without a role may do nothing; write {}:ROLE,ROLE with some of the roles {}",
+        client,
+        fmt::join(real::kRoleNames, ", "));
   }
+  if (model.tls) return problem_of_client_roles(client);
+  if (!has_roles) return "";
   return model.file +
-         " has no [roles], and no coordinator reports roles in the log; start the cluster, give "
-         "the name alone, or "
-         "see docs/operate/access.md";
+         " has no [tls], so the members cannot check roles; give the name alone, or see "
+         "docs/operate/access.md";
 }
 
-// Returns the commands that give the client its roles in the log, or "" if it needs none there.
-std::string log_role_steps(const std::string& client, const ClusterFolder& folder) {
-  const std::string administrator =
-      client == name_in(client) ? "" : first_administrator(client, folder);
-  if (!folder.has_log_roles() && administrator.empty()) return "";
+// Returns the commands that give the client its roles in the log, or "" without TLS.
+std::string role_steps(const std::string& client, const ClusterFolder& folder) {
+  const real::Config& model = folder.model().config;
+  if (!model.tls) return "";
   const auto step = [&](const std::string& role, const std::string& name) {
-    return fmt::format("  holdfast roles add --config {} {} {}\n",
-                       for_shell(folder.model().config.file),
-                       role,
-                       for_shell(name));
+    return fmt::format(
+        "  holdfast roles add --config {} {} {}\n", for_shell(model.file), role, for_shell(name));
   };
-  std::string steps =
-      administrator.empty()
-          ? "\nAdd it to the present roles in the log:\n\n"
-          : "\nGive it its roles. From then on, a client may do only what its roles allow:\n\n" +
-                step("administer", administrator);
+  std::string steps = "\nGive it its roles, while the cluster runs:\n\n";
+  // A log without roles needs an administrator first.
+  const auto administrator = folder.find("client");
+  const auto certificate = administrator ? (*administrator)->certificate() : std::nullopt;
+  if (folder.access && !folder.has_log_roles() && certificate)
+    steps += step("administer", certificate->name);
   for (const std::string& role : roles_in(client))
     steps += step(role, name_in(client));
   return steps;
-}
-
-// The machine's file is edited where it is, so that it keeps the changes that only it has.
-std::string file_role_steps(const std::string& client,
-                            const ClusterFolder& folder,
-                            const Holder& machine) {
-  const MachineSteps steps = machine.steps();
-  const auto files = folder.files_at(machine);
-  const bool is_too_old = !files && files.error().kind == real::ErrorKind::kBadRequest;
-  if (is_too_old) return steps.copy_configuration() + steps.reload();
-  std::string lines;
-  for (const std::string& role : roles_in(client))
-    lines += steps.edit_configuration("roles add " + role + " " + name_in(client));
-  return lines + steps.reload();
 }
 
 // A command that is typed twice makes a second machine on the same host.
@@ -258,6 +219,7 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
                       fmt::format("[member]\ndata_directory = {}\n{}\n",
                                   toml_text(self.data_directory),
                                   address_lines(*addresses)));
+  if (folder.has_log_roles()) text.replace_tables("roles", "");
   const auto files = files_of(
       {stem, fmt::format("{} {} {}", model.cluster_name, kind, number), host}, text, folder);
   if (!files) return tl::unexpected(files.error());
@@ -299,40 +261,18 @@ SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std
   ConfigText text(model);
   for (const char* const table : {"member", "roles", "store", "log", "tunables"})
     text.replace_tables(table, "");
+  if (!model.tls) text.replace_tables("tls", "");
   const auto files = files_of({model.cluster_name + "-client", name, ""}, text, folder);
   if (!files) return tl::unexpected(files.error());
-  std::vector<File> changed;
-  std::string reloads;
-  for (const Holder& holder : folder.holders) {
-    if (!model.roles || !holder.is_machine() || !holder.config.roles) continue;
-    ConfigText of_machine(holder.config);
-    for (const std::string& role : roles_in(client))
-      of_machine.add_to_list("roles", role, toml_text(name));
-    const auto file = of_machine.as_file(holder.config.file);
-    if (!file) return tl::unexpected(file.error());
-    changed.push_back(*file);
-    if (!holder.is_gone) reloads += file_role_steps(client, folder, holder);
-  }
   const fs::path own = folder.path / ("client-" + name);
   if (auto made = create_folder(own, *files); !made) {
     // The command may be typed again because its steps were lost.
     if (made.error().code == real::ExitCode::kForeign)
-      made.error().steps = log_role_steps(client, folder);
+      made.error().steps = role_steps(client, folder);
     return tl::unexpected(made.error());
   }
-  if (const auto replaced = replace_files(changed); !replaced) {
-    std::error_code ignored;
-    fs::remove_all(own, ignored);
-    return tl::unexpected(replaced.error());
-  }
-  const std::string said =
-      fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder)) +
-      log_role_steps(client, folder);
-  if (reloads.empty()) return said;
-  return fmt::format("{}\nIts roles are now in the machines' files in {}. Put them in force:\n\n{}",
-                     said,
-                     folder.path.string(),
-                     reloads);
+  return fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder)) +
+         role_steps(client, folder);
 }
 
 }  // namespace holdfast::tools

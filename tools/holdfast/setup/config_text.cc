@@ -112,15 +112,6 @@ void ConfigText::add(std::string_view table, std::string_view key, const std::st
   set(table, key, value);
 }
 
-void ConfigText::add_to_list(std::string_view table,
-                             std::string_view key,
-                             const std::string& value) {
-  const Line line = line_of(table, key);
-  if (line == lines_.end()) return set(table, key, "[" + value + "]");
-  if (line->find(value) < line->find('#')) return;
-  line->insert(line->find('[') + 1, value + (bare_line(*line).ends_with("=[]") ? "" : ", "));
-}
-
 void ConfigText::replace_tables(std::string_view table, const std::string& text) {
   const auto place = header_of(table) - lines_.begin();
   for (Line first = header_of(table); first != lines_.end(); first = header_of(table)) {

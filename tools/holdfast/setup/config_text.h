@@ -40,9 +40,6 @@ class ConfigText {
   // Like set(), but starts the table if the text lacks it.
   void add(std::string_view table, std::string_view key, const std::string& value);
 
-  // Adds `value` to the list that the key has, or starts that list.
-  void add_to_list(std::string_view table, std::string_view key, const std::string& value);
-
   // Puts `text`, which has its own headers, in the place of all tables with that name.
   void replace_tables(std::string_view table, const std::string& text);
 

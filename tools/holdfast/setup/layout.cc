@@ -225,8 +225,9 @@ class Layout {
   }
 
   std::string roles_text() const {
-    if (arguments_.clients.empty()) return "";
-    std::string text = "\n[roles]\n";
+    if (!arguments_.tls) return "";
+    std::string text =
+        "\n[roles]  # those with which the log begins; later, use `holdfast roles`\n";
     for (const std::string_view role : real::kRoleNames) {
       std::vector<std::string> names;
       if (role == "administer") names.push_back('"' + name_ + " client\"");
@@ -251,6 +252,9 @@ class Layout {
            fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
            tls_text(stem_of(i)) +
            (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
+           (arguments_.clear_text
+                ? "\n[tls]\nmode = \"off\"  # anyone who reaches a port may use it\n"
+                : "") +
            roles_text() + members_text();
   }
 
@@ -329,6 +333,9 @@ std::string steps_of(const NewClusterArguments& arguments,
 
 SetupResult<std::string> write_new_cluster(NewClusterArguments arguments) {
   std::ranges::transform(arguments.hosts, arguments.hosts.begin(), short_host);
+  arguments.tls |=
+      !arguments.clear_text && (!arguments.clients.empty() || !arguments.further_names.empty() ||
+                                !std::ranges::all_of(arguments.hosts, is_this_machine));
   if (const std::string problem = problem_of(arguments); !problem.empty())
     return bad_usage(problem);
   const Layout layout(arguments);

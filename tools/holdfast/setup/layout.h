@@ -19,7 +19,9 @@ struct NewClusterArguments {
   unsigned client_port = 0;
   unsigned http_port = 0;
   unsigned grpc_port = 0;
+  // Without either flag, a cluster has TLS unless it is on loopback and asks for no certificate.
   bool tls = false;
+  bool clear_text = false;
   bool public_http = false;
   // NAME:ROLE,ROLE
   std::vector<std::string> clients;

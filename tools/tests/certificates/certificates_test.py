@@ -115,24 +115,23 @@ def chains(cluster):
 
 
 def in_both_files(cluster):
-    """The members' own authority stays theirs, with a warning.  Any other is the clients'."""
+    """An authority in both files is the clients'.  So it must not be the member's own."""
     members, clients = two_authorities(cluster, ROLES)
     other = cluster.signer.authority("other")
+    cluster.trust(1, [members], [clients, members])
+    done = cluster.check(1)
+    check(done.returncode == USAGE and "count as a client" in done.stderr, "refused", result=done)
     for member in ALL:
-        cluster.trust(member, [members, clients], [clients, members, other])
+        cluster.trust(member, [members, clients], [clients, other])
     shop = cluster.client("shop", cluster.signer.leaf("shop", clients))
-    done, says = cluster.check(1), "clients.pem: also has the members' authority"
-    check(done.returncode == DONE and says in done.stderr, "--check warns", result=done)
     follower = cluster.run() % 3 + 1
     ports = cluster.ports_of(follower)
-    cluster.logged(follower, f"configuration_warning.*{says}")
     done = cluster.ask(shop, "append", "--at", f"127.0.0.1:{ports[CLIENTS_PORT]}", "x")
     check(done.returncode == DONE, "members pass writes on", cluster, done)
     done = cluster.ask(cluster.config(1), "truncate", "--to", 1)
     check(done.returncode == DONE, "a member may do everything", cluster, done)
-    check(cluster.by_grpc(ports[GRPC_PORT], "member1", "Status") == StatusCode.OK, "and use gRPC")
     cluster.give(follower, cluster.signer.leaf("member", clients))
-    cluster.reload(follower, "certificates_refused.*would pass all roles")
+    cluster.reload(follower, "certificates_refused.*count as a client")
     check_lacks_role(cluster, shop, "truncate", "--to", 1)
     check(not cluster.admits(ports[MEMBERS_PORT], "shop"), "a client is no member", cluster)
 
@@ -151,7 +150,7 @@ def hosted(cluster):
 
 
 def reload(cluster):
-    """Roles and certificates change together or not at all."""
+    """SIGHUP takes only certificates that pass the checks, and changes no role."""
     members, clients = two_authorities(cluster, ROLES)
     shop = cluster.client("shop", cluster.signer.leaf("shop", clients))
     cluster.run()
@@ -162,42 +161,21 @@ def reload(cluster):
     cluster.give(1, renewed)
 
     cluster.trust(1, [members, clients], [clients])
-    cluster.config(1).write_text(good + 'truncate = ["shop"]\n')
-    said = cluster.reload(1, "(?s)certificates_refused.*vouches for all clients.*roles: the old")
-    check("roles_read" not in said, "the log claims no new roles", cluster)
-    check_lacks_role(cluster, shop, *truncate)
+    cluster.reload(1, "certificates_refused.*vouches for all clients")
     cluster.trust(1, [members], [clients])
     cluster.config(1).write_text(good + "truncate = 7\n")
     cluster.reload(1, "(?s)configuration_refused.*certificates_refused")
     check(not cluster.shows(port, renewed), "the old certificate stays", cluster)
 
-    cluster.config(1).write_text(good + 'truncate = ["shop", "a, b"]\n')
-    cluster.reload(1, "(?s)configuration_warning.*certificates_read.*roles=on")
+    cluster.config(1).write_text(good + 'truncate = ["shop"]\n')
+    cluster.reload(1, "(?s)configuration_refused.*holdfast roles add.*certificates_read")
     check(cluster.shows(port, renewed), "the new certificate is in use", cluster)
-    # The coordinator's file has to allow a write too.
-    for member in (2, 3):
-        file = cluster.config(member)
-        file.write_text(file.read_text() + 'truncate = ["shop"]\n')
-        cluster.reload(member, "roles=on")
-        file.write_text(file.read_text().removesuffix('truncate = ["shop"]\n'))
-    check(cluster.ask(shop, *truncate).returncode == DONE, "and the new roles", cluster)
-
-    # The mode that counts is the one in use, and not the one in the file.
-    good = cluster.config(2).read_text()
-    for mode in ("allow", "prefer"):
-        cluster.config(2).write_text(good.replace(ROLES, f'mode = "{mode}"\n'))
-        cluster.stop(2)
-        since = len(cluster.log(2).read_text())
-        cluster.start(2)
-        cluster.logged(2, "event=ready", since)
-        cluster.config(2).write_text(good)
-        said = cluster.reload(2, "(?s)without required TLS.*certificates_refused")
-        check("roles_read" not in said, f"no roles in mode {mode}", cluster)
+    check_lacks_role(cluster, shop, *truncate)
 
 
 def standing(cluster):
-    """A connection that was a member's does not stay one when roles say that it is a client's."""
-    members, other = two_authorities(cluster)
+    """A connection that was a member's ends when its authority becomes the clients'."""
+    members, other = two_authorities(cluster, ROLES)
     clients = cluster.signer.authority("new clients")
     for member in ALL:
         cluster.trust(member, [members, clients], [other])
@@ -207,11 +185,10 @@ def standing(cluster):
     pipes = {name: subprocess.PIPE for name in ("stdin", "stdout", "stderr")}
     with subprocess.Popen(line, text=True, **pipes) as writer:
         print("before", file=writer.stdin, flush=True)
-        check(writer.stdout.readline(), "without roles it appends", cluster)
+        check(writer.stdout.readline(), "as a member it appends", cluster)
         for member in ALL:
             cluster.trust(member, [members], [clients])
-            cluster.config(member).write_text(cluster.config(member).read_text() + ROLES)
-            cluster.reload(member, "roles=on")
+            cluster.reload(member, "certificates_read")
         writer.communicate("after\n", timeout=2 * PATIENCE)
     read = cluster.ask(cluster.client_config, "read").stdout
     check(writer.returncode != DONE and "before" in read and "after" not in read, read, cluster)
@@ -338,18 +315,20 @@ def files(cluster):
     """Warnings for a valid configuration, and limits of files."""
     names = ["audit, shop", "CN=audit", "audit-*", "audit "]
     two_authorities(cluster, f'[roles]\nread = {json.dumps([*names, "*", "Jo Doe", "a.b"])}\n')
+    done = cluster.check(1)
+    found = re.findall('roles.read: "(.*)" matches', done.stderr)
+    check(done.returncode == USAGE and found == names, "odd names are refused", result=done)
+    for member in ALL:
+        replace(cluster.config(member), json.dumps(names)[1:-1] + ", ", "")
     replace(cluster.config(1), 'name = "cluster"', r'name = "a\u001b[2J\nb"')
     done = cluster.check(1)
     says = r"cluster a\x1b[2J\nb;"
     check(done.returncode == DONE and says in done.stdout, says, result=done)
-    check(re.findall('roles.read: "(.*)" matches', done.stderr) == names, "names", result=done)
     check("cluster.name: has control" in done.stderr, "the name draws a warning", result=done)
-    done = cluster.call("doctor", "--json", config=cluster.config(1))
-    check(done.stdout.count("matches only") == len(names), "doctor warns", result=done)
     cluster.initialise()
     cluster.start(1)
     said = cluster.logged(1, "event=ready")
-    check(said.count("configuration_warning") == len(names) + 1, "the start warns", cluster)
+    check(said.count("configuration_warning") == 1, "the start warns", cluster)
     cluster.stop(1)
 
     limited = {cluster.file(1, end): USAGE for end in ("pem", "key", "members.pem", "clients.pem")}

@@ -10,7 +10,7 @@ import urllib.request
 
 import grpc
 from cluster import Cluster, free_ports
-from cluster_testing import ALL, PATIENCE, the_coordinator, votes, wait_until
+from cluster_testing import ALL, ALL_MAY, PATIENCE, the_coordinator, votes, wait_until
 from signed import Signed, Signer, pem
 
 Done = subprocess.CompletedProcess[str]
@@ -55,6 +55,8 @@ class Secured(Cluster):
 
     def write(self, members: Signed, clients: Signed, roles: str = "", more: str = "") -> None:
         """All files; the client of Cluster.call() has a certificate of the members' authority."""
+        if "[roles]" not in roles:
+            roles += ALL_MAY
         self.configure(
             free_ports(12),
             more,

@@ -45,7 +45,7 @@ def test_removed_member(local):
     local.script(local.steps("holdfast new-member t 127.0.0.1"))
     local.script(local.steps("holdfast new-listener t 127.0.0.1"))
     local.fails("holdfast revoke t/member3", 6, "member 3 runs with that key")
-    local.must(f"holdfast member remove 3 {WAIT}")
+    local.must(f"holdfast member remove 3 --keep-key {WAIT}")
     local.must("holdfast tail --from 1 --config t/member3 --member 1 >seen 2>&1 & reader=$!")
     local.append()
     local.until(f"holdfast read --local --at {local.address(103)} | grep -c entry | grep 2")
@@ -79,7 +79,7 @@ def test_removed_member(local):
 def test_grpc(shell):
     local = Operator(shell, "127.0.0.1")
     local.running(f"--tls --grpc-port {local.port + 204}")
-    local.must("holdfast new-client t audit")
+    local.script(local.steps("holdfast new-client t audit:read"))
     credentials = grpc.ssl_channel_credentials(
         *(file.read_bytes() for file in files_of(local, "client-audit")))
     options = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)]
@@ -122,7 +122,7 @@ def test_mistakes(local):
 
 
 def test_a_restore_keeps_revocations_that_its_backup_lacks(local):
-    local.must("holdfast new-client t one && holdfast new-client t two")
+    local.must("holdfast new-client t one:read && holdfast new-client t two:read")
     local.must("holdfast revoke t/client-one && holdfast backup --output b")
     local.fails("holdfast backup --format 1 --output c", 2, "cannot hold revocations")
     local.must("holdfast revoke t/client-two")
@@ -153,7 +153,8 @@ def test_reissue(local):
 
 
 def test_a_repeated_new_key_still_revokes_the_first(local):
-    local.must("holdfast new-client t shop && cp -r t/client-shop stolen")
+    local.script(local.steps("holdfast new-client t shop:read"))
+    local.must("cp -r t/client-shop stolen")
     for _ in range(2):
         (revoke,) = local.steps("holdfast renew-certificates t client-shop --new-key")
     assert "an old one still works" in local.shell.run("holdfast doctor t")[1]

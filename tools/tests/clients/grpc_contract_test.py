@@ -261,16 +261,11 @@ def listener_roles(cluster):
         line = cluster.line("truncate", "--to", 1, *at, deadline, config=writer)
         return subprocess.run(line, capture_output=True, text=True)
 
-    # Without the members' roles it does not lend its certificate to clients.
-    check_redirect(cluster, stub.Append, entry("unchecked"))
-    check_redirect(cluster, stub.Truncate, api.TruncateRequest(to=1))
-    check_redirect(cluster, stub.Hold, api.HoldRequest(name="reader", **{"from": 0}))
-    wait_until(lambda: "no [roles]" in truncate_natively("1s").stderr, "it says why", cluster)
-
-    with cluster.config(cluster.listener).open("a") as file:
-        file.write(roles)
-    cluster.processes[cluster.listener].send_signal(signal.SIGHUP)
-    appended(cluster, stub, "checked", 1)
+    # The listener's file has no roles, and those of the log apply.
+    at_listener = ("--at", cluster.address(cluster.listener, "client_address"))
+    cluster.run("roles", "show")
+    cluster.run("read", *at_listener, "--deadline", f"{PATIENCE}s")
+    appended(cluster, stub, "checked", 2)
     refused(stub.Truncate, api.TruncateRequest(to=1), Code.PERMISSION_DENIED, "not_allowed")
     refused(stub.Hold, api.HoldRequest(name="reader"), Code.PERMISSION_DENIED, "not_allowed")
     done = truncate_natively(f"{PATIENCE}s")

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The files of a cluster through its life, as an operator types: files_test.py BIN CASE"""
 
+import contextlib
+import http.client
 import re
 import sys
 import time
@@ -84,6 +86,18 @@ class Site:
         found, said = self.shell.run(command)
         check(found == code and says in said, f"{command}: {code} '{says}', not {found} {said}")
         return said
+
+    def page(self, n, path):
+        """The status and the text of a page at the machine's HTTP port."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.port + 199 + n, timeout=TIMEOUT)
+        with contextlib.closing(connection):
+            connection.request("GET", path)
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
+    def why_unready(self, n):
+        status, text = self.page(n, "/readyz")
+        return "" if status == 200 else text
 
     def until(self, command):
         end = time.monotonic() + TIMEOUT
@@ -322,7 +336,6 @@ def restored(site):
 def refusals(site):
     site.write("--tls --client shop:append")
     site.must("cp t/member3/t-3.pem good.pem; cp t/client/t-client.pem t/member3/t-3.pem")
-    site.must(f"yes '# a comment' | head -n 200 >>{site.file(3)}")
     before = site.contents("t/**/*")
     for command, code, says in (
         ("new-member t/client 127.0.0.1", 2, "no member's folder"),
@@ -330,7 +343,7 @@ def refusals(site):
         (f"new-member t localhost --port {site.port}", 2, "belongs to another machine"),
         ("new-listener t 127.0.0.1 --port 65500", 2, "above 65535"),
         ("new-client t shop:read", 4, "already exists"),
-        ("new-client t audit", 2, "the roles are"),
+        ("new-client t audit", 2, "a client without a role may do nothing"),
         ("new-client t ../audit:read", 2, "is not a name"),
         ("renew-certificates t member3", 2, "nothing was changed"),
         ("renew-certificates t member9", 2, "it has member1"),
@@ -339,8 +352,8 @@ def refusals(site):
         ("status --config t", 2, "has no configuration"),
     ):
         site.fails(f"holdfast {command}", code, says)
-    # Only the last file is too large.
-    site.fails("(ulimit -f 2; holdfast new-client t audit:read)", 11, "nothing was changed")
+    site.fails("(ulimit -f 0; holdfast new-client t audit:read) 2>&1 | cat; (exit $PIPESTATUS)", 10,
+               "too large")
     site.must("mv t/authorities safe")
     site.fails("holdfast new-member t 127.0.0.1", 2, "`authorities` back")
     site.must("mv safe t/authorities")
@@ -348,7 +361,7 @@ def refusals(site):
     site.must(r"""sed -i 's/^read = .*/read = [ # x\n  "b",\n]/; s/$/\r/' t/member1/*.toml""")
     site.must("holdfast new-client t audit:read", "...No member answers...")
     site.must("holdfast new-member t 127.0.0.1 && holdfastd --check --config t/member4")
-    site.must("grep -A 1 ^read t/member4/*.toml", '..."audit"..."b"...')
+    site.must("grep -A 1 ^read t/member4/*.toml", '..."b"...')
 
 
 def scheduled(site):

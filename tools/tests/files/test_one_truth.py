@@ -41,8 +41,6 @@ def test_differences_and_their_cures(remote):
     remote.until("holdfast doctor t | grep 'member4 runs as a listener'")
     remote.must(f"holdfast member replace 3 {REMOTE}:{remote.port + 3} {WAIT}")
     remote.stop("t-3")
-    assert "holdfast revoke t/member3" in finding(remote, "member3 is no member")["next_step"]
-    remote.must("holdfast revoke t/member3")
     assert "delete t/member3" in finding(remote, "member3 is revoked")["next_step"]
     remote.must("rm -r t/member3")
     found = json.loads(remote.must("holdfast doctor t --json"))["findings"]
@@ -89,25 +87,17 @@ def test_public_http(shell):
     shell.must("grep ^address t/client/*.toml | tr A-Z a-z | sort -u | wc -l", "3")
 
 
-def test_new_client_keeps_the_edits_on_machines(remote):
-    remote.running("--tls --client shop:append")
-    remote.must("echo '# my note' >>etc/t-1.toml")
-    remote.script(remote.steps("holdfast new-client t audit:read"))
-    remote.must("grep -q 'my note' etc/t-1.toml")
-    remote.must("holdfast read --config t/client-audit --member 1", remote.log)
-
-
 def test_a_new_cluster_has_its_roles_in_the_log_and_speaks_of_no_formats(shell):
     local = Operator(shell, "127.0.0.1")
     local.running("--tls")
     steps = local.steps("holdfast new-client t shop:append")
     assert steps[-1] in local.fails("holdfast new-client t shop:append", 4, "already exists")
-    local.fails("holdfast new-client t audit:read", 2, "would shut out client-shop")
+    local.fails("holdfast append --config t/client-shop x", 6, "lacks the role append")
     local.script(steps + steps)
     local.script(local.steps("holdfast new-client t audit:read"))
     local.must("holdfast append --config t/client-shop x && holdfast read --config t/client-audit")
     local.fails("holdfast read --config t/client-shop", 6, "lacks the role read")
-    local.must("! grep -r '^.roles' t/*/*.toml")
+    local.must("! grep -r shop t/member*/*.toml")
     said = "".join(local.must(f"holdfast {command}") for command in (
         "status", "doctor t", "doctor --config t/member1", "roles show", "retention show", "revoke",
         "member config", "member config --write t/*/*.toml", "backup --output b", "check-backup b",
@@ -119,13 +109,11 @@ def test_changes_of_roles_say_whom_they_shut_out(shell):
     local = Operator(shell, "127.0.0.1")
     local.running("--tls --client shop:append --client audit:read")
     local.must(r"""sed 's/"audit"/"audit\\u00a0"/' t/member1/t-1.toml >t/member1/odd""")
-    local.must("holdfastd --check --config t/member1/odd", "...remove the spaces around it...")
-    local.must("holdfast roles import --config t/member1/odd", "...remove the spaces around it...")
-    local.must("holdfast roles import --config t/member1")
+    local.fails("holdfastd --check --config t/member1/odd", 2, "remove the spaces around it")
     local.must("holdfast roles set append shpo", '..."shop" may no longer append...')
     for name in ("'audit '", r"$'audit\r'", "'audit;shop'"):
-        local.must(f"holdfast roles add read {name}", "...matches only a certificate...")
-    local.must("holdfast roles add read shop", "...also has [roles] in its file...")
+        local.fails(f"holdfast roles set read {name}", 2, "matches only a certificate")
+    local.must("holdfast roles add read --literal 'Shop, Inc.'", "read Shop, Inc., audit...")
     local.must("holdfast roles set administer ops", '..."t client", can no longer change...')
     said = local.fails("holdfast roles set administer 't client'", 6, "lacks the role administer")
     assert "a member's file" in said

@@ -47,6 +47,8 @@ class Operator(Site):
         return re.findall(r"^  (\S.*(?:\n    .*)*)", said, re.M)
 
     def new_cluster(self, flags=""):
+        if self.name == REMOTE and "--tls" not in flags:
+            flags += " --no-tls"
         return self.steps(f"holdfast new-cluster --name t --port {self.port} --data $PWD {flags} "
                           + f"{self.name} " * 3)
 
@@ -198,7 +200,6 @@ def test_restore_from_a_copy_of_the_folder(operator):
 def test_steps_of_earlier_clusters(remote):
     earlier = remote.running("--tls --client shop:append")
     earlier += remote.steps("holdfast renew-certificates t")
-    earlier += remote.steps("holdfast new-client t audit:read")
     first = remote.prepare_restore()
     remote.script(first)
     remote.script(remote.prepare_restore("r", "s"))
@@ -212,7 +213,6 @@ def test_steps_of_earlier_clusters(remote):
 
 def test_additions(operator):
     operator.running("--tls --client shop:append")
-    operator.must(f"holdfast roles import --config t/member1 {WAIT}")
     for command in (f"new-member t {operator.name}", "new-client t audit:read,append",
                     "renew-certificates t --authorities"):
         steps = [f"{step} {WAIT}" if step.startswith("holdfast ") else step
@@ -238,10 +238,8 @@ def test_replace_that_is_killed_while_it_waits(shell):
 def test_new_client_changes_no_other_name(shell):
     operator = Operator(shell, "127.0.0.1")
     operator.running("--tls --client shop:append")
-    operator.fails(f"holdfast roles add read audit {WAIT}", 6, "no roles to add to")
-    operator.must(f"holdfast roles import --config t/member1 {WAIT}")
     operator.fails("holdfast roles add reed audit", 2, "there is no role")
-    operator.must(f"holdfast roles set read $'a\\tb' leaver {WAIT}")
+    operator.must(f"holdfast roles set read --literal $'a\\tb' leaver {WAIT}")
     steps = operator.steps("holdfast new-client t audit:read")
     operator.script(steps)
     show = f"holdfast roles show --json {WAIT} | tr -d ' \\n'"

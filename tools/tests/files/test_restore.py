@@ -43,8 +43,9 @@ def test_stops_before_a_bad_write(local, flag):
 def test_the_prepared_folder_can_grow_while_the_old_cluster_runs(local):
     local.running("--tls")
     local.prepare_restore()
-    local.must("holdfast new-client r shop && holdfast renew-certificates r && holdfast restore r")
-    local.fails("holdfast new-client t shop", 6, "another cluster answers")
+    local.must("holdfast new-client r shop:read")
+    local.must("holdfast renew-certificates r && holdfast restore r")
+    local.fails("holdfast new-client t shop:read", 6, "another cluster answers")
 
 
 def test_another_program_for_machines_that_run(local):

@@ -37,12 +37,8 @@ def roles(site):
     listener = f"--at {site.address(104)}"
     shop, audit, billing = (f"--config t/client-{name} {WAIT}"
                             for name in ("shop", "audit", "billing"))
-    site.until("holdfast status | grep -q 'different .roles.'")
-    advice = site.advice("holdfast status", "roles import").replace("FILE", "t/member1")
     site.fails("holdfast roles set raed audit", 2, "the roles are read")
-    site.fails("holdfast roles set read audit", 6, "`holdfast roles import`")
-    site.fails("holdfast roles import", 2, "has no [roles]")
-    site.must(f"{advice} {WAIT}", "read audit, billing...")
+    site.must(f"holdfast roles show {WAIT}", "read audit, billing...")
     site.must(f"holdfast read {listener} {audit}", "...entry1")
     site.fails(f"holdfast read {listener} {shop}", 6, "lacks the role read")
     site.fails(f"holdfast roles off {audit}", 6, "lacks the role administer")
@@ -69,7 +65,8 @@ def roles(site):
     check(site.must(f"holdfast roles show --json {WAIT}") == before, "a restore keeps the roles")
     hold, = json.loads(site.must("holdfast retention show --json"))["holds"]
     check(hold["owner"] == "billing" != hold["changed"]["by"], f"and the owner: {hold}")
-    site.must(f"holdfast roles off {WAIT}", "The log has no roles...")
+    site.fails(f"holdfast roles off {WAIT}", 6, "with TLS, a log needs roles")
+    site.must(f"holdfast roles set append '*' {WAIT}")
     site.must(f"holdfast append z --config u/client-shop {WAIT}")
 
 
@@ -79,12 +76,14 @@ def roles_without_tls(site):
     site.down(1, 2, 3)
     site.must(r"sed -i '/^\[\(roles\|tls\)/,/^$/d' t/*/*.toml")
     site.up(1, 2, 3)
-    advice = site.fails(f"holdfast append x {WAIT}", 6, "cannot tell its clients apart")
-    site.until("holdfast status | grep 'Appends are refused: the log has roles'")
+    advice = site.fails(f"holdfast append x {WAIT}", 6, "in clear text cannot check")
+    site.until("holdfast status | grep 'Appends are refused: .* refuses all clients'")
+    for member in (1, 2, 3):
+        check("the log has roles" in site.why_unready(member), "it is not ready")
     site.fails(f"holdfast status {WAIT}", 6, "roles off")
     site.fails(f"holdfast doctor {WAIT}", 13, "the log has roles")
     site.must(f"{re.search('`(.*?)`', advice)[1]} {WAIT}")
-    site.fails("holdfast roles set administer '*'", 6, "cannot tell its clients apart")
+    site.fails("holdfast roles set administer '*'", 6, "turn TLS on first")
     site.works(1, 2, 3)
 
 

@@ -3,7 +3,6 @@
 
 import contextlib
 import pathlib
-import signal
 import subprocess
 import sys
 import tempfile
@@ -117,7 +116,7 @@ def roles(folder):
             ("append", "--at", other, "x"): {"writer", "both"},
             ("read", "--since", "1h"): {"reader", "both"},
             ("read", "--local"): {"reader", "both"},
-            ("retention", "hold", "r", "--from", "1"): {"reader", "both"},
+            ("retention", "release", "r"): {"reader", "both"},
             ("truncate", "--to", "1"): {"janitor"},
             ("truncate", "--at", other, "--to", "1"): {"janitor"},
             ("retention", "set", "--age", "1s"): set(),
@@ -155,10 +154,11 @@ def roles_by_grpc(cluster, writer):
             lambda: stub.ChangeMembers(api.ChangeMembersRequest(cancel=True), timeout=PATIENCE),
         ):
             check(grpc_test.failure_of(call, denied).kind == "not_allowed", "a writer only appends")
-    edit(cluster.config(1), 'append = ["writer", "both"]', "append = []")
-    edit(cluster.config(1), 'read = ["reader", "both"]', 'read = ["*"]')
-    cluster.processes[1].send_signal(signal.SIGHUP)
-    wait_until(lambda: "roles_read" in cluster.log(1).read_text(), "roles are read", cluster)
+    for change in (("append", "--nobody"), ("read", "*")):
+        done = holdfast("roles", "set", *change, "--config", cluster.client_config)
+        check(done.returncode == DONE, f"the role {change[0]} changes", cluster, done)
+    done = cluster.call("catchup")
+    check(done.returncode == DONE, "all members have the change", cluster, done)
     stub = writer.stubs[1]
     check(list(stub.Read(api.ReadRequest(), timeout=PATIENCE)), "anybody reads now")
     grpc_test.failure_of(lambda: stub.Append(grpc_test.entry("x"), timeout=PATIENCE), denied)
@@ -219,12 +219,14 @@ class Writer:
 
 def tls_change(folder):
     """From clear text to TLS in the three rounds of docs/operate/access.md, under appends."""
-    members = Authority(folder / "m", "members")
+    members, signer = Authority(folder / "m", "members"), Authority(folder / "c", "clients")
+    trusted = f'client_authority = "{signer.certificate}"\n'
+    roles = '[roles]\nadminister = ["client"]\nappend = ["g"]'
     with cluster_in(folder) as cluster:
         start(cluster)
         clear, secure = folder / "clear.toml", folder / "secure.toml"
         clear.write_text(cluster.client_config.read_text())
-        secure.write_text(clear.read_text() + members.table("client"))
+        secure.write_text(clear.read_text() + client_table(members, signer, "client"))
 
         def round_of(change, writer):
             for member in ALL:
@@ -241,11 +243,11 @@ def tls_change(folder):
 
         def allow(member):
             with open(cluster.config(member), "a") as file:
-                file.write(members.table(f"member{member}", 'mode = "allow"\n'))
+                file.write(members.table(f"member{member}", f'{trusted}mode = "allow"\n'))
 
         def append_by_grpc(with_tls):
             clients = grpc_test.Clients(
-                cluster, credentials(members, members, "g") if with_tls else None
+                cluster, credentials(members, signer, "g") if with_tls else None
             )
             for stub in clients.stubs.values():
                 stub.Append(grpc_test.entry("x"), timeout=PATIENCE)
@@ -259,7 +261,7 @@ def tls_change(folder):
         append_by_grpc(False)
         old.end()
         cluster.client_config.write_text(secure.read_text())
-        round_of(lambda member: edit(cluster.config(member), 'mode = "prefer"', ""), new)
+        round_of(lambda member: edit(cluster.config(member), 'mode = "prefer"', roles), new)
         new.end()
         done = cluster.call("append", "--deadline", "1s", "x", config=clear)
         check(

@@ -20,6 +20,7 @@ PREPARATION = """
     holdfast restore --never-started --config plain.toml --input backup >steps
     holdfast dump plain | grep APPEND >entries
     sed -i '/^http_address/d; s/127.0.9./node/; s,/data/demo-.,/data/demo,' {old,new}/*/*.toml
+    for file in {old,new}/member*/*.toml; do printf '[tls]\\nmode = "off"\\n' >>$file; done
 """
 
 
