@@ -118,6 +118,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The size of the entries that this coordinator has in flight.
   std::size_t window_bytes() const { return coordinator_.window_bytes(); }
 
+  // See Coordinator::has_key().
+  bool has_key(IdempotencyKey key) const { return coordinator_.has_key(key); }
+
   // See CatchUp::fetched_bytes().
   std::uint64_t fetched_bytes() const { return catchup_.fetched_bytes(); }
 

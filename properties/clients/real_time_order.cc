@@ -91,7 +91,7 @@ void RealTimeOrder::streamed(std::span<const Position> positions) {
   const auto later = std::is_sorted_until(positions.begin(), positions.end());
   if (later == positions.end()) return;
   violated(facts().members().clients,
-           fmt::format("a stream sent two entries once each; the first landed at position {}, and "
+           fmt::format("a stream sent two entries; the first landed at position {}, and "
                        "the second at position {}",
                        (later - 1)->value,
                        later->value));

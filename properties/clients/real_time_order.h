@@ -35,8 +35,8 @@ class RealTimeOrder : public Judge {
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;
 
-  // Reports the positions of the acknowledged appends that one client's stream has sent only once,
-  // in the order of the calls.
+  // Reports the positions of the acknowledged appends of one client's stream, in the order of the
+  // calls.
   void streamed(std::span<const Position> positions);
 
  private:

@@ -1,6 +1,7 @@
 #include "protocol/client/append_queue.h"
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -14,8 +15,6 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// The pause after an overload grows to at most this multiple of ClientOptions::pause.
-constexpr int kPausesMax = 32;
 // At most this many appends are in flight, which is many times what a member processes at once for
 // one connection.  Further appends would only wait in the socket, until the coordinator refuses
 // them as too old to be checked for duplicates (AppendRequest::after).
@@ -29,22 +28,42 @@ AppendQueue::AppendQueue(ClientOptions options, Duration patience, Random& rando
     : route_(std::move(options)),
       patience_(patience),
       random_(random),
-      overload_pause_(route_.options().pause) {}
+      overload_(route_.options()) {}
 
-void AppendQueue::append(
-    std::string entry, IdempotencyKey key, Done done, Instant now, std::optional<Position> after) {
-  HOLDFAST_REQUIRE(key != IdempotencyKey{});
+void AppendQueue::append(std::string entry, IdempotencyKey key, Done done, Instant now) {
+  const bool is_drawn = key == IdempotencyKey{};
+  if (is_drawn) {
+    if (drawn_.sequence == 0) drawn_.client = random_.draw(RandomStream::kBackoff);
+    ++drawn_.sequence;
+    key = drawn_;
+  }
+  if (!last_sequence_ || key != IdempotencyKey{last_key_.client, last_key_.sequence + 1})
+    last_sequence_ = std::make_shared<std::uint64_t>();
+  *last_sequence_ = is_drawn ? std::numeric_limits<std::uint64_t>::max() : key.sequence;
+  last_key_ = key;
   pending_.emplace_hint(pending_.end(),
                         ++last_id_,
                         Pending{.entry = std::make_shared<const std::string>(std::move(entry)),
                                 .key = key,
                                 .deadline = now + patience_,
                                 .done = std::move(done),
-                                .after = after,
-                                .sent_before = after.has_value()});
+                                .last_sequence = last_sequence_});
+}
+
+void AppendQueue::append_again(
+    std::string entry, IdempotencyKey key, std::optional<Position> after, Done done, Instant now) {
+  HOLDFAST_REQUIRE(key != IdempotencyKey{});
+  append(std::move(entry), key, std::move(done), now);
+  Pending& pending = pending_.rbegin()->second;
+  pending.after = after.value_or(Position{});
+  pending.is_repeat = true;
+  // The caller has been told if later entries are in the log, and may want this one all the same.
+  pending.last_sequence = nullptr;
+  pending.sent_before = after.has_value();
 }
 
 void AppendQueue::submit(std::string command, IdempotencyKey key, DoneCommand done, Instant now) {
+  HOLDFAST_REQUIRE(key != IdempotencyKey{});
   const auto answer = std::make_shared<std::string>();
   const auto with_answer = [answer, done = std::move(done)](const ClientResult<Position>& result) {
     done(result.map([&](Position position) { return Answered{position, std::move(*answer)}; }));
@@ -57,7 +76,12 @@ bool AppendQueue::has_more() const {
   const bool has_room =
       pending_.empty() ||
       next_to_send_ < pending_.begin()->first + lowered(Limit::kSentAppends, kSentMax);
-  return next_to_send_ <= last_id_ && has_room && !awaits_status_;
+  return next_to_send_ <= last_id_ && has_room && !awaits_status_ &&
+         !(awaits_answers_ && has_unanswered());
+}
+
+bool AppendQueue::has_unanswered() const {
+  return std::ranges::any_of(pending_, [](const auto& each) { return each.second.sent; });
 }
 
 bool AppendQueue::should_ask_first() const {
@@ -121,11 +145,11 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
     pending.refusal = refusal;
     pending.sent_before |= std::exchange(pending.sent, false);
   }
-  connect_at_ = now + route_.move_on(why, ++refusals_, random_);
+  connect_at_ = now + route_.move_on(why, ++refusals_, now, random_);
 }
 
 std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
-  if (pending.sent_before) return pending.after;
+  if (pending.sent_before || pending.is_repeat) return pending.after;
   return version_ >= kAgesVersion ? std::optional(chosen_.get()) : std::nullopt;
 }
 
@@ -140,10 +164,18 @@ decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iter
                   version_ >= kAgesVersion
                       ? std::min(room, lowered(Limit::kPackBytes, AppendPack::kBytes))
                       : 0);
+  StreamOrder& order = pack.request().order;
+  if (first != pending_.begin() && !std::prev(first)->second.answer)
+    order.follows = std::prev(first)->second.key;
+  if (first->second.last_sequence) order.last_sequence = *first->second.last_sequence;
   for (auto at = std::next(first); at != pending_.end() && at->first == next_to_send_ && has_more();
        ++at) {
     Pending& pending = at->second;
-    if (pending.sent || pending.answer || !pack.add(pending.entry, pending.key, after_of(pending)))
+    const auto& last = pending.last_sequence;
+    const bool needs_own_order =
+        last && last != first->second.last_sequence && *last != pending.key.sequence;
+    if (pending.sent || pending.answer || needs_own_order ||
+        !pack.add(pending.entry, pending.key, after_of(pending)))
       break;
     pending.after = pack.request().after;
     pending.sent = true;
@@ -157,6 +189,7 @@ std::optional<std::string> AppendQueue::next_frame(Instant now) {
   HOLDFAST_REQUIRE(is_connected());
   const bool sends_after = version_ >= kAgesVersion;
   while (has_frames(now)) {
+    awaits_answers_ = false;
     if (sends_after && !chosen_.is_recent(route_.options(), now)) return ask_status(now);
     const auto at = pending_.lower_bound(next_to_send_);
     next_to_send_ = (at == pending_.end() ? last_id_ : at->first) + 1;
@@ -187,10 +220,7 @@ void AppendQueue::on_frame(std::string_view frame, Instant now) {
   const auto response = decode_response(frame);
   if (!response) return disconnect({.kind = ErrorKind::kBroken, .text = response.error()}, now);
   take(*response, now);
-  const bool is_owed = awaits_status_ || std::ranges::any_of(pending_, [](const auto& entry) {
-                         return entry.second.sent;
-                       });
-  silent_since_ = is_owed ? std::optional(now) : std::nullopt;
+  silent_since_ = awaits_status_ || has_unanswered() ? std::optional(now) : std::nullopt;
 }
 
 void AppendQueue::on_heard(Instant at) {
@@ -218,7 +248,7 @@ void AppendQueue::take(const Response& response, Instant now) {
     refusals_ = 0;
     route_.note_success();
     chosen_.note(position, now);
-    if (now >= resume_at_) overload_pause_ = route_.options().pause;
+    if (now >= resume_at_) overload_.reset();
     if (answered != nullptr && at->second.answer) *at->second.answer = answered->answer;
     finish(at->first, position);
   }
@@ -235,11 +265,12 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   if (failed.is_too_old && !failed.position) return fail(id, failed);
   if (failed.is_too_old) {
     chosen_.note(failed.position, now);
-    if (pending_.at(id).sent_before) return fail(id, failed);
-    pending_.at(id).sent = false;
-    next_to_send_ = std::min(next_to_send_, id);
-    return;
+    if (pending_.at(id).sent_before || pending_.at(id).is_repeat) return fail(id, failed);
+    return send_later(id,
+                      {.kind = ErrorKind::kDeadline, .text = "nothing written: the time ran out"});
   }
+  if (failed.kind == ErrorKind::kMissing && !failed.position)
+    return send_later(id, {.kind = ErrorKind::kDeadline, .text = failed.text});
   // After a temporary refusal or an unknown outcome the queue gives up the connection, because the
   // member would treat the other appends in the same way.
   if (is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown)
@@ -248,24 +279,30 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   fail(id, failed);
 }
 
-// The queue keeps the connection and the other appends in flight.  If it sent them to another
-// member, they would be redirected to the overloaded one as more load.
-void AppendQueue::hold_back(std::uint64_t id, const Failed& failed, Instant now) {
+// `failed` is reported if the deadline passes first.
+void AppendQueue::send_later(std::uint64_t id, const Failed& failed) {
   Pending& pending = pending_.at(id);
   pending.sent = false;
   pending.refusal = std::make_shared<const Failed>(failed);
   next_to_send_ = std::min(next_to_send_, id);
+  awaits_answers_ = true;
+}
+
+// The queue keeps the connection and the other appends in flight.  If it sent them to another
+// member, they would be redirected to the overloaded one as more load.
+void AppendQueue::hold_back(std::uint64_t id, const Failed& failed, Instant now) {
+  send_later(id, failed);
   // One overload refuses many appends, and only the first refusal starts a pause.
   if (now < resume_at_) return;
-  resume_at_ = now + drawn_pause(random_, overload_pause_);
-  overload_pause_ = std::min(overload_pause_ * 2, route_.options().pause * kPausesMax);
+  resume_at_ = now + overload_.after(failed, {}, random_);
 }
 
 // An append that may have reached a member fails with kUnknown, because the last error says nothing
 // about earlier attempts.
 void AppendQueue::fail(std::uint64_t id, Failed failed) {
   const Pending& pending = pending_.at(id);
-  if (pending.sent || pending.sent_before) {
+  if ((pending.sent || pending.sent_before) && !is_key_in_use(failed)) {
+    failed.key = pending.key;
     failed.after = pending.after;
     if (!failed.is_too_old)
       failed.text =
@@ -293,6 +330,13 @@ void AppendQueue::expire(Instant now) {
                                             : Failed{.kind = ErrorKind::kDeadline,
                                                      .text = "no member could be asked in time"}));
   }
+}
+
+void AppendQueue::fail_all(const Failed& why, Instant now) {
+  disconnect(why, now);
+  // The appends that the callbacks add stay, because otherwise the loop might never end.
+  for (const std::uint64_t last = last_id_; !pending_.empty() && pending_.begin()->first <= last;)
+    fail(pending_.begin()->first, why);
 }
 
 // The appends may have reached the silent member.  Sending them again is safe, because their keys

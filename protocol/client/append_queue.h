@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,13 +29,13 @@ class AppendQueue {
   // `patience` is the timeout of each append.  `random` must outlive the queue.
   AppendQueue(ClientOptions options, Duration patience, Random& random);
 
-  // Queues an append.  `done` receives the result and may itself call append().  Requires: no other
-  // entry uses the idempotency key `key`.  `after` is as in ClusterClient::append_again().
-  void append(std::string entry,
-              IdempotencyKey key,
-              Done done,
-              Instant now,
-              std::optional<Position> after = std::nullopt);
+  // Queues an append.  `done` receives the result and may itself call append().  Without `key`, the
+  // queue draws one.
+  void append(std::string entry, IdempotencyKey key, Done done, Instant now);
+
+  // Like append(), with `after` as in ClusterClient::append_again().  Requires: there is a key.
+  void append_again(
+      std::string entry, IdempotencyKey key, std::optional<Position> after, Done done, Instant now);
 
   // Queues a command for a service, like append().  Requires: no outstanding command has the same
   // `key.client`.
@@ -78,6 +79,9 @@ class AppendQueue {
   // Fails the appends whose deadline has passed.
   void expire(Instant now);
 
+  // Abandons the connection, and fails every outstanding append with `why`.
+  void fail_all(const Failed& why, Instant now);
+
   // Abandons the connection if a reply is due and the member has sent none for the timeout
   // ClientOptions::silence.  Before this call, pass all frames that have arrived to on_frame().
   // Otherwise a driver that was busy would blame the member for its own delay.
@@ -97,8 +101,10 @@ class AppendQueue {
     IdempotencyKey key;
     Instant deadline;
     Done done;
-    // AppendRequest::after.  It is renewed at each sending until `sent_before` is true.
+    // AppendRequest::after.  It is renewed at each sending unless `sent_before` or `is_repeat`
+    // is true.
     std::optional<Position> after{};
+    bool is_repeat = false;
     // `sent` is true if the append may have reached a member on the current connection, and
     // `sent_before` if it may have done so on an earlier connection or in an earlier call.
     bool sent = false;
@@ -107,9 +113,12 @@ class AppendQueue {
     std::shared_ptr<const Failed> refusal{};
     // For a command, the place for its answer.  Null for an append.
     std::shared_ptr<std::string> answer{};
+    // StreamOrder::last_sequence, which entries with consecutive keys share.  Null for a repeat.
+    std::shared_ptr<const std::uint64_t> last_sequence{};
   };
 
   bool has_more() const;
+  bool has_unanswered() const;
   bool should_ask_first() const;
   std::optional<Position> after_of(const Pending& pending) const;
   decltype(Request::body) pack(std::map<std::uint64_t, Pending>::iterator first);
@@ -118,6 +127,7 @@ class AppendQueue {
 
   void take(const Response& response, Instant now);
   void refused(std::uint64_t id, const Failed& failed, Instant now);
+  void send_later(std::uint64_t id, const Failed& failed);
   void hold_back(std::uint64_t id, const Failed& failed, Instant now);
   void fail(std::uint64_t id, Failed failed);
   void finish(std::uint64_t id, const ClientResult<Position>& result);
@@ -148,12 +158,19 @@ class AppendQueue {
   // and their numbers.
   std::map<std::uint64_t, std::size_t> counts_;
   std::uint64_t last_id_ = 0;
+  // The last key that the queue has drawn.
+  IdempotencyKey drawn_;
+  // The key and Pending::last_sequence of the last append.
+  IdempotencyKey last_key_;
+  std::shared_ptr<std::uint64_t> last_sequence_;
+  // True after a member has refused an append that is to be sent again.  The member will refuse the
+  // appends behind it too, so nothing is sent until it has answered them all.
+  bool awaits_answers_ = false;
   // The id of the next append to send.  All lower ids have been sent on this connection.
   std::uint64_t next_to_send_ = 1;
-  // After the member reported an overload: the time when sending resumes, and the length of the
-  // next pause.
+  // After the member reported an overload: the time when sending resumes, and the next pauses.
   Instant resume_at_;
-  Duration overload_pause_;
+  Backoff overload_;
 };
 
 }  // namespace holdfast::protocol_client

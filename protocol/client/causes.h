@@ -2,6 +2,8 @@
 
 // Causes of errors that need their own advice, but have no ErrorKind of their own.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +25,31 @@ inline void make_unknown(Failed& failed) {
 // make_unknown().
 inline bool is_too_large(const Failed& failed) {
   return failed.kind == ErrorKind::kTooLarge || failed.text.ends_with(kShortenEntry);
+}
+
+// Returns true if an append was refused because an entry with other bytes has its key.  Then no
+// earlier attempt with these bytes is in the log either.
+inline bool is_key_in_use(const Failed& failed) {
+  return failed.kind == ErrorKind::kBadRequest && failed.position;
+}
+
+// Returns the error kTruncated if entries of the Unix time `since_ms` or later may be truncated.
+// `found` is the machine's answer to a FindRequest, and `status` its status after that.  Only an
+// older entry that is still in the log proves that none is gone.
+inline std::optional<Failed> gap_since(std::uint64_t since_ms,
+                                       Position found,
+                                       const MemberStatus& status) {
+  // A status does not report that the log's time is ahead of the clock by less than this.
+  constexpr std::uint64_t kAheadMs = 10'000;
+  const bool is_to_come =
+      status.clock_ms != 0 && since_ms > status.clock_ms + status.log_time_ahead_ms + kAheadMs;
+  // Position 0 never has an entry.
+  if (found > status.begin || status.begin <= Position{1} || is_to_come) return std::nullopt;
+  return Failed{
+      .kind = ErrorKind::kTruncated,
+      .text = "entries since that time may be missing: the log is truncated below position " +
+              std::to_string(status.begin.value) + ", and has no entry from before that time",
+      .position = status.begin.previous()};
 }
 
 // Returns true if a machine has refused the connection because it has another cluster id.

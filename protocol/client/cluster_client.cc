@@ -62,14 +62,17 @@ std::size_t bytes_of(const SubmitRequest& request) {
 
 ClusterClient::ClusterClient(ClientOptions options, std::unique_ptr<Dialer> dialer)
     : route_(std::move(options)),
-      dialer_(std::move(dialer)) {}
+      dialer_(std::move(dialer)),
+      process_(dialer_->process()),
+      follow_backoff_(route_.options()) {}
 
 ClusterClient::~ClusterClient() = default;
 
 ClientResult<Position> ClusterClient::append(std::string entry,
                                              Duration patience,
                                              IdempotencyKey key) {
-  return append_again(std::move(entry), patience, key, std::nullopt);
+  AppendRequest request{std::make_shared<const std::string>(std::move(entry)), key};
+  return write_new<Written>(std::move(request), patience).map(&Written::position);
 }
 
 ClientResult<Position> ClusterClient::append_again(std::string entry,
@@ -77,18 +80,14 @@ ClientResult<Position> ClusterClient::append_again(std::string entry,
                                                    IdempotencyKey key,
                                                    std::optional<Position> after) {
   AppendRequest request{std::make_shared<const std::string>(std::move(entry)), key, after};
-  return write_once<Written>(std::move(request), patience).map(&Written::position);
+  return write_again<Written>(std::move(request), patience).map(&Written::position);
 }
 
 ClientResult<Answered> ClusterClient::submit(std::string command,
                                              Duration patience,
                                              IdempotencyKey key) {
-  if (key == IdempotencyKey{}) {
-    if (session_.sequence == 0) session_.client = dialer_->random().draw(RandomStream::kBackoff);
-    ++session_.sequence;
-    key = session_;
-  }
-  return submit_again(std::move(command), patience, key, std::nullopt);
+  SubmitRequest request{std::make_shared<const std::string>(std::move(command)), key};
+  return write_new<Answered>(std::move(request), patience);
 }
 
 ClientResult<Answered> ClusterClient::submit_again(std::string command,
@@ -96,9 +95,7 @@ ClientResult<Answered> ClusterClient::submit_again(std::string command,
                                                    IdempotencyKey key,
                                                    std::optional<Position> after) {
   SubmitRequest request{std::make_shared<const std::string>(std::move(command)), key, after};
-  auto answered = write_once<Answered>(std::move(request), patience);
-  if (!answered && answered.error().kind == ErrorKind::kUnknown) answered.error().key = key;
-  return answered;
+  return write_again<Answered>(std::move(request), patience);
 }
 
 ClientResult<Answered> ClusterClient::query(std::string question,
@@ -194,10 +191,57 @@ ClientResult<MemberStatus> ClusterClient::administer(const Address& at,
   return answer_of<MemberStatus>(ask(at, {.body = request}, patience, options().silence));
 }
 
+// A child that went on with its parent's keys would get the answers of its siblings, and one that
+// used its parent's connections would take their replies.  Closing the copies sends nothing.
+void ClusterClient::leave_parent() {
+  const std::uint64_t process = dialer_->process();
+  if (std::exchange(process_, process) == process) return;
+  channels_.clear();
+  ahead_.reset();
+  session_ = {};
+}
+
+template <typename Answer, typename Body>
+ClientResult<Answer> ClusterClient::write_new(Body body, Duration patience) {
+  leave_parent();
+  if (body.key == IdempotencyKey{}) {
+    if (session_.sequence == 0) session_.client = dialer_->random().draw(RandomStream::kBackoff);
+    ++session_.sequence;
+    body.key = session_;
+  } else if (body.key == unknown_key_) {
+    body.after = unknown_after_;
+    return write_again<Answer>(std::move(body), patience);
+  }
+  return write_once<Answer>(std::move(body), patience);
+}
+
+template <typename Answer, typename Body>
+ClientResult<Answer> ClusterClient::write_again(Body body, Duration patience) {
+  if (body.key == IdempotencyKey{}) {
+    return tl::unexpected(
+        Failed{.kind = ErrorKind::kBadRequest,
+               .text = "a repeat needs the key of its first attempt: pass Failed::key"});
+  }
+  const bool was_sent = body.after.has_value();
+  body.after = body.after.value_or(Position{});
+  const IdempotencyKey key = body.key;
+  const std::optional<Position> after = body.after;
+  auto written = write_once<Answer>(std::move(body), patience);
+  if (written || !was_sent || written.error().kind == ErrorKind::kUnknown ||
+      is_key_in_use(written.error()))
+    return written;
+  Failed& failed = written.error();
+  make_unknown(failed);
+  failed.text = "outcome unknown: an earlier attempt may be in the log; last error: " + failed.text;
+  failed.key = key;
+  failed.after = after;
+  return written;
+}
+
 template <typename Answer, typename Body>
 ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   is_reader_ = false;
-  const bool is_keyed = body.key != IdempotencyKey{};
+  const IdempotencyKey key = body.key;
   const bool is_repeat = body.after.has_value();
   const std::size_t bytes = bytes_of(body);
   Request request{.body = std::move(body)};
@@ -206,19 +250,16 @@ ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
     if (auto refusal = refusal_of_large(bytes, call.patience(dialer_->now())))
       return tl::unexpected(std::move(*refusal));
     const Duration left = call.patience(dialer_->now());
-    const bool is_first = is_keyed && !is_repeat && !call.may_have_written();
+    const bool is_first = !is_repeat && !call.may_have_written();
     return is_first ? first_attempt(request, after, call)
                     : ask(route_.target().address, request, left, {}, call.extension());
   };
   auto written = retry<Answer>({route_, request, dialer_->now() + patience}, attempt);
   if (written) chosen_.note(written->position, dialer_->now());
-  if (!written && is_repeat && written.error().kind != ErrorKind::kUnknown) {
-    Failed& failed = written.error();
-    make_unknown(failed);
-    failed.text =
-        "outcome unknown: an earlier attempt may be in the log; last error: " + failed.text;
+  if (!written && written.error().kind == ErrorKind::kUnknown) {
+    written.error().key = unknown_key_ = key;
+    written.error().after = unknown_after_ = after;
   }
-  if (!written && written.error().kind == ErrorKind::kUnknown) written.error().after = after;
   return written;
 }
 
@@ -437,8 +478,9 @@ const Address& ClusterClient::address_of(NodeId member) const {
 
 ClientResult<Entries> ClusterClient::read(NodeId member,
                                           const ReadRequest& range,
-                                          Duration patience) {
-  return read(address_of(member), range, patience);
+                                          Duration patience,
+                                          Consistency consistency) {
+  return read(address_of(member), range, patience, consistency);
 }
 
 ClientResult<MemberStatus> ClusterClient::status(NodeId member, Duration patience) {
@@ -455,16 +497,24 @@ ClientResult<ListOfMembers> ClusterClient::members(NodeId member, Duration patie
 
 ClientResult<Entries> ClusterClient::read(const Address& at,
                                           const ReadRequest& range,
-                                          Duration patience) {
-  return read_while_moving(at, range, patience, patience);
+                                          Duration patience,
+                                          Consistency consistency) {
+  return read_while_moving(at, range, patience, patience, consistency);
 }
 
 ClientResult<Entries> ClusterClient::read_while_moving(const Address& at,
                                                        const ReadRequest& range,
                                                        Duration patience,
-                                                       Duration time_max) {
+                                                       Duration time_max,
+                                                       Consistency consistency) {
   const Instant deadline = dialer_->now() + patience;
   const WaitExtension extension{patience, dialer_->now() + time_max};
+  leave_parent();
+  if (consistency == Consistency::kLinearizable) {
+    ahead_.reset();
+    if (const auto upto = catchup(at, patience); !upto) return tl::unexpected(upto.error());
+    patience = deadline - dialer_->now();
+  }
   if (auto ahead = std::exchange(ahead_, std::nullopt);
       ahead && ahead->at == at && ahead->range == range) {
     auto response = receive_response(*ahead->channel, ahead->id, deadline, extension);
@@ -478,6 +528,7 @@ ClientResult<Entries> ClusterClient::read_while_moving(const Address& at,
 }
 
 void ClusterClient::read_ahead(const Address& at, const ReadRequest& range, Duration patience) {
+  leave_parent();
   auto open = std::exchange(channels_[at.text()], nullptr);
   const Instant now = dialer_->now();
   if (open != nullptr &&
@@ -500,9 +551,17 @@ ClientResult<Followed> ClusterClient::follow(NodeId member, Position from, Durat
 }
 
 ClientResult<Followed> ClusterClient::follow(const Address& at, Position from, Duration patience) {
+  const Instant began = dialer_->now();
   auto followed = read_on(at, from, std::max(patience, Duration::milliseconds(1)));
-  if (!followed || followed->kind == Followed::Kind::kTruncated)
-    dialer_->sleep_until(dialer_->now() + drawn_pause(dialer_->random(), options().pause));
+  const Instant now = dialer_->now();
+  if (!followed) {
+    dialer_->sleep_until(now +
+                         follow_backoff_.after(followed.error(), now - began, dialer_->random()));
+    return followed;
+  }
+  follow_backoff_.reset();
+  if (followed->kind == Followed::Kind::kTruncated)
+    dialer_->sleep_until(now + drawn_pause(dialer_->random(), options().pause));
   return followed;
 }
 
@@ -522,7 +581,8 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
     if (from < member->begin)
       return Followed{.kind = Kind::kTruncated, .next = from, .begin = member->begin};
     const Position learned = std::max(from, member->learned.value_or(from));
-    page = read_while_moving(at, {.from = from, .to = learned}, silence);
+    page = read_while_moving(
+        at, {.from = from, .to = learned}, silence, kWhileMoving, Consistency::kStale);
     if (page && !page->next) page->next = learned.next();
     // If the log was truncated between the status request and the read, this call pauses and
     // returns no entries.  The caller's next call then reports the log's new first position.
@@ -538,9 +598,21 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
 
 ClientResult<Position> ClusterClient::find(const Address& at,
                                            std::uint64_t since_ms,
-                                           Duration patience) {
-  const auto found = answer_of<Found>(ask(at, {.body = FindRequest{since_ms}}, patience));
+                                           Duration patience,
+                                           Gap gap,
+                                           Consistency consistency) {
+  const Instant deadline = dialer_->now() + patience;
+  if (consistency == Consistency::kLinearizable) {
+    if (const auto upto = catchup(at, patience); !upto) return tl::unexpected(upto.error());
+  }
+  const auto found =
+      answer_of<Found>(ask(at, {.body = FindRequest{since_ms}}, deadline - dialer_->now()));
   if (!found) return tl::unexpected(found.error());
+  if (gap == Gap::kAccepted) return found->position;
+  const auto known = status(at, deadline - dialer_->now());
+  if (!known) return tl::unexpected(known.error());
+  if (auto failed = gap_since(since_ms, found->position, *known))
+    return tl::unexpected(std::move(*failed));
   return found->position;
 }
 
@@ -639,6 +711,7 @@ NodeId ClusterClient::member_at(const Address& at) const {
 }
 
 ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
+  leave_parent();
   auto& open = channels_[at.text()];
   // No response is due between two requests, so a readable channel has been closed by the member.
   if (open != nullptr && !open->is_readable()) return open.get();
@@ -647,8 +720,7 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
   const NodeId member = member_at(at);
   const Hello hello = is_reader_ ? hello_of(options(), member) : urgent_hello_of(options(), member);
   const auto call = [&](const Address& address, Instant until) {
-    return dialer_->open(
-        address, hello, std::min(until, dialer_->now() + options().connect_deadline));
+    return dialer_->open(address, hello, std::min(until, dialer_->now() + route_.connect_time()));
   };
   // If the member cannot be reached at `at`, its address from the client's configuration is tried.
   // Another member may have that address by now, but the handshake names the expected member.

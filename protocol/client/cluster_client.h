@@ -41,6 +41,9 @@ struct RetentionLimits {
   std::optional<std::uint64_t> bytes{};
 };
 
+// Whether a search by time may succeed although entries since that time may be truncated.
+enum class Gap : std::uint8_t { kRefused, kAccepted };
+
 class WriteCall;
 
 class ClusterClient {
@@ -56,15 +59,17 @@ class ClusterClient {
   // members in turn for up to `patience`.  After kUnknown the entry may be in the log, or may still
   // be added; after any other error nothing was written.
   //
-  // If the outcome of an append with an idempotency key is unknown, the client sends it again with
-  // the same key, and the log holds the entry once (docs/program/cpp.md, Keys).  An append without
-  // a key is not sent again after its outcome became unknown.
+  // The client sends an append again as often as necessary, and the log holds the entry once.  For
+  // that it draws an idempotency key (docs/program/cpp.md, Keys).  Give a `key` of your own only to
+  // a first attempt, or to a repeat of this client's last append with an unknown outcome.  If an
+  // entry with other bytes has that key, the call fails with kBadRequest.
   ClientResult<Position> append(std::string entry, Duration patience, IdempotencyKey key = {});
   ClientResult<Position> truncate(Position to, Duration patience);
 
-  // Repeats an append that has failed with kUnknown.  `after` is Failed::after of that error.  With
-  // it, the entry is not appended twice however late the repeat is; if the members have forgotten
-  // the keys since then, the call fails with kUnknown and Failed::is_too_old.
+  // Repeats an append that has failed with kUnknown, with Failed::key and Failed::after of that
+  // error.  The entry is not appended twice however late the repeat is: if the members have
+  // forgotten keys since `after`, the call fails with kUnknown and Failed::is_too_old.  Without
+  // `after`, an earlier attempt may lie anywhere, and other errors refer only to this call.
   ClientResult<Position> append_again(std::string entry,
                                       Duration patience,
                                       IdempotencyKey key,
@@ -77,7 +82,8 @@ class ClusterClient {
   ClientResult<Answered> submit(std::string command, Duration patience, IdempotencyKey key = {});
 
   // Repeats a command that has failed with kUnknown, with Failed::key and Failed::after of that
-  // error.  Fails with Failed::is_too_old if the service no longer knows what became of it.
+  // error, like append_again().  Fails with Failed::is_too_old if the service no longer knows what
+  // became of it.
   ClientResult<Answered> submit_again(std::string command,
                                       Duration patience,
                                       IdempotencyKey key,
@@ -115,8 +121,13 @@ class ClusterClient {
   // the new coordinator.  After kUnknown the hand-over may have happened; repeating it is harmless.
   ClientResult<NodeId> hand_over(NodeId to, Duration patience);
 
-  // Each of these four calls asks only the given member, and does not retry.
-  ClientResult<Entries> read(NodeId member, const ReadRequest& range, Duration patience);
+  // Each of these four calls asks only the given member, and does not retry.  A read includes every
+  // entry of its range that was acknowledged before the call.  With Consistency::kStale it needs no
+  // quorum, and returns what the member has.
+  ClientResult<Entries> read(NodeId member,
+                             const ReadRequest& range,
+                             Duration patience,
+                             Consistency consistency = Consistency::kLinearizable);
   ClientResult<MemberStatus> status(NodeId member, Duration patience);
   ClientResult<std::optional<Position>> catchup(NodeId member, Duration patience);
   ClientResult<ListOfMembers> members(NodeId member, Duration patience);
@@ -127,11 +138,15 @@ class ClusterClient {
   // the same position with any member.
   // A member that is out of touch with the coordinator fails with kNotReady instead of waiting.
   // The call pauses before it returns an error or kTruncated, so a loop around it does not spin.
+  // The pauses grow while calls fail.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
   // These overloads ask the machine with the client address `at`, which need not be a member.  A
   // machine that is not a member must run release 0.2 or later.
-  ClientResult<Entries> read(const Address& at, const ReadRequest& range, Duration patience);
+  ClientResult<Entries> read(const Address& at,
+                             const ReadRequest& range,
+                             Duration patience,
+                             Consistency consistency = Consistency::kLinearizable);
   ClientResult<MemberStatus> status(const Address& at, Duration patience);
   ClientResult<std::optional<Position>> catchup(const Address& at, Duration patience);
   ClientResult<Followed> follow(const Address& at, Position from, Duration patience);
@@ -142,16 +157,23 @@ class ClusterClient {
   ClientResult<Entries> read_while_moving(const Address& at,
                                           const ReadRequest& range,
                                           Duration patience,
-                                          Duration time_max = kWhileMoving);
+                                          Duration time_max = kWhileMoving,
+                                          Consistency consistency = Consistency::kLinearizable);
 
   // Asks for a page without waiting for it, so that the machine reads it while the caller works on
-  // the page before.  The next read() returns it, if that has the same address and range.
+  // the page before.  The next read with Consistency::kStale returns it, if that has the same
+  // address and range.
   void read_ahead(const Address& at, const ReadRequest& range, Duration patience);
 
   // Returns the position of the first entry that was appended at the Unix time `since_ms` or later,
-  // or a position past the last entry if there is none.  Only the copy of the log on the machine at
-  // `at` is searched.
-  ClientResult<Position> find(const Address& at, std::uint64_t since_ms, Duration patience);
+  // or a position past the last entry if there is none.  It asks only the machine at `at`.  Fails
+  // with kTruncated if the log is truncated and has no entry from before that time, unless the
+  // caller accepts that gap.
+  ClientResult<Position> find(const Address& at,
+                              std::uint64_t since_ms,
+                              Duration patience,
+                              Gap gap = Gap::kRefused,
+                              Consistency consistency = Consistency::kLinearizable);
 
   // These calls show or change the settings of the log at the coordinator: its limits, holds and
   // roles.  Each reports the settings after the call.  After kUnknown, a repeat is harmless.
@@ -245,9 +267,15 @@ class ClusterClient {
   // `attempt(call)` makes one attempt at the target of the route.
   template <typename Answer, typename Attempt>
   ClientResult<Answer> retry(WriteCall call, const Attempt& attempt);
-  // `Body` is AppendRequest or SubmitRequest.
+  // `Body` is AppendRequest or SubmitRequest.  write_new() draws a key if the body has none.
+  template <typename Answer, typename Body>
+  ClientResult<Answer> write_new(Body body, Duration patience);
+  template <typename Answer, typename Body>
+  ClientResult<Answer> write_again(Body body, Duration patience);
   template <typename Answer, typename Body>
   ClientResult<Answer> write_once(Body body, Duration patience);
+  // Gives up the connections and the keys of the parent, if this is the child of a fork().
+  void leave_parent();
   // `after` is the field of `request`.
   ClientResult<Response> first_attempt(const Request& request,
                                        std::optional<Position>& after,
@@ -292,8 +320,14 @@ class ClusterClient {
 
   std::optional<Ahead> ahead_;
   std::uint64_t last_id_ = 0;
-  // The key of the last command that submit() has numbered.
+  // The process to which the connections and `session_` belong.
+  std::uint64_t process_;
+  // The last key that this client has drawn.
   IdempotencyKey session_;
+  // Failed::key and Failed::after of the last write whose outcome was unknown.
+  IdempotencyKey unknown_key_;
+  std::optional<Position> unknown_after_;
+  Backoff follow_backoff_;
   // The highest version of a list that was adopted.
   std::uint64_t list_version_ = 0;
 };

@@ -68,6 +68,9 @@ class Dialer {
   virtual void sleep_until(Instant then) = 0;
   virtual Random& random() = 0;
 
+  // Identifies the calling process.  It differs in the child of a fork().
+  virtual std::uint64_t process() const { return 0; }
+
   // Resolves the host name, connects and performs the handshake.  Returns by `deadline` even if one
   // of these steps hangs, and then fails with kUnreachable.  If the server rejects the handshake,
   // the error is kRefused and its text says why.

@@ -93,24 +93,39 @@ struct Failed {
   ErrorKind kind = ErrorKind::kBadRequest;
   // A message for people that says what failed and why.
   std::string text;
-  // For reads: the first position that caused the error.
+  // For reads: the first position that caused the error.  For an append with kBadRequest: the entry
+  // with other bytes that has its key.
   std::optional<Position> position{};
   // For kNotCoordinator: the coordinator, as far as this member knows.
   std::optional<NodeId> coordinator{};
   // The current members if they have changed since the log was founded; otherwise empty.
   std::vector<ListedClient> members{};
   // For kUnknown: the coordinator no longer knows all keys above AppendRequest::after, so a repeat
-  // cannot help.  That attempt wrote nothing, and `position` is the last chosen position.
+  // cannot help.  That attempt wrote nothing, and `position` is the last chosen position, or
+  // unset if the entry with this key is truncated.
   bool is_too_old = false;
   // For kUnknown, from the client library: pass this position when the append is repeated.
   std::optional<Position> after{};
-  // For kUnknown, from ClusterClient::submit(): pass this key too.
+  // For kUnknown, from the client library: pass this key too.
   IdempotencyKey key{};
   // For kTruncated: set if a restore has lost `position`, with all others in this range.  The
   // backup ended just below the range, and the log goes on just above it.
   std::optional<Interval> gap{};
 
   bool operator==(const Failed&) const = default;
+};
+
+// Keeps the entries of a stream in the order of its calls, however often they are sent
+// (docs/internals/proofs.md, 8).  An entry that would break the order is refused with kMissing.
+struct StreamOrder {
+  // The key of the entry before the request's first one, unless its outcome is known.  While the
+  // coordinator lacks it, the error has no position, and the entries can be sent again.
+  IdempotencyKey follows{};
+  // The stream's keys go on from the request's first one with consecutive sequence numbers, up to
+  // this one.  If a later one of them is in the log, the error has its position, and is final.
+  std::uint64_t last_sequence = 0;
+
+  bool operator==(const StreamOrder&) const = default;
 };
 
 struct AppendRequest {
@@ -125,6 +140,8 @@ struct AppendRequest {
   // From version 5 on: further entries with the same `after`, each an append of its own.  The reply
   // is then Appended, or one Failed that holds for all.
   std::vector<KeyedEntry> more{};
+  // From version 7 on.
+  StreamOrder order{};
 
   std::size_t count() const { return more.size() + 1; }
 
@@ -273,7 +290,7 @@ struct SubmitRequest {
 };
 
 enum class Consistency : std::uint8_t {
-  kLinearizable,  // the answer includes every command that was answered before the call
+  kLinearizable,  // the answer includes every write that was answered before the call
   kStale,         // the machine answers from the state that it has, even without a quorum
 };
 
@@ -304,6 +321,8 @@ struct ServiceRequest {
   Purpose purpose = Purpose::kSnapshot;
   Position after = {};
   std::uint32_t version = 0;
+  // For kAccept: the position from which on the operator gives up answers that contradict it.
+  std::optional<Position> discards_from = {};
 };
 
 struct Request {

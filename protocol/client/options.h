@@ -32,17 +32,18 @@ struct ClientOptions {
   // If set, the client connects with TLS only.  If null, it uses plain text.
   TlsPtr tls;
 
-  // How long to wait for a connection to a member before trying the next one.
+  // How long to wait for a connection to a member before trying the next one.  While members answer
+  // late, a Client's writes and queries raise it up to `silence`.
   Duration connect_deadline = Duration::seconds(1);
 
-  // How long to wait for the reply to an append with an idempotency key before sending the append
-  // to the next member, in case the host has failed or the process is stopped.  The time starts
-  // again whenever the member reports that bytes move, which it does four times a second.  An
-  // append without a key is never sent twice; it waits until the deadline of its call.
+  // How long to wait for the reply to an append before sending it to the next member, in case the
+  // host has failed or the process is stopped.  The time starts
+  // again whenever the member reports that bytes move, which it does four times a second.
   Duration silence = Duration::seconds(3);
 
-  // The pause before the next attempt after a member has refused a request with a temporary error.
-  // The actual pause is random, between half of this value and the full value.
+  // The first pause before another attempt.  It grows up to 32 times as long while attempts fail,
+  // and fast if members are overloaded or answer late.  The actual pause is random, between half of
+  // that time and all of it.
   Duration pause = Duration::milliseconds(100);
 
   // If true, the client talks only to the addresses in `members`, and those machines forward its

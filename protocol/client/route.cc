@@ -90,7 +90,20 @@ Duration drawn_pause(Random& random, Duration at_most) {
   return random.between(RandomStream::kBackoff, at_most / 2, at_most);
 }
 
-Route::Route(ClientOptions options) : options_(std::move(options)) {
+bool Backoff::is_strain(const Failed& why, Duration taken) const {
+  return why.kind == ErrorKind::kOverloaded || why.kind == ErrorKind::kRefused || taken >= late_;
+}
+
+Duration Backoff::after(const Failed& why, Duration taken, Random& random) {
+  const Duration pause = drawn_pause(random, next_);
+  next_ = std::min(next_ + (is_strain(why, taken) ? next_ : next_ / 8), first_ * kPausesMax);
+  return pause;
+}
+
+Route::Route(ClientOptions options)
+    : options_(std::move(options)),
+      backoff_(options_),
+      connect_time_(options_.connect_deadline) {
   HOLDFAST_REQUIRE(!options_.members.empty());
 }
 
@@ -123,8 +136,18 @@ void Route::add(std::vector<ListedClient> list) {
   silent_.erase(fresh->id);
 }
 
-// The client pauses after it has tried every member, and before it asks the same member again.
-Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random) {
+// The client pauses after it has tried every member, before it asks the same member again, and
+// after a late attempt.  The first attempt never counts as late, so one dead member causes no
+// pause.
+Duration Route::move_on(const Failed& why, std::size_t refusals, Instant now, Random& random) {
+  if (refusals == 1) {
+    backoff_.reset();
+    connect_time_ = options_.connect_deadline;
+  }
+  const Duration taken = refusals == 1 ? Duration() : now - due_at_;
+  const bool is_late = taken >= options_.connect_deadline;
+  if (is_late)
+    connect_time_ = std::max(connect_time_, std::min(connect_time_ * 2, options_.silence));
   const NodeId before = target().id;
   // A member that cannot be reached at its address in the member list enters `silent_`, so that the
   // client next tries its address from the configuration.  Any failure at that address removes it
@@ -139,11 +162,14 @@ Duration Route::move_on(const Failed& why, std::size_t refusals, Random& random)
     lacks_coordinator_ =
         options_.members[place_of(options_, *why.coordinator)].id != why.coordinator;
   target_ = next_target(options_, target_, why);
-  const bool pauses = target().id == before || refusals % options_.members.size() == 0;
-  return pauses ? drawn_pause(random, options_.pause) : Duration();
+  const bool pauses = is_late || target().id == before || refusals % options_.members.size() == 0;
+  const Duration pause = pauses ? backoff_.after(why, taken, random) : Duration();
+  due_at_ = now + pause;
+  return pause;
 }
 
 void Route::note_success() {
+  connect_time_ = options_.connect_deadline;
   unanswered_ = 0;
   failing_since_.reset();
   has_searched_ = false;

@@ -38,6 +38,34 @@ std::size_t place_of(const ClientOptions& options, NodeId member);
 // Returns a random pause between half of `at_most` and all of it.
 Duration drawn_pause(Random& random, Duration at_most);
 
+// The pauses between the attempts of one client.  After ordinary failures they grow slowly, so that
+// the client is back soon after an election.  They double after each sign of *strain*: an overload,
+// a refused handshake, or an attempt that has waited as long as a connection may take.  Otherwise a
+// crowd of clients keeps members that are short of processor time busy with handshakes.
+class Backoff {
+ public:
+  // The longest pause, as a multiple of ClientOptions::pause.
+  static constexpr int kPausesMax = 32;
+
+  explicit Backoff(const ClientOptions& options)
+      : first_(options.pause),
+        late_(options.connect_deadline),
+        next_(first_) {}
+
+  // Returns true if an attempt that has failed with `why` after the time `taken` shows strain.
+  bool is_strain(const Failed& why, Duration taken) const;
+
+  // Returns the pause after such an attempt.
+  Duration after(const Failed& why, Duration taken, Random& random);
+
+  void reset() { next_ = first_; }
+
+ private:
+  Duration first_;
+  Duration late_;
+  Duration next_;
+};
+
 // Holds the members that a client knows, and tracks the target: the member that gets its next
 // write.
 class Route {
@@ -62,7 +90,11 @@ class Route {
 
   // Reports that the target refused or did not answer, and that this is failure number `refusals`
   // in a row.  Chooses the next target, and returns how long to wait before asking it.
-  Duration move_on(const Failed& why, std::size_t refusals, Random& random);
+  Duration move_on(const Failed& why, std::size_t refusals, Instant now, Random& random);
+
+  // Returns how long the next connection may take.  It grows while attempts are late, because a
+  // handshake that the client gives up has cost the member as much as one that succeeds.
+  Duration connect_time() const { return connect_time_; }
 
   // Returns true if the target is to pass writes on: with ClientOptions::forward, and after a
   // member has named a coordinator whose address the client does not know.
@@ -78,6 +110,10 @@ class Route {
 
  private:
   ClientOptions options_;
+  Backoff backoff_;
+  Duration connect_time_;
+  // When the attempt after the last failure was due.
+  Instant due_at_;
   // The index of the target in `options_.members`.
   std::size_t target_ = 0;
   // The members that did not answer at their addresses from the cluster's member list.

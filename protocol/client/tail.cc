@@ -52,7 +52,8 @@ ClientResult<Entries> TailSource::read(Position from) {
   const auto at = choose();
   if (!at) return tl::unexpected(at.error());
   const Instant asked = client_.dialer().now();
-  auto page = client_.read_while_moving(*at, {.from = from, .to = {}}, timeout_, page_time_max_);
+  auto page = client_.read_while_moving(
+      *at, {.from = from, .to = {}}, timeout_, page_time_max_, Consistency::kStale);
   has_moved_ = client_.dialer().now() > asked + timeout_ * 3 / 2;
   if (page || page.error().kind == ErrorKind::kTruncated) return page;
   // kPastEnd means that the machine has not learned `from` yet, so the page is empty.  kNotReady

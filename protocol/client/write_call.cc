@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
 namespace holdfast::protocol_client {
@@ -66,6 +67,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   if (failed.kind == ErrorKind::kUnknown) unknown_ = failed;
   const bool again =
       is_temporary_error(failed.kind) || (is_repeatable && failed.kind == ErrorKind::kUnknown);
+  if (is_key_in_use(failed)) return tl::unexpected(std::move(failed));
   // An earlier unknown outcome takes precedence, because a later refusal says nothing about that
   // attempt.
   if (!again || failed.is_too_old) return tl::unexpected(unknown_.value_or(failed));
@@ -76,7 +78,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
     last_of_[route_.target().id] = failed.text;
     reason_ = failed;
   }
-  return std::min(now + route_.move_on(failed, ++attempts_, random), deadline_);
+  return std::min(now + route_.move_on(failed, ++attempts_, now, random), deadline_);
 }
 
 std::optional<Failed> WriteCall::expired(Instant now) const {

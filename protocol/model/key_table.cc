@@ -20,7 +20,6 @@ void KeyTable::add(Position p, IdempotencyKey key) {
   // entry continues the span of the previous entry, which needs no search.
   if (growing_.span != nullptr && key.sequence != 0 && continues(*growing_.span, key, p)) {
     ++growing_.span->second.count;
-    highest_ = std::max(highest_, p);
     return;
   }
   const std::optional<Position> known = find(key);
@@ -40,7 +39,6 @@ void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complet
 }
 
 void KeyTable::insert(const KeyedPosition& span) {
-  highest_ = std::max(highest_, span.position + (span.count - 1));
   const auto next = by_key_.lower_bound(span.key);
   if (next == by_key_.begin() || !continues(*std::prev(next), span.key, span.position)) {
     by_key_.emplace_hint(next, span.key, Place{span.position});
@@ -87,9 +85,12 @@ std::optional<Position> KeyTable::find(IdempotencyKey key) const {
   return place.first + offset;
 }
 
-std::optional<Position> KeyTable::find_recent(IdempotencyKey key) const {
-  const std::optional<Position> found = find(key);
-  return found && highest_.value - found->value < spans_max_ ? found : std::nullopt;
+std::optional<IdempotencyKey> KeyTable::highest_upto(IdempotencyKey key) const {
+  const auto next = by_key_.upper_bound(key);
+  if (next == by_key_.begin()) return std::nullopt;
+  const auto& [first_key, place] = *std::prev(next);
+  if (first_key.client != key.client) return std::nullopt;
+  return IdempotencyKey{key.client, std::min(key.sequence, first_key.sequence + (place.count - 1))};
 }
 
 std::vector<KeyedPosition> KeyTable::spans(Position from) const {

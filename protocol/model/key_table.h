@@ -44,8 +44,8 @@ class KeyTable {
   // Returns the highest remembered position that has this key, if there is one.
   std::optional<Position> find(IdempotencyKey key) const;
 
-  // Like find(), but only among the `spans_max` positions that end with the highest one added.
-  std::optional<Position> find_recent(IdempotencyKey key) const;
+  // Returns the highest remembered key that has the client of `key`, and is not above it.
+  std::optional<IdempotencyKey> highest_upto(IdempotencyKey key) const;
 
   // No key that was added at this position or above is forgotten.
   Position complete_from() const { return complete_from_; }
@@ -67,7 +67,6 @@ class KeyTable {
   // The spans by their first keys, and those keys by position.  No two spans share a key.
   std::map<IdempotencyKey, Place> by_key_;
   std::map<Position, IdempotencyKey> by_position_;
-  Position highest_;
 
   // The span that add() has last extended, if no other span has the same client and a higher key.
   // A copy of the table does not inherit it.

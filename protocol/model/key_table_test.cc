@@ -44,8 +44,10 @@ TEST(KeyTable, AStreamTakesOneSpanInWhateverOrderItIsLearned) {
     table.add({p ^ 3}, key((p ^ 3) + 7));
   EXPECT_EQ(table.spans({10}), (std::vector<KeyedPosition>{{{10}, key(17), 990}}));
   EXPECT_EQ(table.find(key(7)), Position{0});
-  EXPECT_FALSE(table.find_recent(key(1002)));
-  EXPECT_EQ(table.find_recent(key(1003)), Position{996});
+  EXPECT_EQ(table.highest_upto(key(500)), key(500));
+  EXPECT_EQ(table.highest_upto(key(UINT64_MAX)), key(1006));
+  EXPECT_FALSE(table.highest_upto(key(6)));
+  EXPECT_FALSE(table.highest_upto({.client = 2, .sequence = 500}));
 }
 
 TEST(KeyTable, ASpanEndsAtTheHighestSequenceNumber) {
@@ -93,8 +95,7 @@ RC_GTEST_PROP(KeyTable, RemembersAtLeastTheHighestPositions, ()) {
       if (at >= table.complete_from().value) RC_ASSERT(found == Position{at});
       if (at >= smaller.complete_from().value) RC_ASSERT(smaller.find(key(held)) == Position{at});
       if (found) RC_ASSERT(log.at(found->value) == held);
-      if (at + positions > log.rbegin()->first)
-        RC_ASSERT(table.find_recent(key(held)) == Position{at});
+      if (at + positions > log.rbegin()->first) RC_ASSERT(found == Position{at});
     }
   }
 }

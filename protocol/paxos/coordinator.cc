@@ -199,13 +199,14 @@ Coordinator::Started Coordinator::start(std::uint64_t term, Value&& value) {
   if (!elected() || term != term_) return not_elected(term);
   const IdempotencyKey key = value.key;
   if (key != IdempotencyKey{}) {
-    if (const auto known = w_.replica.image().find_key(key)) {
+    if (const auto known = w_.replica.image().keys().find(key)) {
       w_.ports.tracer.reach(Point::kAppendKnown);
-      return WriteResult{.outcome = Outcome::kOk, .failure = Failure::kNone, .position = *known};
+      return UsedKey{.bytes = std::move(value.bytes), .position = *known};
     }
     if (const auto* const same = keyed_.find(key)) {
       w_.ports.tracer.reach(Point::kAppendJoined);
-      return *same;
+      if (*(*same)->value.bytes == *value.bytes) return *same;
+      return UsedKey{.bytes = std::move(value.bytes), .in_flight = *same};
     }
   }
   if (retiring_) return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kHandedOver};
@@ -221,9 +222,28 @@ Coordinator::Started Coordinator::start(std::uint64_t term, Value&& value) {
 // while another caller waits for the same write.
 WriteResult Coordinator::await(const Started& started) {
   if (const auto* const result = std::get_if<WriteResult>(&started)) return *result;
+  if (const auto* const used = std::get_if<UsedKey>(&started)) return compare(*used);
   const auto& pending = std::get<std::shared_ptr<Pending>>(started);
   pending->finished.await([&] { return pending->done; });
   return pending->result;
+}
+
+// The bytes are read from the log, so the answer is the same after a restart and at every
+// coordinator.  The entry is chosen, so the answer stays true if the term ends meanwhile.
+WriteResult Coordinator::compare(const UsedKey& used) {
+  if (used.in_flight) {
+    // The key is taken only once the first entry is chosen.
+    const WriteResult first = await(used.in_flight);
+    return {Outcome::kFailed, first.ok() ? Failure::kKeyInUse : first.failure, first.position};
+  }
+  const Position at = used.position;
+  const auto is_truncated = [&] { return at < w_.replica.image().begin().position; };
+  std::vector<Action> found;
+  if (!is_truncated()) found = w_.replica.read_learned(at, at, 1).actions;
+  if (is_truncated() || found.empty() || found.front().value->tombstone)
+    return {Outcome::kUnknown, Failure::kTooOld, at};
+  if (*found.front().value->bytes != *used.bytes) return {Outcome::kFailed, Failure::kKeyInUse, at};
+  return {Outcome::kOk, Failure::kNone, at};
 }
 
 WriteResult Coordinator::not_elected(std::uint64_t term) const {

@@ -69,6 +69,9 @@ enum class Failure : std::uint8_t {
   kNewMembers,  // The members of the log changed.
   kRemoved,     // This member was removed from the log's members.
   kBadMembers,  // The requested member list is not valid.
+  // Failures of an append whose key an earlier entry has.  They leave the writer valid.
+  kKeyInUse,  // That entry has other bytes.
+  kTooOld,    // That entry is truncated, so its bytes cannot be compared.  The outcome is kUnknown.
 };
 
 std::string_view failure_text(Failure failure);
@@ -88,10 +91,10 @@ struct ElectResult {
 
 struct WriteResult {
   // kFailed means that the write did not happen and never will.  kUnknown means that the next
-  // election decides whether it happened.
+  // election decides whether it happened, unless the failure is kTooOld.
   Outcome outcome = Outcome::kFailed;
   Failure failure = Failure::kNone;
-  // For kOk only: the position of the entry.
+  // For kOk: the position of the entry.  For kKeyInUse and kTooOld: that of the entry with the key.
   Position position;
   // For kNotElected only: why the writer's term ended, or kNone if the writer never won an
   // election.
@@ -122,14 +125,19 @@ class Coordinator {
 
   // Appends an entry, and waits until it is chosen and all earlier entries are acknowledged.
   // Positions rise in the order of the calls.  If an entry with the same key is in the log or in
-  // flight, appends nothing and returns the position of that entry.  `time` is for the entry's
-  // Stamp (protocol/model/action.h).  Call only from a fiber.
+  // flight, appends nothing: the result is the position of that entry, or kKeyInUse or kTooOld.
+  // `time` is for the entry's Stamp (protocol/model/action.h).  Call only from a fiber.
   WriteResult append(std::uint64_t term, Payload bytes, IdempotencyKey key, EntryTime time = {});
 
   // Like a call of append() for each entry, all at the same moment.  Nothing is atomic.
   std::vector<WriteResult> append_many(std::uint64_t term,
                                        std::vector<KeyedEntry> entries,
                                        EntryTime time);
+
+  // Returns true if an entry with this key is in flight, or is remembered from the log.
+  bool has_key(IdempotencyKey key) const {
+    return keyed_.find(key) != nullptr || w_.replica.image().keys().find(key);
+  }
 
   // Truncates the log, which removes every position below `to`.  Call only from a fiber.
   WriteResult truncate(std::uint64_t term, Position to);
@@ -267,12 +275,20 @@ class Coordinator {
     RequestId probe;
   };
 
-  // A write that is under way, or its result.
-  using Started = std::variant<std::shared_ptr<Pending>, WriteResult>;
+  // An append whose key an earlier entry has.  That entry is `in_flight`, or else at `position`.
+  struct UsedKey {
+    Payload bytes;
+    Position position{};
+    std::shared_ptr<Pending> in_flight{};
+  };
+
+  // A write that is under way, its result, or an append whose bytes are still to be compared.
+  using Started = std::variant<std::shared_ptr<Pending>, WriteResult, UsedKey>;
 
   Started start_append(std::uint64_t term, KeyedEntry entry, EntryTime time);
   Started start(std::uint64_t term, Value&& value);
-  static WriteResult await(const Started& started);
+  WriteResult await(const Started& started);
+  WriteResult compare(const UsedKey& used);
 
   WriteResult write(std::uint64_t term, Value value) {
     return await(start(term, std::move(value)));

@@ -48,6 +48,10 @@ std::string_view failure_text(Failure failure) {
       return "this member was removed from the log";
     case Failure::kBadMembers:
       return "these cannot be the members of a log";
+    case Failure::kKeyInUse:
+      return "the key belongs to an entry with other bytes; use a new key for a new entry";
+    case Failure::kTooOld:
+      return "an entry with this key was appended and is truncated; nothing was appended again";
   }
   HOLDFAST_UNREACHABLE("failure");
 }
@@ -66,6 +70,7 @@ std::string WriteResult::text() const {
       return "failed: the writer lost its election (" + std::string(failure_text(ended_by)) +
              "); start it again";
     case Outcome::kUnknown:
+      if (failure == Failure::kTooOld) return "unknown: " + std::string(failure_text(failure));
       return "unknown: " + std::string(failure_text(failure)) +
              "; start the writer again, then append again with the same key";
   }

@@ -119,11 +119,6 @@ void LogImage::note_learned(const Action& action) {
   if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
 }
 
-std::optional<Position> LogImage::find_key(IdempotencyKey key) const {
-  const auto position = keys_.find_recent(key);
-  return position && *position >= begin_.position ? position : std::nullopt;
-}
-
 void LogImage::set(const Action& action) {
   entries_.set(action.position, Entry{action, false});
   raise_end(action.position);

@@ -106,11 +106,7 @@ class LogImage {
   // truncated prefix, which will lie below `begin` once it is durable.
   void raise_end(Position p);
 
-  // Returns the position of the learned entry with this key, if it is among the last
-  // `key_positions` positions and not truncated.
-  std::optional<Position> find_key(IdempotencyKey key) const;
-
-  // Has the keys of older and of truncated entries too.
+  // The keys of learned entries, also of some that are truncated.
   const KeyTable& keys() const { return keys_; }
 
   // Returns the stamp (time and cumulative size) of the last learned entry that has one.

@@ -18,6 +18,10 @@ ErrorKind error_kind_of_failure(Failure failure) {
       return ErrorKind::kTooLarge;
     case Failure::kBadTruncate:
       return ErrorKind::kBadTruncate;
+    case Failure::kKeyInUse:
+      return ErrorKind::kBadRequest;
+    case Failure::kTooOld:
+      return ErrorKind::kUnknown;
     case Failure::kNone:
     case Failure::kNotElected:
     case Failure::kBusy:

@@ -8,6 +8,7 @@
 #include "protocol/client/change_progress.h"
 #include "protocol/client/roles.h"
 #include "protocol/link/address.h"
+#include "protocol/server/appends.h"
 #include "protocol/server/wanted_members.h"
 #include "protocol/server/wanted_retention.h"
 #include "protocol/service/replicator.h"
@@ -91,94 +92,6 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
       .kind = ErrorKind::kDeadline,
       .text = "no quorum has confirmed the present settings, and nothing was changed; repeat it: " +
               upto.error().text()};
-}
-
-// Refuses an append if an earlier attempt of it could be in the log unnoticed.  That attempt would
-// lie above the position `request.after`, so the table of idempotency keys must reach back that
-// far.
-std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
-  if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
-  const LogImage& image = node.image();
-  // The refusal is temporary, because a deposed coordinator may not know the end of the log.
-  if (*request.after > image.voting_end() && *request.after > image.first_missing(Position{})) {
-    return Failed{.kind = ErrorKind::kNotReady,
-                  .text = "`after` is " + std::to_string(request.after->value) +
-                          ", which is beyond the end of the log; use a position that this cluster "
-                          "has reported"};
-  }
-  const Position floor = std::max(image.begin().position, image.keys().complete_from());
-  if (request.after->value + 1 >= floor.value || image.find_key(request.key)) return std::nullopt;
-  return Failed{.kind = ErrorKind::kUnknown,
-                .text =
-                    "outcome unknown: the append is too old to tell whether it is in the log, and "
-                    "was not repeated; an earlier attempt may have put it at a position from " +
-                    std::to_string(request.after->value + 1) + " to " +
-                    std::to_string(floor.value - 1) +
-                    ": look for it there, unless those are truncated",
-                .position = image.first_missing(Position{}).previous(),
-                .is_too_old = true};
-}
-
-Failed too_large(std::size_t bytes, std::size_t bytes_max) {
-  Failed failed = failed_write(Failure::kTooLarge);
-  failed.text += ": it has " + std::to_string(bytes) + " bytes, and " + std::to_string(bytes_max) +
-                 " are allowed";
-  return failed;
-}
-
-// Returns the client's error for a write.  Requires: the write has not succeeded.
-Failed failure_in(const WriteResult& result) {
-  if (result.outcome == Outcome::kFailed) return failed_write(result.failure);
-  return {.kind = ErrorKind::kUnknown,
-          .text = "outcome unknown: the entry may already be in the log, or may still be added: " +
-                  std::string(failure_text(result.failure))};
-}
-
-AppendOutcome outcome_with(Failed failed) {
-  return {.failed = std::make_shared<const Failed>(std::move(failed))};
-}
-
-// Returns the outcome of an append that needs no write, because it is refused or its entry is
-// already in the log.  Returns nullopt if the entry has to be written.
-std::optional<AppendOutcome> early_outcome(const Node& node, const AppendRequest& request) {
-  if (const std::size_t max = node.options().entry_bytes_max; request.entry->size() > max)
-    return outcome_with(too_large(request.entry->size(), max));
-  // The idempotency key is looked up here, because the writer searches only the last
-  // `key_positions` positions for an earlier attempt.
-  const auto earlier = request.after ? node.image().keys().find(request.key) : std::nullopt;
-  if (earlier > request.after && earlier >= node.image().begin().position)
-    return AppendOutcome{*earlier};
-  if (auto refusal = refusal_of_after(node, request)) return outcome_with(std::move(*refusal));
-  return std::nullopt;
-}
-
-// Appends the entries of `request`.  The fiber must not wait between looking for duplicates of
-// their idempotency keys and the write.  Returns no outcomes if the writer is not elected.
-std::vector<AppendOutcome> append_all(const Node& node,
-                                      Log::Writer& writer,
-                                      const AppendRequest& request,
-                                      EntryTime time) {
-  std::vector<AppendOutcome> outcomes(request.count());
-  std::vector<KeyedEntry> entries;
-  std::vector<AppendOutcome*> open;
-  entries.reserve(outcomes.size());
-  open.reserve(outcomes.size());
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    auto [bytes, key] = request.at(i);
-    AppendRequest one{std::move(bytes), key, request.after};
-    if (auto known = early_outcome(node, one)) {
-      outcomes[i] = std::move(*known);
-      continue;
-    }
-    entries.push_back({std::move(one.entry), key});
-    open.push_back(&outcomes[i]);
-  }
-  const std::vector<WriteResult> results = writer.append_many(time, std::move(entries));
-  if (!results.empty() && results.front().failure == Failure::kNotElected) return {};
-  for (std::size_t i = 0; i < results.size(); ++i)
-    *open[i] =
-        results[i].ok() ? AppendOutcome{results[i].position} : outcome_with(failure_in(results[i]));
-  return outcomes;
 }
 
 std::string why_no_vote(const Node& node) {

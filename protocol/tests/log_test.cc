@@ -223,9 +223,23 @@ TEST_F(LogTest, AppendingAKeyAgainIsToldWhereItIs) {
   EXPECT_EQ(append(cluster, 1, "a", key(1)).position, Position{1});
   EXPECT_EQ(append(cluster, 1, "b", key(2)).position, Position{2});
   EXPECT_EQ(append(cluster, 1, "a", key(1)).position, Position{1});
-  EXPECT_EQ(append(cluster, 1, "other bytes", key(1)).position, Position{1});
+  const WriteResult other = append(cluster, 1, "other bytes", key(1));
+  EXPECT_EQ(other.outcome, Outcome::kFailed);
+  EXPECT_EQ(other.failure, Failure::kKeyInUse);
+  EXPECT_EQ(other.position, Position{1});
   EXPECT_TRUE(cluster.reached(Point::kAppendKnown));
   EXPECT_EQ(append(cluster, 1, "c", key(3)).position, Position{3});
+}
+
+TEST_F(LogTest, OtherBytesAreRefusedWhileTheFirstEntryIsInFlight) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const auto first = start_append(cluster, 1, "a", key(1));
+  const auto other = start_append(cluster, 1, "b", key(1));
+  EXPECT_EQ(cluster.wait(other).failure, Failure::kKeyInUse);
+  EXPECT_TRUE(cluster.reached(Point::kAppendJoined));
+  EXPECT_TRUE(cluster.wait(first).ok());
+  EXPECT_EQ(append(cluster, 1, "b", key(2)).position, Position{2});
 }
 
 TEST_F(LogTest, WithoutAKeyNothingIsFiltered) {
@@ -246,6 +260,7 @@ TEST_F(LogTest, EveryMemberThatIsElectedHasTheKeysAlsoAfterARestart) {
     ASSERT_TRUE(cluster.elect(id).ok());
     for (std::uint64_t n = 1; n <= 5; ++n)
       EXPECT_EQ(append(cluster, id, "a", key(n)).position, Position{n});
+    EXPECT_EQ(append(cluster, id, "b", key(1)).failure, Failure::kKeyInUse);
   }
 }
 
@@ -330,17 +345,18 @@ TEST_F(LogTest, AnElectionOvertakenBeforeItSettlesIsLost) {
   EXPECT_TRUE(cluster.append(2, "a").ok());
 }
 
-TEST_F(LogTest, KeysAreForgottenWithTheirEntriesAndFarBelow) {
+TEST_F(LogTest, ARememberedKeyIsNeverAppendedAgain) {
   Cluster cluster({.change = [](NodeOptions& o) { o.key_positions = 4; }});
   ASSERT_TRUE(cluster.elect(1).ok());
   for (std::uint64_t n = 1; n <= 6; ++n)
     ASSERT_EQ(append(cluster, 1, "a", key(n)).position, Position{n});
-  EXPECT_EQ(append(cluster, 1, "a", key(3)).position, Position{3});
-  EXPECT_EQ(append(cluster, 1, "a", key(1)).position, Position{7}) << "more than 4 below";
+  EXPECT_EQ(append(cluster, 1, "a", key(1)).position, Position{1}) << "more than 4 below";
   ASSERT_TRUE(cluster.truncate(1, {7}).ok());
   idle(cluster);
-  EXPECT_EQ(append(cluster, 1, "a", key(6)).position, Position{9}) << "truncated";
-  EXPECT_EQ(append(cluster, 1, "a", key(1)).position, Position{7});
+  const WriteResult truncated = append(cluster, 1, "a", key(6));
+  EXPECT_EQ(truncated.outcome, Outcome::kUnknown);
+  EXPECT_EQ(truncated.failure, Failure::kTooOld);
+  EXPECT_EQ(append(cluster, 1, "a", key(7)).position, Position{8});
 }
 
 // --- how far a read may go

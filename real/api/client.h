@@ -33,6 +33,7 @@ using real::Entries;
 using real::ErrorKind;
 using real::Failed;
 using real::Followed;
+using real::Gap;
 using real::MemberStatus;
 using real::ReadEntry;
 using real::ReadRequest;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <poll.h>
+#include <unistd.h>
 
 #include "real/client/client.h"
 #include "real/client/retry.h"
@@ -24,7 +25,16 @@ AppendStream::AppendStream(ClientOptions options, Duration patience)
 
 AppendStream::~AppendStream() = default;
 
+void AppendStream::claim() {
+  if (process_ == 0) process_ = ::getpid();
+}
+
+bool AppendStream::is_inherited() const {
+  return process_ != 0 && process_ != ::getpid();
+}
+
 void AppendStream::append(std::string entry, IdempotencyKey key, Done done) {
+  claim();
   queue_.append(std::move(entry), key, std::move(done), monotonic_now());
 }
 
@@ -32,10 +42,12 @@ void AppendStream::append_again(std::string entry,
                                 IdempotencyKey key,
                                 std::optional<Position> after,
                                 Done done) {
-  queue_.append(std::move(entry), key, std::move(done), monotonic_now(), after);
+  claim();
+  queue_.append_again(std::move(entry), key, after, std::move(done), monotonic_now());
 }
 
 void AppendStream::submit(std::string command, IdempotencyKey key, AppendQueue::DoneCommand done) {
+  claim();
   queue_.submit(std::move(command), key, std::move(done), monotonic_now());
 }
 
@@ -64,10 +76,20 @@ short AppendStream::events() const {
 }
 
 Instant AppendStream::wake_at() const {
-  return queue_.wake_at(monotonic_now());
+  const Instant now = monotonic_now();
+  return outstanding() > 0 && is_inherited() ? now : queue_.wake_at(now);
 }
 
 void AppendStream::progress() {
+  if (is_inherited()) {
+    // The parent may still send the appends that were queued at the fork.
+    queue_.fail_all({.kind = ErrorKind::kUnknown,
+                     .text = "this stream was in use before a fork(), and belongs to the parent, "
+                             "which may write the entries that were queued then; make a new "
+                             "AppendStream in the child"},
+                    monotonic_now());
+    return follow_queue();
+  }
   queue_.expire(monotonic_now());
   if (queue_.is_due_to_connect(monotonic_now())) connect();
   if (socket_ != nullptr) transfer();

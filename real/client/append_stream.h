@@ -3,7 +3,7 @@
 // Keeps many appends in flight, on one connection to the coordinator (the cluster's leader).
 //
 //   AppendStream stream(options, Duration::seconds(10));
-//   stream.append("an entry", {client, 1}, [](const auto& position) { ... });
+//   stream.append("an entry", [](const auto& position) { ... });
 //   while (stream.outstanding() > 0)
 //     stream.wait(Instant::never());
 //
@@ -11,14 +11,21 @@
 // docs/program/cpp.md).  If the connection breaks or the coordinator changes, the stream sends all
 // outstanding appends again, and the log holds each entry once.  If the coordinator is overloaded,
 // the stream retries with growing pauses.  It also retries an entry if the log was truncated past
-// the stream's last acknowledgement while the entry was on its way.  Retried entries may be
-// reordered; otherwise the log keeps the order of the calls.
+// the stream's last acknowledgement while the entry was on its way.
+//
+// The log keeps the order of the calls.  Rarely, a coordinator dies in such a way that the log
+// lacks an entry but has later ones; that entry then fails.  The stream notices this only among
+// keys of one client with consecutive sequence numbers, such as those that it draws.
+//
+// A stream belongs to the process that gave it its first entry.  In the child of a later fork(),
+// all its appends fail, because their keys and their results are the parent's.
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "protocol/client/append_queue.h"
 
@@ -42,7 +49,9 @@ class AppendStream {
   AppendStream& operator=(const AppendStream&) = delete;
 
   // Queues an entry; wait() and progress() send it.  They also call `done`, which may call
-  // append(). Requires: no other entry uses `key`.
+  // append().  The stream draws the entry's key, or takes a `key` that is used for the first time.
+  void append(std::string entry, Done done) { append(std::move(entry), {}, std::move(done)); }
+
   void append(std::string entry, IdempotencyKey key, Done done);
 
   // Like append(), for an entry whose outcome was unknown; see Client::append_again().
@@ -76,6 +85,9 @@ class AppendStream {
   void progress();
 
  private:
+  // Makes a stream that has had no entries belong to this process.
+  void claim();
+  bool is_inherited() const;
   void connect();
   void transfer();
   void break_off(const std::string& why);
@@ -83,6 +95,8 @@ class AppendStream {
   // the connection.
   void follow_queue();
 
+  // The process that has queued the first entry, or 0.
+  int process_ = 0;
   OsRandom random_;
   AppendQueue queue_;
   std::unique_ptr<ClientSocket> socket_;

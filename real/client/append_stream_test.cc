@@ -76,6 +76,26 @@ TEST_F(AppendStreamTest, ACallbackMayAppend) {
   EXPECT_EQ(entries_.size(), 5u);
 }
 
+TEST_F(AppendStreamTest, AStreamInUseStaysWithTheParentOfAFork) {
+  AppendStream used(options_, kPatience);
+  AppendStream unused(options_, kPatience);
+  append_all(used, 1);
+  used.append("queued", {7, 2}, [this](const auto& result) { results_.push_back(result); });
+  EXPECT_TRUE(holds_in_child([&] {
+    finish(used);
+    const bool names_fork =
+        !results_.back() && results_.back().error().text.find("fork") != std::string::npos;
+    unused.append_again(
+        "child", {7, 3}, {}, [this](const auto& result) { results_.push_back(result); });
+    finish(unused);
+    return names_fork && results_.back().has_value();
+  }));
+  finish(used);
+  EXPECT_EQ(results_.back(), Position{2});
+  EXPECT_THAT(entries_, ElementsAre("0", "child", "queued"));
+  EXPECT_EQ(used.connections(), 1u);
+}
+
 TEST_F(AppendStreamTest, FollowsTheCoordinator) {
   answer(1, fails(ErrorKind::kNotCoordinator, NodeId{3}));
   AppendStream stream(options_, kPatience);

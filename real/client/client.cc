@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <netdb.h>
+#include <unistd.h>
 
 #include "real/client/retry.h"
 #include "real/wire/monotonic.h"
@@ -23,6 +24,8 @@ class SocketDialer final : public Dialer {
   void sleep_until(Instant then) override { real::sleep_until(then); }
 
   Random& random() override { return random_; }
+
+  std::uint64_t process() const override { return static_cast<std::uint64_t>(::getpid()); }
 
   ClientResult<std::unique_ptr<Channel>> open(const Address& to,
                                               const Hello& hello,

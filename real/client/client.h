@@ -5,7 +5,8 @@
 //   const auto client = Client::open("client.toml");
 //   const auto position = (*client)->append("an entry", Duration::seconds(5));
 //
-// A Client belongs to one thread.
+// A Client belongs to one thread.  In the child of a fork(), it makes connections and keys of its
+// own.
 
 #include <memory>
 #include <string>

@@ -2,6 +2,8 @@
 
 #include "real/client/client.h"
 
+#include <set>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -121,30 +123,47 @@ TEST_F(ClientTest, WhatWasOnceUnknownStaysSoWhateverTheOthersRefuse) {
   EXPECT_EQ(told.error().kind, ErrorKind::kUnknown);
 }
 
-TEST_F(ClientTest, WithoutAKeyAnUnknownOutcomeIsNeverSentAgain) {
-  answer(1, fails(ErrorKind::kUnknown));
+TEST_F(ClientTest, AnAppendWithoutAKeyGetsOneAndIsRepeatedWithIt) {
+  std::vector<IdempotencyKey> keys;
+  for (const std::uint8_t id : {1, 2, 3}) {
+    answer(id, [&](const Request& r) -> std::optional<Response> {
+      keys.push_back(std::get<AppendRequest>(r.body).key);
+      return keys.size() == 1 ? std::nullopt : std::optional(Response{r.id, Written{{42}}});
+    });
+  }
   Client client(options_);
-  const auto told = client.append("x", kPatience);
-  ASSERT_FALSE(told.has_value());
-  EXPECT_EQ(told.error().kind, ErrorKind::kUnknown);
-  EXPECT_THAT(asked(), ElementsAre(1));
+  EXPECT_EQ(client.append("x", kPatience), Position{42});
+  EXPECT_EQ(client.append("x", kPatience), Position{42});
+  ASSERT_THAT(asked(), ElementsAre(1, 2, 2));
+  const std::uint64_t drawn = keys[0].client;
+  EXPECT_EQ(keys, (std::vector<IdempotencyKey>{{drawn, 1}, {drawn, 1}, {drawn, 2}}));
 }
 
-TEST_F(ClientTest, AConnectionThatEndsAfterTheQuestionLeavesTheOutcomeUnknown) {
-  answer(1, [](const Request&) { return std::nullopt; });
+TEST_F(ClientTest, AnUnknownOutcomeNamesTheKeyForARepeat) {
+  for (const std::uint8_t id : {1, 2, 3})
+    answer(id, is_silent());
   Client client(options_);
-  const auto told = client.append("x", kPatience);
-  ASSERT_FALSE(told.has_value());
-  EXPECT_EQ(told.error().kind, ErrorKind::kUnknown);
-  EXPECT_THAT(asked(), ElementsAre(1));
-}
-
-TEST_F(ClientTest, ASilentMemberLeavesTheOutcomeUnknownAtTheDeadline) {
-  answer(1, [](const Request& r) { return Response{r.id + 1, Written{Position{1}}}; });
-  Client client(options_);
-  const auto told = client.append("x", Duration::milliseconds(100));
+  const auto told = client.append("x", Duration::seconds(1));
   ASSERT_FALSE(told.has_value());
   EXPECT_EQ(told.error().kind, ErrorKind::kUnknown) << told.error().text;
+  EXPECT_EQ(told.error().key.sequence, 1u);
+  EXPECT_EQ(client.append_again("x", kPatience, {}, {}).error().kind, ErrorKind::kBadRequest);
+}
+
+TEST_F(ClientTest, EachChildOfAForkHasKeysAndConnectionsOfItsOwn) {
+  // A member that has seen a key before answers with the position 0.
+  std::set<IdempotencyKey> keys;
+  answer(1, [&](const Request& r) {
+    const bool is_new = keys.insert(std::get<AppendRequest>(r.body).key).second;
+    return Response{r.id, Written{{is_new ? keys.size() : 0}}};
+  });
+  Client client(options_);
+  ASSERT_EQ(client.append("x", kPatience), Position{1});
+  for (const std::uint64_t position : {2u, 3u})
+    EXPECT_TRUE(
+        holds_in_child([&] { return client.append("x", kPatience) == Position{position}; }));
+  EXPECT_EQ(client.append("x", kPatience), Position{4});
+  EXPECT_EQ(connections_made(), 3);
 }
 
 TEST_F(ClientTest, ASilentMemberIsPassedOverByWhatHasAKey) {
@@ -283,7 +302,9 @@ TEST_F(ClientTest, ReadsCatchUpsAndStatusGoToTheMemberNamed) {
   EXPECT_EQ(client.status(NodeId{3}, kPatience)->member, NodeId{3});
   EXPECT_EQ(client.catchup(NodeId{3}, kPatience).value(), Position{8});
   EXPECT_EQ(client.read(NodeId{3}, {}, kPatience)->next, Position{9});
-  EXPECT_THAT(asked(), ElementsAre(3, 3, 3));
+  EXPECT_EQ(asked().size(), 4u) << "the read makes the member catch up";
+  EXPECT_EQ(client.read(NodeId{3}, {}, kPatience, Consistency::kStale)->next, Position{9});
+  EXPECT_EQ(asked(), std::vector<int>(5, 3));
 }
 
 TEST_F(ClientTest, the_list_of_members_is_that_of_the_coordinator) {

@@ -13,6 +13,8 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "protocol/client/codec.h"
 
@@ -91,11 +93,22 @@ class TestMembers : public ::testing::Test {
     return asked_;
   }
 
+  int connections_made() const { return connections_made_; }
+
+  // Returns what `check` returns in the child of a fork().
+  static bool holds_in_child(const std::function<bool()>& check) {
+    const pid_t child = ::fork();
+    if (child == 0) ::_exit(check() ? 0 : 1);
+    int status = -1;
+    return ::waitpid(child, &status, 0) == child && status == 0;
+  }
+
   ClientOptions options_;
   Verdict verdict_ = Verdict::kWelcome;
 
  private:
   void accept(NodeId id, const ConnectionPtr& connection) {
+    ++connections_made_;
     connections_.push_back(connection);
     Connection* const raw = connection.get();
     connection->start({.connected = nullptr,
@@ -128,6 +141,7 @@ class TestMembers : public ::testing::Test {
   EventLoop loop_;
   std::vector<std::unique_ptr<TcpListener>> listeners_;
   std::vector<ConnectionPtr> connections_;
+  std::atomic<int> connections_made_ = 0;
   std::atomic<bool> ended_ = false;
   std::thread thread_;
 };

@@ -203,7 +203,9 @@ WriteResult Application::append_keyed(std::uint64_t op, IdempotencyKey key, Payl
 // Clears `has_writer_` if the write's failure shows that this member may no longer coordinate.  A
 // write that was refused as invalid does not show that.
 void Application::note_outcome(const WriteResult& result) {
-  if (result.failure == Failure::kTooLarge || result.failure == Failure::kBadTruncate) return;
+  if (result.failure == Failure::kTooLarge || result.failure == Failure::kBadTruncate ||
+      result.failure == Failure::kKeyInUse || result.failure == Failure::kTooOld)
+    return;
   const bool lost = settings_.careless ? result.failure == Failure::kNotElected : !result.ok();
   if (lost) has_writer_ = false;
 }

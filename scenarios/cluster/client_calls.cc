@@ -97,8 +97,8 @@ void ClientCalls::returned(const Append& append,
 }
 
 void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) {
-  // The check of order gets the positions of the appends that were sent only once.  Idempotency
-  // keys rise with each append, so the map lists them in the order of the calls.
+  // The check of order leaves out the appends that another client has repeated.  Idempotency keys
+  // rise with each append, so the map lists them in the order of the calls.
   std::vector<Position> in_order;
   for (const auto& [key, position] : positions)
     if (!repeated_.contains(key)) in_order.push_back(position);

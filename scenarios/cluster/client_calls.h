@@ -116,7 +116,7 @@ class ClientCalls {
   // Notes that an append with this key is sent without `after`.
   void leave_unprotected(const IdempotencyKey& key);
 
-  // Shows the judges the positions of the entries that one stream has sent exactly once.
+  // Shows the judges the positions of the entries that were acknowledged to one stream.
   void streamed(const std::map<IdempotencyKey, Position>& positions);
 
   // Returns the first of the last `count` acknowledged positions.

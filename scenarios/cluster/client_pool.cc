@@ -35,8 +35,8 @@ constexpr Duration kFollowTime = Duration::seconds(1);
 constexpr std::uint64_t kForwardingParts = 3;
 // After one append in this many, a client without the permission to append tries to append too.
 constexpr std::uint64_t kUnentitledParts = 16;
-// Of the appends that are sent outside a stream, one in this many has no idempotency key.
-constexpr std::uint64_t kKeylessParts = 8;
+// The key of one append in this many is also used for other bytes.
+constexpr std::uint64_t kReusedKeyParts = 8;
 
 }  // namespace
 
@@ -120,8 +120,9 @@ void ClientPool::perform(const Operation& operation) {
   if (kind == K::kCall)
     spawn(arg, [=, this] {
       const bool forward = forwards();
-      Notebook::Attempt entry = calls_.new_entry();
-      if (ports_.random.below(RandomStream::kWorkload, kKeylessParts) == 0) entry.key = {};
+      const Notebook::Attempt entry = calls_.new_entry();
+      if (calls_.below(kReusedKeyParts) == 0)
+        spawn(1, [=, this] { append_other_bytes(node, entry.key); });
       append(node, entry, forward);
       if (ports_.random.below(RandomStream::kWorkload, kUnentitledParts) != 0) return;
       SimClient reader = calls_.connect(node, Certificate::kReader, forwards());
@@ -172,9 +173,27 @@ bool ClientPool::append_by(SimClient& client,
                            const Notebook::Attempt& entry,
                            std::optional<Position> after) {
   const ClientCalls::Append append = calls_.called(entry);
-  const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
+  const auto result = after ? client.append_again(*entry.bytes, calls_.timeout(), entry.key, after)
+                            : client.append(*entry.bytes, calls_.timeout(), entry.key);
   calls_.returned(append, result);
   return result.has_value();
+}
+
+// Uses the key of another client's append, while that is in flight or later.  At most one of the
+// two entries may be acknowledged.
+void ClientPool::append_other_bytes(NodeId first, IdempotencyKey key) {
+  calls_.leave_unprotected(key);
+  if (calls_.below(2) == 0)
+    scheduler_.sleep_for(calls_.timeout() / (std::int64_t{1} << calls_.below(6)));
+  const Payload bytes = calls_.new_entry().bytes;
+  const std::uint64_t op = notebook_.ids().next();
+  ports_.tracer.record(EventKind::kAppendCalled,
+                       {op, Value::append(bytes, key).digest(), key.client, key.sequence});
+  const auto result =
+      calls_.connect(first, Certificate::kWriter, forwards()).append(*bytes, calls_.timeout(), key);
+  if (result) notebook_.acknowledged(*result);
+  ports_.tracer.record(EventKind::kAppendReturned,
+                       {op, word(outcome_of(result)), result ? result->value : 0});
 }
 
 void ClientPool::append_until_revoked(NodeId first) {
@@ -244,14 +263,15 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
   protocol_client::AppendQueue queue(options, calls_.timeout(), ports_.random);
-  // Idempotency keys rise with each append, so these maps are in the order of the calls.
-  std::map<IdempotencyKey, int> times_sent;
-  std::map<IdempotencyKey, Position> sent_once;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    const ClientCalls::Append append = calls_.called(calls_.new_entry(bytes));
+  // The entries are made first, so that their keys are consecutive.
+  std::vector<Notebook::Attempt> entries(count);
+  std::ranges::generate(entries, [&] { return calls_.new_entry(bytes); });
+  std::map<IdempotencyKey, Position> positions;
+  for (const Notebook::Attempt& entry : entries) {
+    const ClientCalls::Append append = calls_.called(entry);
     const auto done = [&, append](const auto& result) {
       calls_.returned(append, result);
-      if (result && times_sent[append.key] == 1) sent_once[append.key] = *result;
+      if (result) positions[append.key] = *result;
     };
     queue.append(*append.bytes, append.key, done, loop_.now());
   }
@@ -270,12 +290,8 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
       scheduler_.sleep_until(queue.wake_at(loop_.now()));
       continue;
     }
-    while (const auto frame = queue.next_frame(loop_.now())) {
-      const auto request = protocol_client::decode_request(*frame);
-      for (std::size_t i = 0; i < appends_in(*request); ++i)
-        ++times_sent[std::get<protocol_client::AppendRequest>(request->body).at(i).key];
+    while (const auto frame = queue.next_frame(loop_.now()))
       maybe(channel->send_frame(*frame, Instant::never()).empty());
-    }
     if (!channel->await_readable(queue.wake_at(loop_.now()))) {
       queue.on_heard(channel->heard_at());
       queue.abandon_if_unresponsive(loop_.now());
@@ -285,7 +301,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
       queue.disconnect({.kind = ErrorKind::kBroken, .text = "the connection ended"}, loop_.now());
     }
   }
-  calls_.streamed(sent_once);
+  calls_.streamed(positions);
 }
 
 void ClientPool::truncate(NodeId first, std::uint32_t keep) {
@@ -378,18 +394,30 @@ bool ClientPool::poll(protocol_client::TailSource& source, std::optional<Positio
   return !source.warning().empty();
 }
 
-// Searches the log for the time of a recent entry.  The result is ignored here, because the judge
-// (invariant checker) `times` checks the responses as the member sends them.
+// Reads recent entries, and searches the log for the time of one of them, and for that of an old
+// one. The judge (invariant checker) `times` checks the responses as the member sends them.
 void ClientPool::find(NodeId at, std::uint32_t back) {
   const Duration timeout = calls_.timeout();
   SimClient client = calls_.connect(at, Certificate::kReader);
+  const Position last = calls_.acknowledged();
   const auto page = client.read(at, {.from = calls_.first_of_last(back), .to = {}}, timeout);
-  if (!page || page->entries.empty()) return;
-  const std::uint64_t pick = ports_.random.below(RandomStream::kWorkload, page->entries.size());
-  const std::uint64_t time_ms =
-      page->entries[pick].time_ms + (page->entries[pick].is_time_unsure ? 1 : 0);
-  if (time_ms != 0)
-    maybe(client.find(machine_.addresses.client_address(at), time_ms, timeout).has_value());
+  if (!page) return;
+  const Position got = page->entries.empty() ? Position{} : page->entries.back().position;
+  if (!page->next && got < last) {
+    calls_.object(
+        properties::kReports,
+        "a read succeeds without the acknowledged position " + std::to_string(last.value));
+  }
+  if (page->entries.empty()) return;
+  const protocol_client::ReadEntry& entry = page->entries[calls_.below(page->entries.size())];
+  const auto address = machine_.addresses.client_address(at);
+  if (const std::uint64_t time_ms = entry.time_ms + (entry.is_time_unsure ? 1 : 0); time_ms != 0)
+    maybe(client.find(address, time_ms, timeout, protocol_client::Gap::kAccepted).has_value());
+  if (!oldest_seen_ && entry.time_ms != 0 && !entry.is_time_unsure) oldest_seen_ = entry;
+  if (!oldest_seen_) return;
+  const auto found = client.find(address, oldest_seen_->time_ms, timeout);
+  if (found && *found > oldest_seen_->position)
+    calls_.object(properties::kReports, "a search by time hides that entries are truncated");
 }
 
 // The client sends `count` reads and never takes the replies.  Every second read waits for an entry

@@ -76,6 +76,7 @@ class ClientPool final : public Process {
   bool append_by(SimClient& client,
                  const Notebook::Attempt& entry,
                  std::optional<Position> after = std::nullopt);
+  void append_other_bytes(NodeId first, IdempotencyKey key);
   void append_without_role(SimClient& client);
   void append_until_revoked(NodeId first);
   void append_again(NodeId first, std::uint32_t count);
@@ -103,6 +104,8 @@ class ClientPool final : public Process {
   Operator operator_;
   LastCommands last_commands_;
   bool is_closed_ = false;
+  // The first entry with a sure time that find() has seen.
+  std::optional<protocol_client::ReadEntry> oldest_seen_;
   // Readers are numbered in the order in which they start.  Those with a number below
   // `readers_gone_` must stop.
   std::uint64_t readers_ = 0;

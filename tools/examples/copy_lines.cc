@@ -5,12 +5,10 @@
 // The lines are sent without waiting for each other, and each is in the log once, also when the
 // coordinator dies meanwhile.
 
-#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
 #include <optional>
-#include <random>
 #include <string>
 
 #include <holdfast/client.h>
@@ -26,19 +24,11 @@ constexpr Duration kPatience = Duration::seconds(10);
   std::exit(1);
 }
 
-// Returns a random client number, so that this client's keys differ from those of all others.
-std::uint64_t draw_name() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32 | device()) | 1;
-}
-
 void append_lines(const ClientOptions& options) {
   AppendStream stream(options, kPatience);
-  const std::uint64_t name = draw_name();
-  std::uint64_t sequence = 0;
   std::string line;
   while (std::getline(std::cin, line)) {
-    stream.append(line, {name, ++sequence}, [](const ClientResult<Position>& position) {
+    stream.append(line, [](const ClientResult<Position>& position) {
       if (!position) fail(position.error().text);
     });
     // At most 64 appends are in flight.  Each answer makes room for another.

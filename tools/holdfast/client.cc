@@ -119,20 +119,21 @@ using Write = std::function<ExitCode(std::string)>;
 // breaks or the coordinator changes.
 class Appender {
  public:
-  Appender(Client& client, Duration patience, const LineKeys& keys, ReusedKeys& reused)
+  Appender(Client& client, Duration patience, const LineKeys& keys)
       : client_(client),
-        reused_(reused),
         patience_(patience),
         keys_(keys) {}
 
   // Prints the entry's position, or an error.
   ExitCode append(std::string entry) {
-    const std::uint64_t hash = reused_.hash_of(entry);
-    const auto position = client_.append_again(
-        std::move(entry), patience_, keys_.key_of(line_), keys_.after_of(line_));
+    const IdempotencyKey key = keys_.key_of(line_);
+    const auto position = keys_.may_be_repeat(line_)
+                              ? client_.append_again(std::move(entry), patience_, key, keys_.after)
+                              : client_.append(std::move(entry), patience_, key);
     if (!position) {
       const Failed& failed = position.error();
       const int code = complain(failed);
+      if (failed.is_too_old) keys_.advise_on_old(line_, failed);
       if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old) {
         std::fprintf(stderr,
                      "holdfast: to retry without a duplicate, append the %s entry with %s\n",
@@ -141,7 +142,6 @@ class Appender {
       }
       return static_cast<ExitCode>(code);
     }
-    reused_.check(keys_.key_of(line_), hash, *position);
     ++line_;
     std::printf("%" PRIu64 "\n", position->value);
     return ExitCode::kDone;
@@ -149,7 +149,6 @@ class Appender {
 
  private:
   Client& client_;
-  ReusedKeys& reused_;
   Duration patience_;
   const LineKeys keys_;
   std::size_t line_ = 0;
@@ -178,15 +177,18 @@ Write submitter(Client& client,
     // With --after, the user is retrying a command whose outcome was unknown.  Another failure then
     // prints no advice on retrying, because the user already has the flags for that.
     const bool is_repeat = keys.after.has_value();
-    const auto answered = client.submit_again(
-        std::move(command), call.patience, keys.first, std::exchange(keys.after, std::nullopt));
+    const auto answered =
+        keys.is_given
+            ? client.submit_again(std::move(command), call.patience, keys.first, keys.after)
+            : client.submit(std::move(command), call.patience, keys.first);
     if (answered) {
       print(*answered);
-      ++keys.first.sequence;
+      keys = {.first = keys.key_of(1)};
       return ExitCode::kDone;
     }
     const Failed& failed = answered.error();
     const int code = complain(failed);
+    if (failed.is_too_old) keys.advise_on_old(0, failed);
     if (failed.kind == ErrorKind::kUnknown && !failed.is_too_old && !is_repeat) {
       std::fprintf(stderr,
                    "holdfast: to get the answer without applying the command twice, submit the "
@@ -255,7 +257,7 @@ std::optional<LineKeys> keys_of(const AppendArguments& arguments, const CLI::App
              ExitCode::kUsage);
     return std::nullopt;
   }
-  LineKeys keys{.first = *key};
+  LineKeys keys{.first = *key, .is_given = command.count("--key") != 0};
   if (command.count("--after") != 0) keys.after = Position{arguments.after};
   if (keys.after <= Position::max()) return keys;
   complain("--after: not a valid position", ExitCode::kUsage);
@@ -272,16 +274,13 @@ int run_append(const AppendArguments& arguments, const CLI::App& command, Output
   const auto keys = call ? keys_of(arguments, command) : std::nullopt;
   if (!keys) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  ReusedKeys reused(*call, command.count("--key") != 0);
-  const Write append =
-      std::bind_front(&Appender::append, Appender(client, call->patience, *keys, reused));
+  const Write append = std::bind_front(&Appender::append, Appender(client, call->patience, *keys));
   if (command.count("--file") != 0) return write_whole_file(append, arguments.file);
   if (command.count("ENTRY") != 0) return static_cast<int>(append(arguments.entry));
   LineReader reader(command.count("--lines") == 0 ? "-" : arguments.lines, warn);
-  const int code =
-      arguments.in_flight > 1
-          ? append_many_lines(*call, reader, {arguments.in_flight, *keys, reused}, output)
-          : write_lines(append, reader, output);
+  const int code = arguments.in_flight > 1
+                       ? append_many_lines(*call, reader, {arguments.in_flight, *keys}, output)
+                       : write_lines(append, reader, output);
   return end_of_lines(code, reader);
 }
 
@@ -421,22 +420,22 @@ void add_append(CLI::App& app, Output& output, const std::function<void(int)>& d
                           "A file with one entry per line, of at most 64 MiB each; - reads stdin");
   auto* file = command->add_option(
       "--file", arguments->file, "A file whose whole content is one entry, of at most 64 MiB");
-  command->add_option("--key",
-                      arguments->key,
-                      "CLIENT:SEQUENCE: append only if none of the last 65536 positions has an "
-                      "entry with this key, so add --after to a repeat; further lines use the next "
-                      "sequence numbers");
+  command->add_option(
+      "--key",
+      arguments->key,
+      "CLIENT:SEQUENCE: append only if no entry has had this key; a repeat with the same bytes "
+      "prints the first position; further lines use the next sequence numbers");
   command
       ->add_option("--after",
                    arguments->after,
-                   "The position that exit code 8 has printed with --key, or else 0: look for the "
-                   "key back to there, and fail instead of appending again if keys are forgotten")
+                   "A position from before the first attempt with --key, as exit code 8 prints it "
+                   "(default: 0); the command fails if keys since then are forgotten")
       ->needs("--key");
   command
       ->add_option("--in-flight",
                    arguments->in_flight,
-                   "How many lines may be in flight at once.  More than 1 is much faster, but "
-                   "lines that have to be sent again may change places in the log")
+                   "How many lines may be in flight at once.  More than 1 is much faster; the log "
+                   "keeps the order of the lines")
       ->check(CLI::Range(1, LineKeys::kInFlightMax))
       ->capture_default_str()
       ->excludes(entry)
@@ -469,10 +468,11 @@ void add_submit(CLI::App& app, Output& output, const std::function<void(int)>& d
       "CLIENT:SEQUENCE: if this is the key of that client's last command, only print "
       "its answer; further lines use the next sequence numbers");
   command
-      ->add_option("--after",
-                   arguments->after,
-                   "The position that exit code 8 has printed with --key: if the service has "
-                   "forgotten clients since then, fail instead of applying the command again")
+      ->add_option(
+          "--after",
+          arguments->after,
+          "A position from before the first attempt with --key, as exit code 8 prints it (default: "
+          "0); the command fails if the service has forgotten clients since then")
       ->needs("--key");
   add_place(*command, *arguments);
   command->add_flag(

@@ -66,9 +66,14 @@ class Feeder {
         printed_ + 1,
         written,
         open_.size() - 1);
-    if (open_.front().result->error().is_too_old) return code;
+    if (open_.front().result->error().is_too_old) {
+      lines_.keys.advise_on_old(printed_, open_.front().result->error());
+      return code;
+    }
+    if (real::is_key_in_use(open_.front().result->error())) return code;
     fmt::print(stderr,
-               "holdfast: to go on without duplicates, {}append the lines from {} on with {}\n",
+               "holdfast: to go on without duplicates{}, {}append the lines from {} on with {}\n",
+               written > 0 ? " (but not in the order of the lines)" : "",
                real::is_too_large(open_.front().result->error()) ? "shorten that line, and " : "",
                printed_ + 1,
                lines_.keys.flags_from(printed_, below_open_lines()));
@@ -78,14 +83,14 @@ class Feeder {
  private:
   struct Line {
     std::size_t bytes = 0;
-    std::uint64_t hash = 0;
     std::optional<real::ClientResult<Position>> result = {};
   };
 
   // `open_` holds the lines that were sent but not reported as appended.  Returns a log position
   // that lies before every entry that these lines may have become, if one is known.
   std::optional<Position> below_open_lines() const {
-    std::optional<Position> lowest = lines_.keys.after_of(printed_);
+    std::optional<Position> lowest;
+    if (lines_.keys.may_be_repeat(printed_)) lowest = lines_.keys.after.value_or(Position{});
     for (const Line& line : open_) {
       const auto& result = *line.result;
       if (!result && result.error().kind != real::ErrorKind::kUnknown) continue;
@@ -103,21 +108,21 @@ class Feeder {
 
   void send(std::string entry) {
     const std::size_t index = printed_ + open_.size();
-    Line& line = open_.emplace_back(Line{entry.size(), lines_.reused.hash_of(entry)});
+    Line& line = open_.emplace_back(Line{entry.size()});
     bytes_ += line.bytes;
-    stream_.append_again(std::move(entry),
-                         lines_.keys.key_of(index),
-                         lines_.keys.after_of(index),
-                         [this, &line](const auto& result) {
-                           line.result = result;
-                           has_failed_ |= !result;
-                         });
+    const auto done = [this, &line](const auto& result) {
+      line.result = result;
+      has_failed_ |= !result;
+    };
+    const LineKeys& keys = lines_.keys;
+    if (!keys.may_be_repeat(index))
+      return stream_.append(std::move(entry), keys.key_of(index), done);
+    stream_.append_again(std::move(entry), keys.key_of(index), keys.after, done);
   }
 
   void print_acknowledged() {
     while (!open_.empty() && open_.front().result && *open_.front().result) {
       std::puts(std::to_string((*open_.front().result)->value).c_str());
-      lines_.reused.check(lines_.keys.key_of(printed_), open_.front().hash, **open_.front().result);
       bytes_ -= open_.front().bytes;
       open_.pop_front();
       ++printed_;
@@ -142,6 +147,14 @@ std::string LineKeys::flags_from(std::size_t line, std::optional<Position> below
   const IdempotencyKey key = key_of(line);
   return fmt::format("--key {}:{}", key.client, key.sequence) +
          (below ? fmt::format(" --after {}", below->value) : "");
+}
+
+void LineKeys::advise_on_old(std::size_t line, const real::Failed& failed) const {
+  if (!is_given || after || !failed.position) return;
+  fmt::print(stderr,
+             "holdfast: the cluster has forgotten old keys, and cannot tell a first attempt from a "
+             "repeat.  If this was never written, use {} now and in every repeat\n",
+             flags_from(line, failed.position));
 }
 
 int append_many_lines(const Call& call,

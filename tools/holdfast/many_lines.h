@@ -10,7 +10,6 @@
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/input/line_reader.h"
 #include "tools/holdfast/output.h"
-#include "tools/holdfast/reused_keys.h"
 
 namespace holdfast::tools {
 
@@ -19,15 +18,18 @@ struct LineKeys {
   static constexpr int kInFlightMax = 1024;
 
   IdempotencyKey first;
+  // True if the user has given the key, which an earlier command may then have sent.
+  bool is_given = false;
   std::optional<Position> after{};
 
   IdempotencyKey key_of(std::size_t line) const { return {first.client, first.sequence + line}; }
 
   // --after applies only to the first lines, because the invocation that printed that flag cannot
   // have sent later ones.
-  std::optional<Position> after_of(std::size_t line) const {
-    return line < kInFlightMax ? after : std::nullopt;
-  }
+  bool may_be_repeat(std::size_t line) const { return is_given && (!after || line < kInFlightMax); }
+
+  // After an error with is_too_old, prints how to write a line that is not in the log.
+  void advise_on_old(std::size_t line, const real::Failed& failed) const;
 
   // Returns the flags with which another command goes on at `line`.
   std::string flags_from(std::size_t line, std::optional<Position> below) const;
@@ -36,7 +38,6 @@ struct LineKeys {
 struct ManyLines {
   std::size_t in_flight = 1;
   LineKeys keys;
-  ReusedKeys& reused;
 };
 
 // Appends all lines of `reader`, and prints their positions in the order of the lines.  Returns the

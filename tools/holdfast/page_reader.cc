@@ -67,7 +67,8 @@ real::ClientResult<real::Entries> PageReader::next() {
   const auto [client, range] = asked_.front();
   asked_.pop_front();
   const Instant deadline = real::monotonic_now() + page_time_max_;
-  auto page = client->read_while_moving(at_, range, timeout_, page_time_max_);
+  auto page =
+      client->read_while_moving(at_, range, timeout_, page_time_max_, real::Consistency::kStale);
   if (page) {
     parts_max_ = 2;
     if (!page->next && range.to < to_) page->next = range.to->next();
@@ -78,8 +79,11 @@ real::ClientResult<real::Entries> PageReader::next() {
   // The machine may have no place for another reader, so the first connection goes on alone.
   splits_ = false;
   asked_.clear();
-  return first_.read_while_moving(
-      at_, {.from = range.from, .to = to_}, std::min(timeout_, deadline - now), deadline - now);
+  return first_.read_while_moving(at_,
+                                  {.from = range.from, .to = to_},
+                                  std::min(timeout_, deadline - now),
+                                  deadline - now,
+                                  real::Consistency::kStale);
 }
 
 }  // namespace holdfast::tools

@@ -43,6 +43,7 @@ using real::Failed;
 struct TimeArguments {
   std::string since;
   bool shown = false;
+  bool accepts_gap = false;
 };
 
 constexpr const char* kReadFooter =
@@ -79,6 +80,7 @@ struct Printer {
   bool with_times;
   // Printing begins with the first entry whose time is this or later.
   std::optional<std::uint64_t> since_ms;
+  bool accepts_gap = false;
   // With --since, the first entry that has no time causes one warning.
   bool warns_of_untimed = since_ms.has_value();
 
@@ -128,22 +130,16 @@ bool read_since(const TimeArguments& time,
   return true;
 }
 
-// Returns the first position with a time of `since_ms` or later.  Warns if such entries may have
-// been truncated: only an older entry that is still in the log proves that none was.
+// Returns the first position with a time of `printer.since_ms` or later.  The caller has made the
+// machine catch up, if that is wanted.
 real::ClientResult<Position> find_start(Client& client,
                                         const Address& at,
-                                        std::uint64_t since_ms,
+                                        const Printer& printer,
                                         Duration patience) {
-  const auto found = client.find(at, since_ms, patience);
-  if (!found || *found == Position{} || since_ms > wall_ms()) return found;
-  const auto status = client.status(at, patience);
-  if (!status) return tl::unexpected(status.error());
-  if (*found <= status->begin) {
-    warn("--since: entries since " + time_text(since_ms) +
-         " may be missing: the log is truncated " + "below position " +
-         std::to_string(status->begin.value) +
-         ", and has no entry from before that time; `holdfast retention show` says what it keeps");
-  }
+  const auto gap = printer.accepts_gap ? real::Gap::kAccepted : real::Gap::kRefused;
+  auto found = client.find(at, *printer.since_ms, patience, gap, real::Consistency::kStale);
+  if (!found && found.error().kind == ErrorKind::kTruncated)
+    found.error().text += "; to get the entries that are left, add --accept-gap";
   return found;
 }
 
@@ -155,6 +151,12 @@ void add_times(CLI::App& command, TimeArguments& time) {
                   "Begin with the entries appended at this time: 90m (ago), 02:10, yesterday or "
                   "\"2026-03-01 02:10\" (local time), 2026-03-01T02:10:00Z, or @ and Unix seconds")
       ->excludes("--from");
+  command
+      .add_flag(
+          "--accept-gap",
+          time.accepts_gap,
+          "Begin with the first entry that is left, if entries since that time may be truncated")
+      ->needs("--since");
   command.add_flag("--times", time.shown, "Print the time of each entry after its position");
 }
 
@@ -216,7 +218,9 @@ struct PagedRead {
     };
     // If a truncation overtakes the first page, nothing is printed yet, so a read of the whole log
     // can start again at the new beginning.
-    while (is_overtaken() && !range.from && !range.to && real::monotonic_now() < deadline) {
+    const auto has_gap = [&] { return !page && printer.since_ms && !printer.accepts_gap; };
+    while (!has_gap() && is_overtaken() && !range.from && !range.to &&
+           real::monotonic_now() < deadline) {
       if (end) end = client.catchup(at, call.patience).value_or(end);
       page = first_page(range);
     }
@@ -240,12 +244,13 @@ struct PagedRead {
 
   real::ClientResult<real::Entries> first_page(real::ReadRequest range) const {
     if (printer.since_ms) {
-      const auto found = find_start(client, at, *printer.since_ms, call.patience);
+      const auto found = find_start(client, at, printer, call.patience);
       if (!found) return tl::unexpected(found.error());
       if (range.to && *range.to < *found) return real::Entries{};
       range.from = *found;
     }
-    return client.read_while_moving(at, range, call.patience, page_time_max);
+    return client.read_while_moving(
+        at, range, call.patience, page_time_max, real::Consistency::kStale);
   }
 };
 
@@ -277,7 +282,8 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
   } else if (range.from) {
     warn_if_beyond_end(*range.from, client, *at);
   }
-  const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
+  const Printer printer{
+      output, arguments.json, arguments.time.shown, since_ms, arguments.time.accepts_gap};
   return PagedRead{client, *at, *call, printer, end, page_time_max(command, *call)}.run(range);
 }
 
@@ -312,9 +318,9 @@ class Tail {
                 options_.has_deadline ? call.patience : Client::kWhileMoving),
         printer_(printer) {}
 
-  // Without `from` and `since_ms`, printing begins after the last acknowledged entry.
-  int run(std::optional<Position> from, std::optional<std::uint64_t> since_ms) {
-    since_ms_ = since_ms;
+  // Without `from` and --since, printing begins after the last acknowledged entry.
+  int run(std::optional<Position> from) {
+    real::Backoff backoff(client_.options());
     checks_start_ = from.has_value();
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
@@ -324,16 +330,17 @@ class Tail {
       // The flush also notices a closed standard output while there are no new entries.
       if (!printer_.output.flush()) return 0;
       if (!source_.warning().empty()) warn_of_delay(source_.warning());
+      Duration pause = options_.poll;
       if (worked) {
+        backoff.reset();
         if (source_.warning().empty()) end_warning();
         answered = real::monotonic_now();
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
-        if (!printer_.since_ms) return complain_of_truncation(worked.error());
+        if (!printer_.since_ms || !from) return complain_of_truncation(worked.error());
         // The entries to be read were truncated before any was printed.  So the search for the
-        // first entry at or after --since is repeated, and prints its own warning about the
-        // truncation.
-        if (const auto first = find_first()) from = *first;
+        // first entry at or after --since is repeated, and fails if they may have been wanted.
+        from.reset();
       } else {
         if ((awaits_quorum_ || source_.has_moved()) && !options_.has_deadline) answered = now;
         if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
@@ -343,8 +350,9 @@ class Tail {
           warn_of(worked.error());
         if (worked.error().kind == ErrorKind::kBroken && now >= asked + timeout_)
           set_timeout(timeout_ * 2);
+        pause = pause + backoff.after(worked.error(), now - asked, client_.dialer().random());
       }
-      real::sleep_until(real::monotonic_now() + options_.poll);
+      real::sleep_until(real::monotonic_now() + pause);
     }
     return 0;
   }
@@ -395,7 +403,7 @@ class Tail {
         first_unseen_ = before->learned ? before->learned->next() : before->begin;
       return tl::unexpected(upto.error());
     }
-    if (since_ms_) return find_start(client_, *at, *since_ms_, timeout_);
+    if (printer_.since_ms) return find_start(client_, *at, printer_, timeout_);
     return first_unseen_.value_or(*upto ? (*upto)->next() : Position{});
   }
 
@@ -431,7 +439,6 @@ class Tail {
   Duration timeout_;
   Client client_;
   real::TailSource source_;
-  std::optional<std::uint64_t> since_ms_;
   Printer printer_;
   // If no quorum answered when the command started, this is the first position that the queried
   // machine lacked then.  Printing begins there.
@@ -460,8 +467,9 @@ int tail(const TailArguments& arguments, const CLI::App& command, Output& output
   std::optional<std::uint64_t> since_ms;
   if (!read_since(arguments.time, command, since_ms)) return static_cast<int>(ExitCode::kUsage);
   note_interrupts();
-  const Printer printer{output, arguments.json, arguments.time.shown, since_ms};
-  return Tail(*call, {at, *poll, command.count("--deadline") != 0}, printer).run(from, since_ms);
+  const Printer printer{
+      output, arguments.json, arguments.time.shown, since_ms, arguments.time.accepts_gap};
+  return Tail(*call, {at, *poll, command.count("--deadline") != 0}, printer).run(from);
 }
 
 void add_read(CLI::App& app, Output& output, const std::function<void(int)>& done) {

@@ -15,14 +15,14 @@ def backup(cluster):
     """A copy of the log makes a new cluster, with the same entries and keys; what is no copy, or of another id, does not."""
     wait_until(lambda: votes(cluster), "all members vote", cluster)
     empty = cluster.call("backup", "--output", cluster.folder / "empty")
-    check(empty.returncode == REFUSED and "empty" in empty.stderr, "an empty log", cluster, empty)
+    check(empty.returncode == DONE and "0 entries" in empty.stdout, "an empty log", cluster, empty)
     log = Log(cluster)
     log.append(3)
     truncated = cluster.call("truncate", "--to", max(log.entries))
     check(truncated.returncode == DONE, "a truncation", cluster, truncated)
     log.entries = {max(log.entries): log.entries[max(log.entries)]}
     log.append_lines(200)
-    keyed = int(cluster.call("append", "--key", "7:1", "keyed").stdout)
+    keyed = int(cluster.call("append", "--key", "7:1", "--after", truncated.stdout.strip(), "keyed").stdout)
     log.note(keyed, "keyed")
     # A member that is down is not asked.
     cluster.kill(the_coordinator(cluster))
@@ -78,7 +78,7 @@ def backup(cluster):
         new.start_all()
         wait_until(lambda: votes(new), "all members vote", new)
         check(new.call("read").stdout == read, "it holds the same entries at the same positions", new)
-        result = new.call("append", "--key", "7:1", "not looked at")
+        result = new.call("append", "--key", "7:1", "keyed")
         check(result.stdout.strip() == str(keyed), "keys are remembered", new, result)
         log.cluster = new
         log.append(5)

@@ -28,6 +28,11 @@ void print(const AppendRequest& in, client::Request& out) {
   append.set_entry(*in.entry);
   set_key(in.key, append);
   if (in.after) append.set_after(in.after->value);
+  if (in.order.follows != IdempotencyKey{}) {
+    append.set_follows_client(in.order.follows.client);
+    append.set_follows_sequence(in.order.follows.sequence);
+  }
+  if (in.order.last_sequence != 0) append.set_last_sequence(in.order.last_sequence);
   if (in.more.empty()) return;
   RunWriter run(*append.mutable_more());
   for (std::size_t i = 0; i < in.more.size(); ++i)
@@ -176,6 +181,7 @@ bool parse(client::AppendRequest& in, Request& out) {
                            key_of(in),
                            in.has_after() ? std::optional(Position{in.after()}) : std::nullopt};
   AppendRequest& request = std::get<AppendRequest>(out.body);
+  request.order = {{in.follows_client(), in.follows_sequence()}, in.last_sequence()};
   if (in.has_more())
     request.more.reserve(
         std::min(in.more().size() / (request.entry->size() + 1), AppendRequest::kEntriesMax));
@@ -718,6 +724,11 @@ std::string encode(const Request& request, std::uint16_t version) {
   const std::string& key = request.peer != nullptr ? request.peer->key : request.client_key;
   if (!key.empty() && version >= kLinksVersion) message.set_client_key(key);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
+  if (version < kGapsVersion && message.has_append()) {
+    message.mutable_append()->clear_follows_client();
+    message.mutable_append()->clear_follows_sequence();
+    message.mutable_append()->clear_last_sequence();
+  }
   if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
   if (version < kLinksVersion && message.has_status()) message.mutable_status()->Clear();
   return frame_of(message);

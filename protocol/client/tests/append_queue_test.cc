@@ -91,6 +91,32 @@ TEST_F(AppendQueueTest, QueuedAppendsShareARequestAndHaveTheirOwnOutcomes) {
   EXPECT_EQ(result_.value().value(), Position{8});
 }
 
+TEST_F(AppendQueueTest, RefusedAppendsAreSentAgainInOrderOnceAllAreAnswered) {
+  connect(7);
+  queue_.append("second", {1, 2}, [](const auto&) {}, {});
+  EXPECT_EQ(std::get<AppendRequest>(next().body).order, (StreamOrder{{1, 1}, 2}));
+  answer_too_old();
+  EXPECT_FALSE(queue_.has_frames(Instant()));
+  answer({2, Failed{.kind = ErrorKind::kMissing}});
+  const auto again = std::get<AppendRequest>(next().body);
+  EXPECT_EQ(again.count(), 2u);
+  EXPECT_EQ(again.order, (StreamOrder{{}, 2}));
+}
+
+TEST_F(AppendQueueTest, AnAppendThatLaterOnesHaveOvertakenFails) {
+  connect(7);
+  answer({1, Failed{.kind = ErrorKind::kMissing, .position = Position{9}}});
+  EXPECT_EQ(result_.value().error().kind, ErrorKind::kMissing);
+}
+
+TEST_F(AppendQueueTest, AKeyInUseIsARefusalAlsoAfterAnUnknownOutcome) {
+  connect(7);
+  queue_.disconnect({.kind = ErrorKind::kBroken}, Instant());
+  connect(7);
+  answer({1, Failed{.kind = ErrorKind::kBadRequest, .position = Position{3}}});
+  EXPECT_EQ(result_.value().error().kind, ErrorKind::kBadRequest);
+}
+
 TEST_F(AppendQueueTest, AnOlderReleaseGetsOneAppendInEachRequest) {
   queue_.append("more", {1, 2}, [](const auto&) {}, {});
   queue_.on_connected(1 << 20, kMembersVersion);
@@ -135,6 +161,17 @@ TEST_F(AppendQueueTest, ALargeEntryIsNotSentToAMemberThatRedirects) {
   EXPECT_FALSE(queue_.is_connected());
   queue_.expire(Instant() + Duration::seconds(10));
   EXPECT_EQ(result_.value().error().kind, ErrorKind::kNotCoordinator);
+}
+
+TEST(AppendRequests, OnlyAMemberThatKnowsTheOrderGetsIt) {
+  const StreamOrder order{{3, 4}, 9};
+  const Request request{
+      .body = AppendRequest{.entry = std::make_shared<const std::string>(), .order = order}};
+  const auto sent = [&](std::uint16_t version) {
+    return std::get<AppendRequest>(decode_request(encode(request, version))->body).order;
+  };
+  EXPECT_EQ(sent(kClientVersion), order);
+  EXPECT_EQ(sent(kLinksVersion), StreamOrder{});
 }
 
 TEST(AppendRequests, TooManyEntriesAreRefused) {

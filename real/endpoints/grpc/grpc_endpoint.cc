@@ -283,7 +283,9 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     take_start(request, reading);
     reading.to = position_of(request.has_to(), request.to(), reading);
     reading.await = position_of(request.has_await(), request.await(), reading);
-    reading.linearizable = request.level() == v1::LINEARIZABLE;
+    reading.linearizable = request.level() != v1::LOCAL;
+    if (!v1::ReadLevel_IsValid(request.level()))
+      reading.wrong = Failed{.kind = ErrorKind::kBadRequest, .text = "level: no such ReadLevel"};
     return begin(std::make_shared<ReadCall>(calls_, *context, reading));
   }
 

@@ -1,6 +1,6 @@
 holdfast_schedule_tests()
 
-foreach(case numbers since retention last_member untimed lines limits terminal)
+foreach(case numbers since retention last_member lines limits terminal)
   add_test(NAME input_${case}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/input_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})
   set_tests_properties(input_${case} PROPERTIES

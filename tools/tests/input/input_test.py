@@ -19,13 +19,11 @@ MIB = 1 << 20
 
 
 @contextlib.contextmanager
-def cluster_in(folder, untimed=b""):
+def cluster_in(folder):
     cluster = running(PROGRAMS, folder / "cluster")
     try:
         wait_until(lambda: votes(cluster), "all vote", cluster)
         os.environ["HOLDFAST_CONFIG"] = str(cluster.client_config)
-        run("append", stdin=untimed)
-        run("upgrade", "--finish")
         yield cluster
     finally:
         cluster.kill_all()
@@ -96,17 +94,17 @@ def since(folder):
         _, b, c = entries("--since", "1h", says="")
         run("truncate", "--to", b["position"])
         missing = f"may be missing: the log is truncated below position {b['position']}"
-        check(entries("--since", "1h", says=missing) == [b, c], "the rest is printed")
+        for command in ("read", "tail"):
+            check(not run(command, "--since", "1h", code=REFUSED, says=missing), "a gap is refused")
+        check(entries("--since", "1h", "--accept-gap", says="") == [b, c], "the rest is printed")
         check(entries("--since", c["time"], says="") == [c], "an older entry is there")
         check(entries("--since", "2999-01-01", says="in the future") == [], "nothing is as late")
 
         start = int(time.time()) + 3
-        with open(folder / "out", "wb") as out, open(folder / "err", "wb") as err:
+        with open(folder / "out", "wb") as out, open(folder / "rest", "wb") as rest:
             tails = [
                 subprocess.Popen(line_of(["tail", "--json", "--since", f"@{start}"]), stdout=out),
-                subprocess.Popen(
-                    line_of(["tail", "--since", "1h"]), stdout=subprocess.DEVNULL, stderr=err
-                ),
+                subprocess.Popen(line_of(["tail", "--since", "1h", "--accept-gap"]), stdout=rest),
             ]
         try:
             while time.time() < start + 0.5:
@@ -114,7 +112,7 @@ def since(folder):
                 time.sleep(0.2)
             run("append", "last")
             wait_until(lambda: '"last"}\n' in (folder / "out").read_text(), "tail goes on", cluster)
-            wait_until(lambda: missing in (folder / "err").read_text(), "tail warns too", cluster)
+            wait_until(lambda: "\tb\n" in (folder / "rest").read_text(), "the rest", cluster)
         finally:
             for tail in tails:
                 tail.kill()
@@ -177,14 +175,6 @@ def last_member(folder):
     with cluster_in(folder / "second"):
         code, shown = on_terminal("member", "remove", 2, 3, "--yes")
         check(code == DONE and "Go on?" not in shown and members() == [1], f"--yes: {shown}")
-
-
-def untimed(folder):
-    with cluster_in(folder, untimed=b"old\n" * 100) as cluster:
-        check(entries("--since", "2999-01-01") == [], "entries without a time are not as late")
-        run("append", stdin=(b"x" * (MIB // 4) + b"\n") * 5)
-        run("retention", "set", "--size", "1MiB", says="removes most of the log")
-        wait_until(lambda: len(entries()) == 4, "the entries without a time go", cluster)
 
 
 def lines(folder):
@@ -271,7 +261,7 @@ def terminal(folder):
 
 if __name__ == "__main__":
     PROGRAMS = pathlib.Path(sys.argv[1]).resolve()
-    CASES = (numbers, since, retention, last_member, untimed, lines, limits, terminal)
+    CASES = (numbers, since, retention, last_member, lines, limits, terminal)
     with tempfile.TemporaryDirectory() as scratch:
         {case.__name__: case for case in CASES}[sys.argv[2]](pathlib.Path(scratch))
     print("passed")

@@ -70,8 +70,8 @@ def test_key_that_is_used_again(local, flags):
     append = f"holdfast append --key 5:1 {flags}"
     first = local.must(f"seq 3 | {append}")
     assert local.must(f"seq 3 | {append}") == first
-    assert "key 5:2" in local.must(f"printf '1\\nother\\n' | {append}", "...its bytes differ...")
-    local.must(f"echo 1 | {append} --config t/client-shop", "...this client cannot check...")
+    assert "at line 2" in local.fails(f"printf '1\\nother\\n' | {append}", 6, "other bytes")
+    local.fails(f"echo other | {append} --config t/client-shop", 6, "other bytes")
 
 
 def test_catchup_waits_for_members_that_start(local):
