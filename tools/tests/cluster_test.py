@@ -602,8 +602,6 @@ def mistakes(cluster):
         ("client's file", cluster.client_config.read_text(), USAGE, "has no [member] table"),
         ("other cluster", replaced(text, identity, "id = 5"), FOREIGN, "cluster"),
         ("other member", replaced(text, "[member]\nid = 1", "[member]\nid = 2"), FOREIGN, "member"),
-        ("other list", text + '\n[[members]]\nid = 4\naddress = "127.0.0.1:1"\nclient_address = "127.0.0.1:2"\n',
-         FOREIGN, "members 1 2 3"),
         ("no parent", replaced(text, data, 'data_directory = "no/such/parent"'), 10, "create its parent directory"),
         ("other files", replaced(text, data, 'data_directory = "."'), FOREIGN, "which does not belong"),
         ("bad HTTP address", replaced(text, f"127.0.0.1:{ports[2]}", "127.0.0.1:http"), USAGE, "members[1].http_address"),

@@ -31,7 +31,7 @@ class Members(Wardens):
     def __init__(self, programs, folder):
         super().__init__(programs, folder)
         self.program = programs / "holdfastd"
-        self.edit("[store]", '[tunables]\nscrub_interval = "1s"\nscrub_bytes = "256MiB"\n[store]')
+        self.edit("[member]", '[tunables]\nscrub_interval = "1s"\nscrub_bytes = "256MiB"\n[member]')
 
     def edit(self, old, new, members=MEMBERS):
         for member in members:
@@ -197,7 +197,7 @@ def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
 
 
 def test_the_setting_stop_keeps_exit_code_3_until_a_start_with_repair(members):
-    members.edit('on_damage = "repair"', "")
+    members.edit("[member]\n", '[store]\non_damage = "stop"\n[member]\n')
     members.found().fill(1000)
     members.flip(2, 500)
     assert members.exit_code(2) == DAMAGED

@@ -1,6 +1,6 @@
 holdfast_schedule_tests()
 
-set(files_cases pasted unusual_founders edited_list all_replaced stale_founders grown renewed restored refusals scheduled)
+set(files_cases pasted unusual_founders all_replaced stale_founders grown renewed restored refusals scheduled)
 set(advice_cases forgotten_hold lost_id oversized_repeat short_file tail_without_quorum slow_read listener_outage members_port)
 set(seeds_cases outlived file_kept mistakes)
 set(mistakes_cases leftover_listener leftover_member leftover_newcomer restored_twice

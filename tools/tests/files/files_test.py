@@ -175,30 +175,6 @@ def unusual_founders(site):
     site.works(1, 2, 10)
 
 
-def edited_list(site):
-    """While the files define the members, no edit makes one of three a quorum."""
-    site.write()
-    site.must("sed -i '/^format/d' t/*/*.toml")
-    site.found()
-    site.works(1, 2, 3)
-    site.down(1, 2, 3)
-    alone = site.file(1).read_text().partition("[[members]]\nid = 2")[0]
-    by_address = alone.replace("id = 1\ndata", f'address = "{site.address(1)}"\ndata')
-    for text in (alone, by_address, alone.replace("name =", "founders = [1]\nname =")):
-        site.file(1).write_text(text)
-        for flag in ("", "--check"):
-            site.fails(f"holdfastd {flag} --config t/member1", 4, "members 1 2 3")
-    unlisted = f'address = "{site.address(4)}"\nclient_address = "{site.address(104)}"\ndata'
-    for text in (alone.replace("id = 1\ndata", unlisted), alone):
-        site.file(1).write_text(text)
-        site.must("rm 1.log")
-        site.up(1)
-        site.until("grep -q event=ready 1.log")
-        site.fails("holdfast append --config t/member1 --deadline 3s alone", 7, "")
-        site.down(1)
-        site.must("touch t-1/listed")
-
-
 def all_replaced(site):
     site.begin()
     site.new(4, 5, 6, 7)

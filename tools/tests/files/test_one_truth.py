@@ -26,7 +26,7 @@ def finding(operator, words):
 def test_differences_and_their_cures(remote):
     remote.running("--tls")
     remote.must("holdfast doctor t", AGREE)
-    remote.must("sed -i s/repair/stop/ etc/t-2.toml")
+    remote.must("""printf '[store]\\non_damage = "stop"\\n' >>etc/t-2.toml""")
     assert "store.on_damage" in finding(remote, "member2 runs without the changes")["text"]
     remote.script(finding(remote, "differs from t/member2/t-2.toml in store.on_damage")
                   ["commands"].splitlines()[:-1])
@@ -135,7 +135,7 @@ def test_only_changes_that_wait_for_a_restart_are_named_after_a_machine_has_join
     remote.until("holdfast doctor t | grep 'member4 runs as a listener'")
     remote.must("""printf '[log]\\nlevel = "info"\\n' >>etc/t-4.toml""")
     if waits:
-        remote.must("sed -i s/repair/stop/ etc/t-4.toml")
+        remote.must("""printf '[store]\\non_damage = "stop"\\n' >>etc/t-4.toml""")
     remote.must("systemctl reload holdfastd@t-4")
     remote.until("grep certificates_read t-4.log")
     remote.must(f"holdfast member add {REMOTE}:{remote.port + 3} {WAIT}")

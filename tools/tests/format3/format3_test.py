@@ -9,24 +9,6 @@ from files_test import WAIT, Site
 from page_testing import check, new_shell
 
 
-def finish(site):
-    site.write()
-    site.must("sed -i '/^format/d' t/*/*.toml")
-    site.found()
-    site.must(f"holdfast upgrade --finish --format 2 {WAIT}")
-    site.must("holdfast upgrade --check", "...a downgrade to 0.2.0 is possible")
-    site.down(3)
-    site.fails(f"holdfast upgrade --finish {WAIT}", 6, "member 3 is not connected")
-    site.must("head -qn 1 t-?/identity | uniq", "holdfast 2")
-    site.up(3)
-    site.works(1, 2, 3)
-    site.until(f"holdfast upgrade --finish {WAIT}")
-    site.replace(3, 4)
-    site.lose_disk(1)
-    site.works(1, 2, 4)
-    site.must("head -qn 1 t-?/identity | uniq", "holdfast 4")
-
-
 def roles(site):
     site.write("--tls --client shop:append --client audit:read --client billing:read")
     site.found()
@@ -154,7 +136,7 @@ def damage(site):
               f"holdfast append --lines - --in-flight 64 {WAIT} >out")
     site.must(f"holdfast read --at {site.address(103)} {WAIT} | grep -c 00000", "9000")
     site.down(3)
-    site.must(f"sed -i /on_damage/d {site.file(3)}")
+    site.must(f"""printf '[store]\\non_damage = "stop"\\n' >>{site.file(3)}""")
     site.must("holdfast check t-3")
     tables = [each for each in site.folder.glob("t-3/log/*.ldb") if each.stat().st_size > 4 << 20]
     with sorted(tables)[len(tables) // 3].open("r+b") as table:
