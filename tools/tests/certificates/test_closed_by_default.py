@@ -135,7 +135,7 @@ def test_a_shared_key_stays(site, is_down):
                                                    (4, "listener1", "t-listener1")])
 def test_a_rebuilt_store_gives_out_nothing_until_it_knows_the_roles(site, machine, folder, data):
     site.write("--tls --client gone:read --client audit:read")
-    site.must(r"""sed -i 's/^\[store]/&\nwrite_buffer = "64KiB"/' t/member?/*.toml""")
+    site.must(r"""sed -i '$a [store]\nwrite_buffer = "64KiB"' t/member?/*.toml""")
     site.found()
     site.works(1, 2, 3)
     site.must("holdfast new-listener t 127.0.0.1")

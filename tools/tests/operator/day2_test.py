@@ -270,6 +270,7 @@ def members_change(site):
     prepare_machine(site, steps)
     site.hosts["db3"].power_off()
     check("revoked: the key of orders member 3" in site.type("member replace"), "db3 is revoked")
+    site.type("rm -r orders/member3")
     site.type("member cancel")
     site.is_well()
     site.type("member config")
