@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "protocol/node.h"
@@ -59,8 +60,9 @@ StoreResult<void> check_source(const std::string& source) {
   return {};
 }
 
-// Makes the file's contents durable.
-std::error_code sync_file(const std::string& path) {
+// Closes a copy to other users, and makes its contents durable.
+std::error_code finish_copy(const std::string& path) {
+  maybe(::chmod(path.c_str(), 0600) == 0);
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const bool synced = file >= 0 && ::fsync(file) == 0;
   const std::error_code error(synced ? 0 : errno, std::generic_category());
@@ -72,12 +74,13 @@ std::error_code sync_file(const std::string& path) {
 // database open.
 StoreResult<void> copy_files(const std::string& source, const std::string& target) {
   std::error_code error;
-  fs::create_directory(target, error);
+  // If the folder cannot be made, the first copy fails.
+  maybe(machine_files().make_directory(target) == 0);
   for (fs::directory_iterator at(source, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
     if (name == "LOCK" || name == "LOG" || name == "LOG.old") continue;
     const std::string copy = target + "/" + name;
-    if (fs::copy_file(at->path(), copy, error)) error = sync_file(copy);
+    if (fs::copy_file(at->path(), copy, error)) error = finish_copy(copy);
     // The loop ends at the first error, because the iterator's increment() would clear `error`.
     if (error) break;
   }

@@ -35,6 +35,13 @@ constexpr const char* kStaged = "staged";
 
 StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
   if (code == 0) return {};
+  if (code == EXDEV || code == EBUSY) {
+    return tl::unexpected(StoreError{
+        StoreError::Kind::kForeign,
+        path.string() + ": cannot be " + what +
+            ", because it is a mount point, or in a lower layer of an overlay; copy the data "
+            "directory to an ordinary file system, and repeat the command"});
+  }
   const bool is_full = code == ENOSPC || code == EDQUOT;
   return tl::unexpected(StoreError{is_full ? StoreError::Kind::kFull : StoreError::Kind::kIo,
                                    path.string() + ": cannot be " + what + ": " +
@@ -52,9 +59,13 @@ StoreResult<void> sync_folder(const fs::path& folder) {
 }
 
 StoreResult<void> make_folder(const fs::path& folder) {
-  std::error_code error;
-  if (fs::create_directory(folder, error)) return sync_folder(folder.parent_path());
-  return outcome_of(error.value(), folder, "created");
+  const int code = machine_files().make_directory(folder);
+  if (code == 0) return sync_folder(folder.parent_path());
+  return outcome_of(code == EEXIST ? 0 : code, folder, "created");
+}
+
+StoreResult<void> make_data_directory(const Config& config) {
+  return check_on_disk(config).and_then([&] { return make_folder(config.self->data_directory); });
 }
 
 StoreResult<void> remove_folder(const fs::path& folder) {
@@ -78,9 +89,10 @@ StoreResult<std::vector<std::string>> contents_of(const fs::path& folder) {
         !name.starts_with("old."))
       names.push_back(name);
   }
-  // While `filling` is there, the file `identity` does not count.
+  // While `filling` is there, the file `identity` does not count.  The folder `log` moves first,
+  // so that nothing has moved if the file system cannot rename a folder.
   std::ranges::sort(names, {}, [](const std::string& name) {
-    return std::tuple(name == "filling", name == "identity", name);
+    return std::tuple(name == "filling", name == "identity", name != "log", name);
   });
   return outcome_of(error.value(), folder, "read").map([&] { return names; });
 }
@@ -225,7 +237,7 @@ StoreResult<void> stage_directory(const std::string& file,
                                   const Config& config,
                                   const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
-  if (auto made = make_folder(directory); !made) return made;
+  if (auto made = make_data_directory(config); !made) return made;
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return outcome_of(errno, directory, "opened");
   maybe(::flock(fd, LOCK_EX) == 0);
@@ -239,9 +251,9 @@ StoreResult<Replacement> replace_directory(const std::string& file,
                                            Duration patience,
                                            const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
-  if (const auto made = make_folder(directory); !made) return tl::unexpected(made.error());
+  if (const auto made = make_data_directory(config); !made) return tl::unexpected(made.error());
   const fs::path lock = directory / "lock";
-  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return tl::unexpected(outcome_of(errno, lock, "opened").error());
   const Instant end = monotonic_now() + patience;
   while (::flock(fd, LOCK_EX | LOCK_NB) != 0) {

@@ -1,10 +1,10 @@
 # What an operator sets, and in which words a program tells how it went: the configuration, the log, exit codes.
 holdfast_layer(real_config
-  HEADERS config.h descriptors.h exit_code.h folder.h text_journal.h tunables.h
+  HEADERS config.h descriptors.h exit_code.h folder.h no_thread.h text_journal.h tunables.h
   SOURCES
     changed_keys.cc changed_keys.h config.cc folder.cc host_name.cc host_name.h tunables.cc
     # Needs fmt.
-    NEXT_UNIT text_journal.cc
+    NEXT_UNIT no_thread.cc text_journal.cc
     # Need no other library.
     NEXT_UNIT descriptors.cc exit_code.cc
   DEPS protocol real_ports real_calls

@@ -335,7 +335,11 @@ class Loader : public ConfigReader {
 
   void load_store(const toml::table& store) {
     enter("store");
-    known(store, {"write_buffer", "reserve", "on_damage"});
+    known(store, {"write_buffer", "reserve", "on_damage", "in_memory"});
+    if (const toml::node* const in_memory = store.get("in_memory")) {
+      if (!in_memory->is_boolean()) fail(*in_memory, "store.in_memory", "must be true or false");
+      config_.may_be_in_memory = in_memory->value_exact<bool>() == true;
+    }
     const std::string choices = "\"stop\" or \"repair\"";
     const auto on_damage = text(store, "on_damage", choices, Need::kOptional);
     config_.repairs_damage = on_damage != "stop";

@@ -20,6 +20,7 @@ enum class ExitCode : int {
   kDiskFull = 11,  // the disk is full
   kConflict = 12,  // this member and another disagree on a chosen value
   kService = 14,   // the service inside this member has failed
+  kNoThread = 15,  // a limit of the machine allows no further thread
 };
 
 ExitCode exit_code_of(StoreError::Kind kind);

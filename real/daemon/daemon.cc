@@ -20,6 +20,7 @@
 
 #include "real/config/changed_keys.h"
 #include "real/config/descriptors.h"
+#include "real/config/no_thread.h"
 #include "real/daemon/certificate_keeper.h"
 #include "real/daemon/http_pages.h"
 #include "real/daemon/metrics.h"
@@ -150,10 +151,12 @@ class Daemon final : public MemberPorts {
   }
 
   tl::expected<void, ExitCode> open() {
-    const auto opened =
-        client_port_.open().and_then([this] { return open_http_port(); }).and_then([this] {
-          return open_endpoint();
-        });
+    auto opened = client_port_.open().and_then([this] { return open_http_port(); });
+    try {
+      if (opened) opened = open_endpoint();
+    } catch (const std::system_error& error) {
+      return tl::unexpected(say_no_thread(error, journal_));
+    }
     if (!opened) {
       journal_.say(Level::kError, "cannot_listen", {{"why", opened.error()}});
       return tl::unexpected(ExitCode::kAddress);

@@ -121,6 +121,8 @@ std::string why_cannot_listen(const Config::Member& running, const Config::Membe
 
 Said look_at_directory(const Config& config) {
   const std::string& path = config.self->data_directory;
+  if (const auto on_disk = check_on_disk(config); !on_disk)
+    return obstacle(exit_code_of(on_disk.error().kind), on_disk.error().text);
   if (::access(path.c_str(), F_OK) != 0) {
     const std::string parent = fs::path(path).parent_path();
     if (errno == ENOENT && ::access(parent.c_str(), W_OK | X_OK) == 0) {
@@ -217,11 +219,11 @@ std::string why_log_is_apart(const Config& config) {
 
 std::vector<std::string> warnings_before_start(const Config& config) {
   std::vector<std::string> all;
-  if (std::string why = why_log_is_apart(config); !why.empty()) all.push_back(std::move(why));
   if (config.tls) {
     if (const auto certificates = Certificates::read(certificate_source(config)))
       all = (*certificates)->warnings(::time(nullptr));
   }
+  if (std::string why = why_log_is_apart(config); !why.empty()) all.push_back(std::move(why));
   for (const ConfigError& warning : config.warnings)
     all.push_back(warning.to_text());
   return all;

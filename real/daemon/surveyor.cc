@@ -3,6 +3,7 @@
 #include <chrono>
 #include <csignal>
 #include <memory>
+#include <system_error>
 #include <utility>
 
 #include "real/wire/monotonic.h"
@@ -67,7 +68,13 @@ tl::expected<AgedSurvey, std::string> Surveyor::look() {
     sigset_t before;
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_BLOCK, &all, &before);
-    thread_ = std::thread([this] { work(); });
+    try {
+      thread_ = std::thread([this] { work(); });
+    } catch (const std::system_error& error) {
+      // The member works without the survey, and the next look tries again.
+      latest_ = tl::unexpected("no thread to ask the other members: " + error.code().message());
+      made_ = monotonic_now();
+    }
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
   const Duration age = monotonic_now() - made_;

@@ -13,9 +13,10 @@ namespace holdfast::real {
 namespace {
 
 int allocate(const std::string& path, std::uint64_t bytes) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (file < 0) return errno;
-  const int error = ::fallocate(file, 0, 0, static_cast<off_t>(bytes)) != 0 ? errno : 0;
+  // Unlike fallocate(), this call writes the blocks if the file system cannot just reserve them.
+  const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
   ::close(file);
   return error;
 }

@@ -1,8 +1,8 @@
 #include "real/disk/machine_files.h"
 
-#include <atomic>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -14,8 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "real/config/no_thread.h"
 #include "real/disk/ballast.h"
 #include "real/disk/sync_gaps.h"
+#include "real/ports/worker.h"
 #include "real/wire/monotonic.h"
 
 namespace holdfast::real {
@@ -32,6 +34,23 @@ thread_local const void* dropped_file = nullptr;
 
 int result(int done) {
   return done == 0 ? 0 : errno;
+}
+
+// Like result(), for a call that some file systems do not have, and then do not need.
+int result_if_supported(int done) {
+  const int error = result(done);
+  return error == EINVAL || error == ENOSYS || error == EOPNOTSUPP ? 0 : error;
+}
+
+Worker& background() {
+  // The worker is never destroyed, because a database may still be open at exit.
+  static Worker* const worker = [] {
+    auto* const made = new Worker("hf-tables");
+    // A failure only costs speed.
+    made->add([] { (void)::setpriority(PRIO_PROCESS, 0, kBackgroundNice); });
+    return made;
+  }();
+  return *worker;
 }
 
 class MachineFile : public OpenFile {
@@ -84,13 +103,11 @@ class MachineFile : public OpenFile {
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
     const unsigned wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER;
-    const int error = result(::sync_file_range(
+    return result_if_supported(::sync_file_range(
         descriptor_,
         static_cast<off_t>(from),
         static_cast<off_t>(to - from),
         how == WriteBack::kBegin ? SYNC_FILE_RANGE_WRITE : SYNC_FILE_RANGE_WRITE | wait));
-    // Some file systems do not implement sync_file_range().
-    return error == ENOSYS ? 0 : error;
   }
 
   int sync() override {
@@ -173,7 +190,7 @@ class MachineFiles final : public Files {
     const int flags = how == Opening::kRead   ? O_RDONLY
                       : how == Opening::kKeep ? O_RDWR | O_CREAT
                                               : O_RDWR | O_CREAT | O_TRUNC;
-    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0644);
+    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
     if (descriptor < 0) return errno;
     if (how == Opening::kPatient) {
       *file = std::make_unique<PatientFile>(path, descriptor, gaps_);
@@ -184,6 +201,10 @@ class MachineFiles final : public Files {
   }
 
   int lock(const std::string& path, std::unique_ptr<HeldLock>* held) override {
+    // LevelDB would create the file with the mode 0644.  A file that exists must not be opened
+    // here, because closing it would release a lock that this process holds.
+    const int made = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (made >= 0) ::close(made);
     leveldb::FileLock* lock = nullptr;
     errno = 0;
     if (!leveldb::Env::Default()->LockFile(path, &lock).ok()) return errno != 0 ? errno : EAGAIN;
@@ -208,7 +229,7 @@ class MachineFiles final : public Files {
   }
 
   int make_directory(const std::string& path) override {
-    return result(::mkdir(path.c_str(), 0755));
+    return result(::mkdir(path.c_str(), 0700));
   }
 
   int remove_directory(const std::string& path) override { return result(::rmdir(path.c_str())); }
@@ -226,20 +247,18 @@ class MachineFiles final : public Files {
   int sync_directory(const std::string& path) override {
     const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (descriptor < 0) return errno;
-    const int error = result(::fsync(descriptor));
+    const int error = result_if_supported(::fsync(descriptor));
     ::close(descriptor);
     return error;
   }
 
   void schedule(void (*work)(void*), void* argument) override {
-    leveldb::Env* const machine = leveldb::Env::Default();
-    // LevelDB has one background thread, so its priority is lowered once.  A failure only costs
-    // speed.
-    if (!has_lowered_priority_.exchange(true)) {
-      machine->Schedule([](void*) { (void)::setpriority(PRIO_PROCESS, 0, kBackgroundNice); },
-                        nullptr);
+    try {
+      background().add([work, argument] { work(argument); });
+    } catch (const std::system_error& error) {
+      // LevelDB holds its mutex here, and would wait for the work for ever.
+      std::_Exit(static_cast<int>(say_no_thread(error)));
     }
-    machine->Schedule(work, argument);
   }
 
   void pause(Duration time) override {
@@ -247,11 +266,14 @@ class MachineFiles final : public Files {
   }
 
  private:
-  std::atomic<bool> has_lowered_priority_ = false;
   SyncGaps gaps_{Duration::milliseconds(10)};
 };
 
 }  // namespace
+
+void start_background_thread() {
+  background();
+}
 
 void bypass_file_cache(bool is_on) {
   bypasses_cache = is_on;

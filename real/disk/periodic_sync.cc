@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <memory>
 #include <utility>
 
 #include <fcntl.h>
@@ -17,8 +18,9 @@ PeriodicSync::PeriodicSync(std::string path, Duration period) : path_(std::move(
   sigset_t before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, &before);
+  const auto restore = [](const sigset_t* mask) { ::pthread_sigmask(SIG_SETMASK, mask, nullptr); };
+  const std::unique_ptr<const sigset_t, decltype(restore)> at_end(&before, restore);
   thread_ = std::thread([this, period] { run(period); });
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   ::pthread_setname_np(thread_.native_handle(), "hf-sync");
 }
 
@@ -35,7 +37,6 @@ void PeriodicSync::run(Duration period) {
   std::unique_lock lock(mutex_);
   const std::chrono::nanoseconds pause(period.ns());
   while (!ended_.wait_for(lock, pause, [this] { return is_ending_; })) {
-    is_missing_ = ::access(path_.c_str(), F_OK) != 0 && errno == ENOENT;
     if (has_changed_.exchange(false)) sync();
   }
 }

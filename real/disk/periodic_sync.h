@@ -15,8 +15,8 @@ namespace holdfast::real {
 // All methods may be called from any thread.
 class PeriodicSync {
  public:
-  // Syncs the file at `path` once in each `period` in which it has changed, and looks in each
-  // whether the file exists.
+  // Syncs the file at `path` once in each `period` in which it has changed.  Throws
+  // std::system_error if no thread can be started.
   PeriodicSync(std::string path, Duration period);
   // Waits for a sync that is under way, and begins no other.
   ~PeriodicSync();
@@ -30,9 +30,6 @@ class PeriodicSync {
   // Returns the errno value of a sync that has failed, or 0.
   int error() const { return error_; }
 
-  // Returns true if the file did not exist at the last look.
-  bool is_missing() const { return is_missing_; }
-
   const std::string& path() const { return path_; }
 
  private:
@@ -42,7 +39,6 @@ class PeriodicSync {
   const std::string path_;
   std::atomic<bool> has_changed_ = false;
   std::atomic<int> error_ = 0;
-  std::atomic<bool> is_missing_ = false;
   std::mutex mutex_;
   std::condition_variable ended_;
   bool is_ending_ = false;

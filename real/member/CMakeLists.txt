@@ -2,7 +2,7 @@
 holdfast_layer(real_member
   HEADERS data_directory.h event_text.h frame_kind.h hosted_member.h member.h member_ports.h noted_damage.h repair_log.h
           overflow_line.h service_mark.h
-  SOURCES data_directory.cc event_text.cc first_start.cc first_start.h founders_inquiry.cc
+  SOURCES data_directory.cc event_text.cc file_look.cc file_look.h first_start.cc first_start.h founders_inquiry.cc
           founders_inquiry.h frame_kind.cc hosted_member.cc member.cc noted_damage.cc repair_log.cc overflow_line.cc service_mark.cc
           stop_signals.h
   DEPS real_disk real_record storage

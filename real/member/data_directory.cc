@@ -20,7 +20,10 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "protocol/env/check.h"
@@ -78,13 +81,14 @@ std::string refill_advice(const std::string& path) {
 
 StoreResult<void> make_directory(const std::string& path) {
   std::error_code error;
-  if (fs::create_directory(path, error)) {
+  const int made = machine_files().make_directory(path);
+  if (made == 0) {
     const int code = machine_files().sync_directory(fs::path(path).parent_path().string());
     if (code == 0) return {};
     return fail(code, path + ": created, but its parent directory cannot be synced");
   }
-  if (error) {
-    return fail(error.value(),
+  if (std::error_code ignored; !fs::is_directory(path, ignored)) {
+    return fail(made,
                 path + ": cannot be created",
                 "; create its parent directory, and give this user write permission there");
   }
@@ -108,6 +112,15 @@ StoreResult<void> make_directory(const std::string& path) {
   }
   if (error) return fail(StoreError::Kind::kIo, path + ": cannot be read: " + error.message());
   return {};
+}
+
+// An operator or an earlier release may have made the folder.  One that belongs to another user,
+// such as the root of a volume, stays as it is; the member's own files in it are closed anyway.
+void close_to_others(const std::string& folder) {
+  struct stat found {};
+
+  if (::stat(folder.c_str(), &found) == 0 && (found.st_mode & 077) != 0)
+    maybe(::chmod(folder.c_str(), found.st_mode & 07700) == 0);
 }
 
 // The first line of the file `identity` gives the version of the data directory.  In version 1, the
@@ -186,8 +199,11 @@ std::string difference(const std::string& found, const std::string& own) {
   return "\"" + their_line + "\", but the configuration says \"" + our_line + "\"";
 }
 
+enum class From : std::uint8_t { kCache, kDevice };
+
 // Returns the file's contents, or nullopt if the file does not exist.
-StoreResult<std::optional<std::string>> read_file(const std::string& path) {
+StoreResult<std::optional<std::string>> read_file(const std::string& path,
+                                                  From from = From::kDevice) {
   const auto failed = [&path](int code) {
     return fail(
         StoreError::Kind::kIo,
@@ -198,8 +214,7 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno == ENOENT) return std::nullopt;
   if (fd < 0) return failed(errno);
-  // The cached pages are dropped, because the background check for damage must read the device.
-  (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+  if (from == From::kDevice) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   auto content = read_to_end(fd, kIdentityBytesMax);
   ::close(fd);
   if (!content) return failed(content.error());
@@ -308,18 +323,24 @@ void repair_identity(const std::string& path) {
         machine_files().sync_directory(path) == 0);
 }
 
-// Fails if the file `identity` cannot be read, or differs from the contents that this process
-// remembers.  A missing file is not damage, because the next start writes it again.
-StoreResult<void> scrub_identity(const std::string& path) {
+// Fails if the file `identity` is missing or differs from the contents that this process remembers,
+// or if the device refuses to read it.
+StoreResult<void> compare_identity(const std::string& path, From from) {
   KnownIdentities& known = known_identities();
   const std::lock_guard lock(known.mutex);
   const std::optional<std::string>& expected = known.by_directory[path];
-  auto found = read_file(path + "/identity");
-  if (!found) found = read_file(path + "/identity");
+  auto found = read_file(path + "/identity", from);
+  // A process that is short of descriptors has no damage.
+  if (!found && from == From::kCache) return {};
+  if (!found) found = read_file(path + "/identity", from);
   if (!found) return tl::unexpected(found.error());
-  if (!*found || !expected || *found == expected) return {};
+  if (!expected || *found == expected) return {};
+  // The next start could not tell the member's id or the format of the log without the file.
+  if (!*found)
+    maybe(write_identity_file(path, *expected) == 0 && machine_files().sync_directory(path) == 0);
   return fail(StoreError::Kind::kCorrupt,
-              path + std::string(kIdentityChanged) + quoted_lines(*expected));
+              *found ? path + std::string(kIdentityChanged) + quoted_lines(*expected)
+                     : path + "/identity: was deleted or moved while the member ran");
 }
 
 // Replaces `identity` with the result of `edit`, which gets the file's contents, or `fallback` if
@@ -381,10 +402,6 @@ class DirectoryStore final : public ReplicaStore {
     }
     if (const int code = synced_.error(); code != 0)
       return fail(code, synced_.path() + ": cannot be synced");
-    // Writes into deleted files would succeed, and be gone at the next start.
-    if (std::error_code error;
-        synced_.is_missing() && !fs::exists(path_ + "/log/CURRENT", error) && !error)
-      return fail(ENOENT, path_ + "/log: was deleted or moved while the member ran");
     auto written = store_->write(batch);
     synced_.note_change();
     return written;
@@ -409,9 +426,21 @@ class DirectoryStore final : public ReplicaStore {
   StoreResult<Scrubbed> scrub(Position end, std::size_t bytes_max) override {
     auto scrubbed = store_->scrub(end, bytes_max);
     if (!scrubbed || scrubbed->is_in_round || bytes_max == 0) return scrubbed;
-    const auto same = scrub_identity(path_);
+    return look_at_identity(From::kDevice).map([&] { return *scrubbed; });
+  }
+
+  StoreResult<void> look_at_identity(From from) const {
+    auto same = compare_identity(path_, from);
     if (!same && repairs_) repair_identity(path_);
-    return same.map([&] { return *scrubbed; });
+    return same;
+  }
+
+  StoreResult<void> look_at_files() const {
+    auto sound = store_->look_at_files();
+    // Without the folder there is nothing to repair, and no place to note the damage.
+    if (std::error_code error; !sound && !fs::exists(path_ + "/log", error) && !error)
+      return fail(ENOENT, path_ + "/log: was deleted or moved while the member ran");
+    return sound.and_then([this] { return look_at_identity(From::kCache); });
   }
 
  private:
@@ -428,9 +457,10 @@ class DirectoryStore final : public ReplicaStore {
 
 StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
   const std::string& path = config.self->data_directory;
-  if (const auto made = make_directory(path); !made) return tl::unexpected(made.error());
+  const auto made = check_on_disk(config).and_then([&] { return make_directory(path); });
+  if (!made) return tl::unexpected(made.error());
   const std::string lock = path + "/lock";
-  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) {
     const int code = errno;
     return fail(code, lock + ": cannot be opened", "; give this user write permission there");
@@ -446,10 +476,30 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
   if (auto learned = learn_identity(path); !learned) return tl::unexpected(learned.error());
   const auto before = check_identity(path, taken.identity_, config.node.newcomer);
   if (!before) return tl::unexpected(before.error());
+  close_to_others(path);
+  close_to_others(taken.log_path());
   if (*before) {
     if (auto written = taken.write_identity(); !written) return tl::unexpected(written.error());
   }
   return taken;
+}
+
+StoreResult<void> check_on_disk(const Config& config) {
+  if (config.may_be_in_memory) return {};
+  const fs::path path = config.self->data_directory;
+  // The first of these folders that exists gets the entries.
+  for (const fs::path& folder : {path / "log", path, path.parent_path()}) {
+    struct statfs disk {};
+
+    if (::statfs(folder.c_str(), &disk) != 0) continue;
+    if (disk.f_type != TMPFS_MAGIC && disk.f_type != RAMFS_MAGIC) break;
+    return fail(StoreError::Kind::kForeign,
+                path.string() +
+                    ": is in memory (tmpfs or ramfs), so a reboot would lose acknowledged entries; "
+                    "put member.data_directory on a disk or, if the entries may be lost, write "
+                    "`in_memory = true` under [store]");
+  }
+  return {};
 }
 
 StoreResult<void> check_owner(const Config& config) {
@@ -516,7 +566,7 @@ StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
 // Creates the marker file which says that the log contains a member list.  The file is not synced,
 // because this function runs on the event loop, and every start calls it again.
 void DataDirectory::note_list() const {
-  const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd >= 0) ::close(fd);
 }
 
@@ -634,6 +684,14 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
 
 storage::RepairingStore& log_store_of(const ReplicaStore& store) {
   return dynamic_cast<const DirectoryStore&>(store).log();
+}
+
+StoreResult<void> look_at_files(const ReplicaStore& store) {
+  return dynamic_cast<const DirectoryStore&>(store).look_at_files();
+}
+
+StoreResult<void> look_at_identity(const ReplicaStore& store) {
+  return dynamic_cast<const DirectoryStore&>(store).look_at_identity(From::kCache);
 }
 
 std::vector<std::string> dropped_writes(const ReplicaStore& store) {

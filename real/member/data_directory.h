@@ -29,6 +29,9 @@ class DataDirectory {
   // with kLocked if another process is using it.  Existing data is not changed, except that an
   // `identity` file in the previous format is converted to the current format.  Requires:
   // config.self is set.
+  //
+  // It also fails as check_on_disk() does, and takes all permissions from the group and from
+  // others.
   static StoreResult<DataDirectory> take(const Config& config);
 
   DataDirectory(DataDirectory&& other) noexcept;
@@ -72,6 +75,10 @@ class DataDirectory {
   int lock_;
 };
 
+// Fails with kForeign if the data directory is on a tmpfs or a ramfs, or would be created there,
+// unless the configuration allows that.
+StoreResult<void> check_on_disk(const Config& config);
+
 // Returns an error if the directory belongs to another member than the one in `config`.  It takes
 // no lock, so it also works while the member runs.
 StoreResult<void> check_owner(const Config& config);
@@ -103,6 +110,13 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
 
 // Returns the store of the folder `log` within `store`.  Requires: `store` is from make_store().
 storage::RepairingStore& log_store_of(const ReplicaStore& store);
+
+// Fails if a file of the data directory was removed, emptied or replaced.  Call it on the lane for
+// reads.  Requires: `store` is from make_store(), and open.
+StoreResult<void> look_at_files(const ReplicaStore& store);
+
+// Does the same for the file `identity` alone, which is not part of log_store_of().
+StoreResult<void> look_at_identity(const ReplicaStore& store);
 
 // Returns metadata with the cluster, log and member that a file `identity` names, and nothing else.
 std::optional<Metadata> owner_in(const std::string& identity_file);

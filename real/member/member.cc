@@ -11,9 +11,13 @@
 #include "protocol/server/follow_members.h"
 
 #include "real/config/descriptors.h"
+#include "real/config/no_thread.h"
+#include "real/disk/machine_files.h"
 #include "real/member/event_text.h"
+#include "real/member/file_look.h"
 #include "real/member/founders_inquiry.h"
 #include "real/member/frame_kind.h"
+#include "real/member/noted_damage.h"
 #include "real/member/overflow_line.h"
 #include "real/member/repair_log.h"
 #include "real/member/service_mark.h"
@@ -147,7 +151,12 @@ tl::expected<std::unique_ptr<Member>, ExitCode> Member::open(const Config& confi
   Resources resources{.security = std::move(*security),
                       .directory = std::move(*directory),
                       .recording = std::move(recording)};
-  return std::unique_ptr<Member>(new Member(own, journal, std::move(resources), extras));
+  try {
+    start_background_thread();
+    return std::unique_ptr<Member>(new Member(own, journal, std::move(resources), extras));
+  } catch (const std::system_error& error) {
+    return tl::unexpected(say_no_thread(error, journal));
+  }
 }
 
 Member::Member(const Config& config,
@@ -273,7 +282,11 @@ tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
   machine_.network().tell_time(wall_clock_ms);
   for (const ClusterConfig::Seed& seed : config_.seeds)
     machine_.network().add_seed(seed.address);
-  flight_.begin(trace_head(), journal_);
+  try {
+    flight_.begin(trace_head(), journal_);
+  } catch (const std::system_error& error) {
+    return tl::unexpected(say_no_thread(error, journal_));
+  }
   return {};
 }
 
@@ -305,8 +318,17 @@ ExitCode Member::end() {
 
 void Member::close_store() {
   const bool is_ours = outcome() != ExitCode::kService;
-  const bool is_damaged = log_store_of(*store_).close(is_ours ? failure_ : std::nullopt);
-  if (!failure_ || !is_ours) return;
+  const auto identity = has_opened_ ? look_at_identity(*store_) : StoreResult<void>();
+  std::optional<StoreError> cause = is_ours ? failure_ : std::nullopt;
+  if (!cause && !identity) cause = identity.error();
+  const bool is_damaged = log_store_of(*store_).close(cause);
+  if (!failure_ || !is_ours) {
+    if (is_damaged) {
+      repair_log_->on_damage(damage_noted_in(directory_.path()).value_or(""),
+                             "the member has saved what it had in memory; start it again");
+    }
+    return;
+  }
   if (!has_opened_) repair_log_->on_failed_opening();
   if (!is_damaged) return;
   needs_repair_ = config_.repairs_damage;
@@ -318,8 +340,7 @@ void Member::close_store() {
 
 Member::Damage Member::damage() const {
   if (!has_opened_) return {};
-  const storage::RepairingStore& store = log_store_of(*store_);
-  return {store.findings().empty() ? 0 : store.findings().back().at_ms, store.is_repairing()};
+  return {repair_log_->found_ms(), log_store_of(*store_).is_repairing()};
 }
 
 ExitCode Member::outcome() const {
@@ -348,14 +369,16 @@ void Member::on_opened() {
   has_opened_ = true;
   repair_log_->on_opened();
   if (const auto marked = directory_.mark(); !marked) failure_ = marked.error();
+  file_look_ = std::make_unique<FileLook>(
+      loop_, machine_.ports().disk, store_, [this](const StoreError& error) {
+        if (!failure_) failure_ = error;
+      });
   if (runs_service_) mark_as_service(directory_.path());
   for (std::string& why : dropped_writes(*store_)) {
     journal_.say(Level::kWarning,
                  "write_dropped",
                  {{"why", std::move(why)},
-                  {"next",
-                   "that is normal after a crash or a full disk; after a clean stop the disk has "
-                   "lost data: stop this member, and treat its disk as lost"}});
+                  {"next", "nothing; that is normal after a crash or a full disk"}});
   }
   follow_members();
 }

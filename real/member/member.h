@@ -62,6 +62,7 @@ struct MemberExtras {
   bool runs_service = false;
 };
 
+class FileLook;
 class FoundersInquiry;
 class RepairLog;
 
@@ -213,6 +214,7 @@ class Member {
   Node node_;
   std::unique_ptr<FoundersInquiry> inquiry_;
   const std::unique_ptr<RepairLog> repair_log_;
+  std::unique_ptr<FileLook> file_look_;
 };
 
 }  // namespace holdfast::real

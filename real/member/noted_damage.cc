@@ -1,6 +1,7 @@
 #include "real/member/noted_damage.h"
 
 #include "real/disk/machine_files.h"
+#include "real/wire/monotonic.h"
 #include "storage/damage_note.h"
 #include "storage/files/file_env.h"
 #include "storage/repair/findings.h"
@@ -15,7 +16,10 @@ std::optional<std::string> damage_noted_in(const std::string& directory) {
 std::optional<std::string> last_finding_in(const std::string& directory, std::uint64_t since_ms) {
   storage::FileEnv files(machine_files());
   const auto findings = storage::read_findings(files, directory + "/log");
-  if (findings.empty() || findings.back().at_ms < since_ms) return std::nullopt;
+  // The time of a finding in the future is unknown until the member's next start corrects it.
+  if (findings.empty() || findings.back().at_ms < since_ms ||
+      findings.back().at_ms > wall_clock_ms())
+    return std::nullopt;
   return findings.back().text;
 }
 

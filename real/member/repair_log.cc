@@ -1,5 +1,8 @@
 #include "real/member/repair_log.h"
 
+#include <algorithm>
+
+#include "real/wire/monotonic.h"
 #include "storage/repair/repairing_store.h"
 
 namespace holdfast::real {
@@ -23,7 +26,16 @@ void RepairLog::on_failed_opening() {
   if (store_.opening().is_new) on_damage(store_.opening().finding, "the member cannot start");
 }
 
+// Every finding is older than the opening, whatever the clock said at that time.
+std::uint64_t RepairLog::found_ms() const {
+  if (store_.findings().empty()) return 0;
+  const auto open_ms = static_cast<std::uint64_t>((loop_.now() - opened_at_).ns() / 1'000'000);
+  const std::uint64_t now_ms = wall_clock_ms();
+  return std::min(store_.findings().back().at_ms, now_ms - std::min(now_ms, open_ms));
+}
+
 void RepairLog::on_opened() {
+  opened_at_ = loop_.now();
   const auto& [finding, is_new, rebuilt] = store_.opening();
   if (is_new) on_damage(finding, "check the disk; the member repairs its directory");
   if (rebuilt) {

@@ -2,6 +2,7 @@
 
 // Writes the events `damage_found`, `rebuilt` and `repaired` to a member's log.
 
+#include <cstdint>
 #include <string>
 
 #include "protocol/link/journal.h"
@@ -25,6 +26,10 @@ class RepairLog {
   // The running member has found damage.
   void on_damage(const std::string& finding, const std::string& next);
 
+  // Returns the Unix time of the last finding in milliseconds, or 0.  If the clock has been set
+  // back since, so is this time.  Requires: on_opened() has been called.
+  std::uint64_t found_ms() const;
+
  private:
   void look();
 
@@ -32,6 +37,7 @@ class RepairLog {
   Journal& journal_;
   const storage::RepairingStore& store_;
   Timer timer_;
+  Instant opened_at_;
 };
 
 }  // namespace holdfast::real

@@ -7,7 +7,7 @@ namespace holdfast::real {
 
 void mark_as_service(const std::string& directory) {
   const int fd =
-      ::open((directory + "/" + kServiceMark).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644);
+      ::open((directory + "/" + kServiceMark).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd >= 0) ::close(fd);
 }
 

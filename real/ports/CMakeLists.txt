@@ -2,10 +2,10 @@
 holdfast_layer(real_ports
   HEADERS
     connection.h event_loop.h http_port.h machine.h member_network.h real_clock.h screened_port.h silence.h
-    storage_threads.h tcp_acceptor.h tls_session.h
+    storage_threads.h tcp_acceptor.h tls_session.h worker.h
   SOURCES
     event_loop.cc http_port.cc screened_port.cc tcp.cc tcp_acceptor.cc
-    NEXT_UNIT machine.cc member_network.cc silence.cc storage_threads.cc tls_session.cc
+    NEXT_UNIT machine.cc member_network.cc silence.cc storage_threads.cc tls_session.cc worker.cc
     # Also here, for programs for release 0.1 that name archives by hand.
     $<TARGET_OBJECTS:holdfast_text> $<TARGET_OBJECTS:holdfast_link>
     $<TARGET_OBJECTS:holdfast_real_wire> $<TARGET_OBJECTS:holdfast_real_trace>

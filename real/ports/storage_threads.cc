@@ -1,68 +1,10 @@
 #include "real/ports/storage_threads.h"
 
-#include <condition_variable>
-#include <deque>
-#include <mutex>
-#include <thread>
 #include <utility>
 
-#include <pthread.h>
-
-#include "real/trace/stack_overflow.h"
+#include "real/ports/worker.h"
 
 namespace holdfast::real {
-
-// Runs tasks one after the other on a thread of its own.
-class StorageThreads::Worker {
- public:
-  explicit Worker(const char* name) : thread_([this] { run(); }) {
-    // The name identifies the thread in top -H.
-    pthread_setname_np(thread_.native_handle(), name);
-  }
-
-  ~Worker() {
-    std::deque<std::function<void()>> dropped;
-    {
-      const std::lock_guard lock(mutex_);
-      ending_ = true;
-      dropped.swap(tasks_);
-    }
-    wake_.notify_one();
-    thread_.join();
-  }
-
-  void add(std::function<void()> task) {
-    {
-      const std::lock_guard lock(mutex_);
-      tasks_.push_back(std::move(task));
-    }
-    wake_.notify_one();
-  }
-
- private:
-  void run() {
-    use_signal_stack();
-    std::unique_lock lock(mutex_);
-    while (true) {
-      wake_.wait(lock, [this] { return ending_ || !tasks_.empty(); });
-      if (ending_) return;
-      std::function<void()> task = std::move(tasks_.front());
-      tasks_.pop_front();
-      lock.unlock();
-      task();
-      // The task's captures are destroyed outside the lock.
-      task = nullptr;
-      lock.lock();
-    }
-  }
-
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  std::deque<std::function<void()>> tasks_;
-  bool ending_ = false;
-  // The thread is declared last, because it uses the fields above as soon as it starts.
-  std::thread thread_;
-};
 
 StorageThreads::StorageThreads(EventLoop& loop,
                                std::function<void(const Done&)> run_done,

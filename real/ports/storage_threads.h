@@ -14,6 +14,8 @@
 
 namespace holdfast::real {
 
+class Worker;
+
 // Runs each lane (queue of disk jobs) on its own thread, so that bulk work, such as reads and
 // deletions, never blocks a synced write.
 class StorageThreads final : public Disk {
@@ -45,8 +47,6 @@ class StorageThreads final : public Disk {
   Duration waiting(Lane lane) const;
 
  private:
-  class Worker;
-
   // Shared with the completions that are posted to the loop.  stop() sets `threads` to null, so
   // that those completions do nothing.
   struct Owner {

@@ -13,6 +13,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -182,7 +183,7 @@ std::string FlightRecord::keep_crashed(std::error_code& error) const {
   if (fs::is_regular_file(folder, error)) fs::remove(folder, error);
   // A missing or already existing folder is not an error.  Real errors show up in the rename below.
   error.clear();
-  fs::create_directory(folder, error);
+  maybe(::mkdir(folder.c_str(), 0700) == 0);
   const bool is_first = crashes_ == 1;
   if (is_first) fs::remove(folder + "/last", error);
   const std::string kept = folder + (is_first ? "/first" : "/last");

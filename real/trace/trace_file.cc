@@ -70,7 +70,7 @@ TraceFile::TraceFile(std::string path, int file, Size size)
 TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& head, Size size) {
   HOLDFAST_REQUIRE(size.windows != 1 && size.window_bytes % 4096 == 0);
   const int mode = size.windows == 0 ? O_EXCL : O_TRUNC;
-  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | mode, 0644);
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | mode, 0600);
   if (file < 0) {
     return tl::unexpected(path + ": cannot be created: " + system_text(errno) +
                           (errno == EEXIST ? "; name a file that does not exist yet" : ""));

@@ -199,7 +199,7 @@ int init_running(const CommonArguments& arguments) {
                              "the command on the member's own machine";
   if (!real::given_id(*config)) return complain(unused, ExitCode::kNoAnswer);
   const std::string permit = real::first_start_file(*config);
-  const int fd = ::open(permit.c_str(), O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  const int fd = ::open(permit.c_str(), O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (const int code = errno; fd < 0 && code != EEXIST)
     return complain(permit + ": cannot be created: " + real::system_text(code) +
                         "; run the command as the member's user",

@@ -119,7 +119,7 @@ void add_help(CLI::App& app, const real::ServiceRunner* service) {
   app.set_version_flag("--version", version);
   app.footer(
       std::string(kFooter) + (service == nullptr ? "" : ", 14 the service failed") +
-      ".\ndocs/reference/exit-codes.md says what to do." +
+      ", 15 no thread can be started.\ndocs/reference/exit-codes.md says what to do." +
       (service == nullptr ? "" : "\nAfter `--`, each NAME=VALUE is a setting of the service."));
   if (service != nullptr) return;
   add_manual(

@@ -8,7 +8,11 @@
 //   low     the file system reports little free space
 //   full    it reports none, and writes to the store's files fail
 //   names   look-ups of names do not return, and fail afterwards
+//   folders a sync of a folder is refused, as by some network file systems
+//
+// The environment variable HOLDFAST_CHAOS_THREADS says how many threads the process may start.
 
+#include <atomic>
 #include <cctype>
 #include <cerrno>
 #include <cstdlib>
@@ -19,6 +23,8 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <pthread.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -73,7 +79,23 @@ int fdatasync(int file) {
 int fsync(int file) {
   static const auto next = original<int(int)>("fsync");
   wait_out("hang");
-  return next(file);
+  struct stat found = {};
+  if (::fstat(file, &found) != 0 || !S_ISDIR(found.st_mode) || !hits("folders")) return next(file);
+  errno = EINVAL;
+  return -1;
+}
+
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): the header's are reserved
+int pthread_create(pthread_t* thread,
+                   const pthread_attr_t* how,
+                   void* (*run)(void*),
+                   void* argument) noexcept {
+  static const auto next =
+      original<int(pthread_t*, const pthread_attr_t*, void* (*)(void*), void*)>("pthread_create");
+  static std::atomic<long> started = 0;
+  const char* const limit = std::getenv("HOLDFAST_CHAOS_THREADS");
+  if (limit != nullptr && ++started > std::strtol(limit, nullptr, 10)) return EAGAIN;
+  return next(thread, how, run, argument);
 }
 
 ssize_t pwrite(int file, const void* bytes, size_t count, off_t at) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <system_error>
+#include <thread>
 #include <utility>
 
 #include <grpcpp/grpcpp.h>
@@ -98,7 +100,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   ~GrpcEndpoint() override { close(); }
 
-  // Starts the server.  The error tells the operator what to do.
+  // Starts the server.  The error tells the operator what to do.  Throws std::system_error if no
+  // thread can be started.
   tl::expected<void, std::string> open() {
     grpc::EnableDefaultHealthCheckService(true);
     grpc::ServerBuilder builder;
@@ -132,6 +135,7 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     if (server_ == nullptr) {
       return tl::unexpected<std::string>("gRPC did not start; see its messages in the log");
     }
+    demand_threads();
     say_health();
     return listen();
   }
@@ -165,6 +169,17 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
  private:
   using Context = grpc::CallbackServerContext;
   using Bytes = grpc::ByteBuffer;
+
+  // gRPC says nothing if it cannot start its threads, and its shutdown would wait for them for
+  // ever.  So if no further thread can be started, the server is abandoned before it has a port.
+  void demand_threads() {
+    try {
+      std::thread([] {}).join();
+    } catch (const std::system_error&) {
+      maybe(server_.release() != nullptr);
+      throw;
+    }
+  }
 
   void say_health() {
     for (const char* const service : {"", v1::Log::service_full_name()})

@@ -147,12 +147,14 @@ Finding examine_speed(const real::Config& config,
                       const std::string& folder,
                       const struct statfs& disk) {
   if (disk.f_type == TMPFS_MAGIC || disk.f_type == RAMFS_MAGIC) {
-    return {kProblem,
+    return {config.may_be_in_memory ? kWarning : kProblem,
             "disk",
             folder + " is in memory, so a loss of power loses acknowledged entries",
             "Put member.data_directory on a disk."};
   }
   const auto times = time_syncs(folder);
+  if (!times && times.error() == EOPNOTSUPP)
+    return {kFine, "disk", "is not timed, because the file system has no files without a name"};
   if (!times) {
     return {kWarning,
             "disk",
@@ -185,6 +187,7 @@ std::uint64_t bytes_below(const std::string& folder) {
 }
 
 Finding examine_room(const real::Config& config, const struct statfs& disk) {
+  if (disk.f_blocks == 0) return {kFine, "room", "the file system does not say how much is free"};
   const std::uint64_t free = disk.f_bavail * static_cast<std::uint64_t>(disk.f_bsize);
   const std::uint64_t used = bytes_below(config.self->data_directory + "/log");
   const std::uint64_t needed = config.disk_reserve_bytes + 10 * config.write_buffer_bytes;
