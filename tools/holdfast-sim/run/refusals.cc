@@ -9,7 +9,7 @@ constexpr GatedRefusal kRefusals[] = {
     {"coordinates, as far as this member knows"},
     {"this member knows of no coordinator"},
     {"too many changes of the members wait", kRare},
-    {"which roles in the log need", kRare},
+    {"does not know the present roles", kRare},
     {"larger than the coordinator's entry_bytes_max", kRare},
     {"too many readers at this member"},
     {"this member is shutting down; ask another one"},

@@ -131,7 +131,9 @@ def test_a_restore_keeps_revocations_that_its_backup_lacks(local):
     local.fails(prepare, 2, "listener1 is revoked")
     local.must(f"rm -r t/listener1 && {prepare} && holdfast restore r")
     for name in ("one", "two"):
-        local.fails(f"holdfast read --config r/client-{name} --deadline 1s", 7, "revoked")
+        # The restore leaves these clients out, so they get the new id by hand.
+        local.must(f"""sed -i "2s/.*/$(sed -n 2p r/client/*.toml)/" t/client-{name}/*.toml""")
+        local.fails(f"holdfast read --config t/client-{name} --deadline 1s", 7, "revoked")
 
 
 def test_reissue(local):
@@ -171,7 +173,9 @@ def test_the_wrong_folder_is_noticed(local):
     local.must(f"holdfast revoke t/member3 {WAIT} 2>&1", "...the address of member 3...Revoked:...")
 
 
-def test_a_restore_warns_that_it_takes_roles_back(local):
+def test_a_restore_keeps_the_present_roles(local):
     local.must("holdfast backup --output b")
     local.script(local.steps("holdfast new-client t shop:append"))
-    local.must("holdfast prepare-restore t --input b --output r", "...has other roles than the...")
+    local.must("holdfast prepare-restore t --input b --output r && holdfast restore r")
+    local.must(f"holdfast append x --config r/client-shop {WAIT}")
+    local.fails("holdfast read --config r/client-shop", 6, "lacks the role read")

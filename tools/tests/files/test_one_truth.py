@@ -115,7 +115,7 @@ def test_changes_of_roles_say_whom_they_shut_out(shell):
         local.fails(f"holdfast roles set read {name}", 2, "matches only a certificate")
     local.must("holdfast roles add read --literal 'Shop, Inc.'", "read Shop, Inc., audit...")
     local.must("holdfast roles set administer ops", '..."t client", can no longer change...')
-    said = local.fails("holdfast roles set administer 't client'", 6, "lacks the role administer")
+    said = local.fails("holdfast roles set administer 't client'", 6, "needs the role administer")
     assert "a member's file" in said
     local.must("holdfast roles add administer 't client' --config t/member1")
     assert "warning" not in local.must("holdfast roles add truncate 't client'")

@@ -263,7 +263,7 @@ def test_folder_of_the_cluster_before_a_restore(shell):
             operator.fails(f"holdfast {command}", 6, f"cluster answers at {operator.address(101)}")
         assert operator.contents("t/**/*.[tpk]*") == before
         operator.stop(*last)
-    operator.must("holdfast prepare-restore t --input b --output s", "Warning: another cluster...")
+    operator.must("holdfast prepare-restore t --input b --output s", "Another cluster...")
     operator.must("holdfast new-client r audit:read")
 
 
