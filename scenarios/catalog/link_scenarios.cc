@@ -59,6 +59,8 @@ class LinkPlan {
     network.delay_spread = round_trip / 100;
     network.in_order = 1;
     network.queue_frames = 1'000'000;
+    // Linux's default buffer of 4 MiB holds about this much of a connection's bytes.
+    network.send_buffer_bytes = has("default_buffers", 50) ? 3 << 20 : 0;
     // The queue holds the windows of a few connections, so that it drops nothing.
     network.queue_bytes =
         8 * static_cast<std::int64_t>(sim::Streams::tuned_to(network).window_bytes);

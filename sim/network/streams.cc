@@ -298,7 +298,9 @@ Streams::Tuning Streams::tuned_to(const NetworkOptions& network) {
   const Duration trip = round_trip_of(network);
   const std::int64_t kbit = network.bandwidth_kbit == 0 ? kUnlimitedKbit : network.bandwidth_kbit;
   const auto carried = static_cast<std::size_t>(trip.ns() / 1000 * kbit / 8000);
-  const std::size_t window_bytes = carried + kQueuedBytes;
+  std::size_t window_bytes = carried + kQueuedBytes;
+  if (network.send_buffer_bytes != 0)
+    window_bytes = std::min(window_bytes, static_cast<std::size_t>(network.send_buffer_bytes));
   // Only a segment that has waited behind the windows of several connections counts as lost.
   const Duration resend =
       Duration::milliseconds(200) + trip * 2 + time_to_carry(network, kQueuedBytes) * 6;

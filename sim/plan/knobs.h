@@ -127,6 +127,8 @@ void visit_network(Options& o, Visit& visit) {
   visit(time("network.bandwidth_from", 0, "when the limit on bandwidth begins"), o.bandwidth_from);
   visit(count("network.queue_bytes", 0, 10 * kMany, "bytes that wait for a link; 0: no limit"),
         o.queue_bytes);
+  visit(count("network.send_buffer_bytes", 0, 10 * kMany, "largest window of TCP; 0: no limit"),
+        o.send_buffer_bytes);
 }
 
 template <typename Lane, typename Visit>

@@ -66,6 +66,9 @@ struct NetworkOptions {
   std::int64_t bandwidth_node = 0;
   Duration bandwidth_from = {};
   std::int64_t queue_bytes = 0;
+  // A connection has at most this many bytes on their way, even if its link could carry more; 0
+  // means no limit.
+  std::int64_t send_buffer_bytes = 0;
 };
 
 // Returns the longest round trip of an idle link without faults.
