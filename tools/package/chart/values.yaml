@@ -10,13 +10,9 @@ clusterDomain: cluster.local
 tls:
   enabled: true
   secretName: ""
-  reload: false
+  reload: true
 roles: {}
 grpc: false
-service:
-  compare: false
-store:
-  onDamage: stop
 extraConfig: ""
 
 minReadySeconds: 30
@@ -37,8 +33,8 @@ prometheusRule:
   labels: {}
 
 networkPolicy:
-  enabled: false
-  clients: []
+  enabled: true
+  # Without a list `clients`, every client with a certificate may connect.
   monitors: []
 
 members:

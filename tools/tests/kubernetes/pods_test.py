@@ -144,12 +144,14 @@ class Operator:
 
 def judge_values(operator):
     given = f"{CHART} --set-string clusterId=9223372036854775807 --set image=i,tls.secretName=s"
+    given += " --set 'roles.read={a}'"
     operator.must(f"helm lint --strict {given}")
-    for values in ("tls.enabled=false,members.spreadBy=", "stopped=true",
+    for values in ("tls.enabled=false,roles=null,networkPolicy.enabled=false,members.spreadBy=",
+                   "stopped=true", "backup.secretName=b,"
                    "grpc=true,listeners.replicas=1,backup.claimName=b,members.storageClassName=c,"
                    "members.podAnnotations.a=1,members.nodeSelector.a=b,imagePullSecrets[0].name=p,"
                    "members.tolerations[0].operator=Exists",
-                   "networkPolicy.enabled=true,networkPolicy.clients[0].ipBlock.cidr=192.0.2.0/24,"
+                   "backup.secretName=b,networkPolicy.clients[0].ipBlock.cidr=192.0.2.0/24,"
                    "serviceAccount.create=true,imagePullPolicy=Always,members.storageClassName=-,"
                    "backup.claimName=b," + ",".join(
                        f"{pods}.{value}" for pods in ("members", "backup") for value in POD_VALUES)
@@ -158,7 +160,7 @@ def judge_values(operator):
                       "--dry-run=server --validate=strict --warnings-as-errors -f -")
     for values, says in (("members.replicas=2", "replicas"), ("replicas=5", "replicas"),
                          ("tls.secretName=", "set tls.secretName"), ("image=", "image is missing"),
-                         ("tls.enabled=false,roles.read={a}", "roles need tls.enabled"),
+                         ("tls.enabled=false,networkPolicy.enabled=false", "roles need tls"),
                          ("backup.claimName=b,backup.fromListener=true", "needs listeners")):
         operator.is_refused(f"helm template a {given} --set '{values}'", says)
 
@@ -166,7 +168,7 @@ def judge_values(operator):
 def restart(operator, clients):
     before = operator.addresses()
     operator.follow("Upgrading and restarting",
-                    ("$NEW_IMAGE", "$NEW_IMAGE,grpc=true,extraConfig=$'[tunables]\\nwindow = 99'"))
+                    ("$NEW_IMAGE", "$NEW_IMAGE,extraConfig=$'[tunables]\\nwindow = 99'"))
     check(not before & operator.addresses(), "every pod has another address")
     clients.survive("two rolling restarts")
     operator.must(f"kubectl delete pod --force {operator.coordinator(3)}")
@@ -260,6 +262,8 @@ def live(programs, folder):
     clients = Clients(folder, operator.runner.image)
     operator.is_refused("helm upgrade orders $CHART --reuse-values --set-string clusterId=1",
                         "keep these values")
+    operator.is_refused("helm upgrade orders $CHART --reuse-values --set 'roles.read={other}'",
+                        "would have no effect")
     clients.survive("founded")
     restart(operator, clients)
     renew(operator, clients)

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Upgrades from the chart of 0.3.0, and measures the pauses of the rollout: rollout_test.py BIN
+"""Upgrades from the chart of 0.4.0, and measures the pauses of the rollout: rollout_test.py BIN
 
 Use servers before Kubernetes 1.34, which ignore `minReadySeconds` in the chart's StatefulSets.
-BIN may have the programs of 0.3.0, as the image in an operator's values does.
 """
 
 import itertools
@@ -14,21 +13,21 @@ from page_testing import check
 from pods_test import Clients, Operator, main
 
 PAUSE = 30  # seconds: the default of minReadySeconds
-# The page sets these, and the chart of 0.3.0 refuses them.
-NEW_VALUES = "--set tls.reload=true,store.onDamage=repair,service.compare=true"
+# The manual of 0.4.0 sets these.
+OLD_VALUES = "--set tls.reload=true,store.onDamage=repair,service.compare=true"
 
 
 def roll(programs, folder):
     if not (released := released_chart(folder)):
-        print("skipped: this clone lacks the commit of release 0.3.0")
+        print("skipped: this clone lacks the commit of release 0.4.0")
         sys.exit(machines.SKIPPED)
     operator = Operator(programs, folder)
     print(operator.must("kube-controller-manager --version; holdfastd --version"), end="")
-    operator.follow("Founding a cluster", (str(CHART), str(released)), (NEW_VALUES, ""))
+    operator.follow("Founding a cluster", (str(CHART), str(released)),
+                    ("helm install", f"helm install {OLD_VALUES}"))
     clients = Clients(folder, operator.runner.image)
-    clients.survive("founded with the chart of 0.3.0")
-    # With this flag, Helm gives the templates none of the new defaults.
-    operator.must(f"helm upgrade orders {CHART} --reuse-values --set image=$NEW_IMAGE")
+    clients.survive("founded with the chart of 0.4.0")
+    operator.must(f"helm upgrade orders {CHART} --reset-then-reuse-values --set image=$NEW_IMAGE")
     operator.must("kubectl rollout status statefulset/orders")
     starts = operator.runner.starts[3:]
     for name, at in starts:

@@ -22,8 +22,6 @@ def serve(programs, folder):
     operator.must(f"{HOLDFAST} submit --deadline 2m 'echo first'", "first")
     members = json.loads(operator.must(f"{HOLDFAST} status --json"))["members"]
     check(all("service" in member for member in members), "each member runs the service")
-    log = (folder / "orders-0.log").read_text
-    check("unknown key" not in log(), "the program has got the newer file")
 
     operator.shell.run(f"{HOLDFAST} submit --deadline 3s throw")
     flag = re.compile(r"--skip (\d+:\w+)")

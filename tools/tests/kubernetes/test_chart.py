@@ -15,11 +15,10 @@ from page_testing import ROOT, blocks_of
 
 pytestmark = pytest.mark.night("chart")
 
-REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"}}
-ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b"}}
-NEWER_KEYS = {"service": {"compare": True}, "store": {"on_damage": "repair"}}
-NEWER_VALUES = {"service": {"compare": True}, "store": {"onDamage": "repair"}}
-RELOAD = {"tls": {"reload": True}}
+REQUIRED = {"image": "i", "clusterId": "9223372036854775807", "tls": {"secretName": "s"},
+            "roles": {"read": ["a"]}}
+ALL_PODS = {"listeners": {"replicas": 1}, "backup": {"claimName": "b", "secretName": "own"}}
+CLEAR = {"tls": {"enabled": False}, "roles": None}
 # YAML, TOML or a shell would read each of these as something other than text.
 TEXTS = ("on", "n", "null", "2026", "1e3", "a: b", "a #b", "[a]", "*a", "a\"b'c\\", "$(id) $$ `id`",
          "a\nkind: Secret", "a\n---\nkind: Secret", "a\u2028b: c")
@@ -74,26 +73,20 @@ def claim_of(objects):
     return objects["StatefulSet/a"]["spec"]["volumeClaimTemplates"][0]["spec"]
 
 
-def with_old_texts(text):
-    """Values with that text wherever the chart of 0.3.0 allows any."""
-    pods = {"podAnnotations": {text: text}, "nodeSelector": {text: text},
-            "tolerations": [{"key": text}]}
-    machines = pods | {"storageClassName": text, "spreadBy": text, "replicas": 3}
-    return {"image": text, "imagePullSecrets": [{"name": text}], "tls": {"secretName": text},
-            "roles": {"read": [text]}, "members": machines, "listeners": machines,
-            "backup": {"claimName": text, "schedule": text}}
-
-
-def with_new_texts(text):
+def with_texts(text):
+    """Values with that text wherever the chart allows any."""
     pods = {"podLabels": {text: text}, "podAnnotations": {text: text}, "priorityClassName": text,
             "nodeSelector": {text: text}, "tolerations": [{"key": text}],
             "topologySpreadConstraints": [{"topologyKey": text}],
             "env": [{"name": text, "value": text}]}
+    machines = pods | {"storageClassName": text, "spreadBy": text, "replicas": 3}
     labelled = {"enabled": True, "labels": {text: text}}
     peers = [{"podSelector": {"matchLabels": {text: text}}}]
-    return {"members": pods, "listeners": pods, "backup": pods | {"secretName": text},
-            "podMonitor": labelled, "prometheusRule": labelled,
-            "networkPolicy": {"enabled": True, "clients": peers, "monitors": peers},
+    return {"image": text, "imagePullSecrets": [{"name": text}], "roles": {"read": [text]},
+            "members": machines, "listeners": machines,
+            "backup": pods | {"claimName": text, "schedule": text, "secretName": "own"},
+            "podMonitor": labelled, "prometheusRule": labelled, "tls": {"secretName": text},
+            "networkPolicy": {"clients": peers, "monitors": peers},
             "serviceAccount": {"create": True, "name": text, "annotations": {text: text}}}
 
 
@@ -112,6 +105,7 @@ def comparable(objects):
     """As JSON, with parsed files and without their checksum."""
     data = objects["ConfigMap/a"]["data"]
     data |= {name: tomllib.loads(text) for name, text in data.items() if name.endswith(".toml")}
+    data["roles"] = json.loads(data["roles"])
     for pod in pods_of(objects).values():
         pod["metadata"].get("annotations", {}).pop("checksum/config", None)
     return json.dumps(list(objects.values()))
@@ -119,7 +113,7 @@ def comparable(objects):
 
 def test_every_value_stays_text(render):
     def rendered(text):
-        return comparable(render(with_old_texts(text), with_new_texts(text)))
+        return comparable(render(with_texts(text)))
 
     plain = rendered("PLAIN")
     for text in TEXTS:
@@ -235,22 +229,24 @@ def test_the_network_policy_admits_only_those_that_it_names(render):
         return {name: ports for name, ports in found.items() if ports}
 
     own = {"members": {7001, 7101, 7201}, "listeners": {7001, 7101, 7201}, "backup": {7101}}
-    assert open_ports({"networkPolicy": {"enabled": True}}) == own
+    assert open_ports() == own | dict.fromkeys(("other", "shop", "monitor"), {7101})
+    assert open_ports({"networkPolicy": {"clients": []}}) == own
     assert open_ports(*values_of_the_manual()) == own | {"shop": {7101}, "monitor": {7201}}
     assert open_ports(*values_of_the_manual(), {"grpc": True})["shop"] == {7101, 7301}
 
 
-def test_backups_may_have_a_key_of_their_own(render):
+def test_backups_have_a_key_of_their_own(render):
     def secrets(*values):
         return {kind: [volume["secret"]["secretName"] for volume in pod["spec"]["volumes"]
                        if "secret" in volume]
                 for kind, pod in pods_of(render(ALL_PODS, *values)).items()}
 
-    own = {"backup": {"secretName": "own"}}
-    assert secrets() == {"members": ["s"], "listeners": ["s"], "backup": ["s"]}
-    assert secrets(own) == {"members": ["s"], "listeners": ["s"], "backup": ["own"]}
-    with pytest.raises(Refused, match="needs tls.enabled"):
-        secrets(own, {"tls": {"enabled": False}})
+    assert secrets() == {"members": ["s"], "listeners": ["s"], "backup": ["own"]}
+    for values, says in (({"backup": {"secretName": ""}}, "set backup.secretName"),
+                         ({"backup": {"secretName": "s"}}, "names the members' secret"),
+                         (CLEAR | {"networkPolicy": {"clients": []}}, "needs tls.enabled")):
+        with pytest.raises(Refused, match=says):
+            secrets(values)
 
 
 def command_of(objects):
@@ -263,46 +259,27 @@ def test_arguments_reach_the_program_unchanged(render):
     assert tuple(re.sub(r"\$(\$)|\$\(.*?\)", r"\1", word) for word in given) == TEXTS
 
 
-def test_newer_keys_are_only_in_the_newer_file(render):
-    objects = render(NEWER_VALUES)
-    for kind in ("member", "listener"):
-        plain = file_of(objects, f"{kind}.toml")
-        assert plain.keys() == {"cluster", "members", "tls", "member", "listen"}
-        assert file_of(objects, f"{kind}-newer.toml") == plain | NEWER_KEYS
+def test_the_member_accepts_its_files(render, programs, tmp_path):
+    subprocess.run([programs / "holdfast", "new-cluster", "--name", "c", "--tls", "db1"],
+                   cwd=tmp_path, check=True)
+    for name, source in (("tls.crt", "member1/c.pem"), ("tls.key", "member1/c.key"),
+                         ("ca.crt", "authorities/members.pem"),
+                         ("clients.crt", "authorities/clients.pem")):
+        shutil.copy(tmp_path / "c" / source, tmp_path / name)
+    for values in ({}, CLEAR | {"networkPolicy": {"enabled": False}}):
+        data = render(values, {"grpc": True, "extraConfig": "[store]"})["ConfigMap/a"]["data"]
+        for kind, host in (("member", "a-0"), ("listener", "a-listener-0")):
+            text = re.sub("/var/lib/holdfast|/etc/holdfast-tls", str(tmp_path),
+                          data[f"{kind}.toml"])
+            (tmp_path / "a.toml").write_text(text.replace("default.svc.cluster.local", "localhost"))
+            subprocess.run([programs / "holdfastd", "--check", "--config", tmp_path / "a.toml"],
+                           env={"HOSTNAME": host}, check=True)
 
 
-def test_the_member_knows_every_key(render, programs, tmp_path):
-    objects = render({"tls": {"enabled": False}, "grpc": True, "extraConfig": "[store]"},
-                     NEWER_VALUES)
-    text = objects["ConfigMap/a"]["data"]["member-newer.toml"]
-    (tmp_path / "a.toml").write_text(text.replace("/var/lib/holdfast", str(tmp_path)).replace(
-        "default.svc.cluster.local", "localhost"))
-    subprocess.run([programs / "holdfastd", "--check", "--config", tmp_path / "a.toml"],
-                   env={"HOSTNAME": "a-0"}, check=True)
-
-
-def test_newer_keys_join_the_tables_of_extra_config(render):
-    for text in ('[store]\nreserve = "1GiB"', '[store]\non_damage = "stop"\n[service]',
-                 "[service]", '[log]\r\nlevel = "info"\r\n [ "service" ] # it\'s\r\n[tunables]\r\n',
-                 "[service]\ncompare = false", "[service]\n#compare = false\n[settings]\ncompare=1",
-                 '[settings]\na = """\n[service]\n"""\nb = \'\'\'\n[service]\n\'\'\'',
-                 '[settings]\na = "\'\'\'" # """\n[service]\n# """ \'\'\''):
-        objects = render({"extraConfig": text}, NEWER_VALUES)
-        plain = file_of(objects, "member.toml")
-        assert file_of(objects, "member-newer.toml") == plain | {
-            table: keys | plain.get(table, {}) for table, keys in NEWER_KEYS.items()}, text
-
-
-def test_each_task_of_the_script_must_be_turned_on(render):
-    def checksum(objects):
-        return pods_of(objects)["members"]["metadata"]["annotations"]["checksum/config"]
-
-    assert "/etc/holdfast-tls" in command_of(render(RELOAD))
-    assert "/etc/holdfast-tls" not in command_of(render(NEWER_VALUES))
-    objects = render(ALL_PODS)
-    assert command_of(objects) == ["holdfastd", "--config", "/etc/holdfast/holdfast.toml"]
-    assert file_of(objects, "member-newer.toml") == file_of(objects, "member.toml")
-    assert checksum(objects) != checksum(render(ALL_PODS, NEWER_VALUES))
+def test_pods_reload_their_secret(render):
+    member = ["holdfastd", "--config", "/etc/holdfast/holdfast.toml"]
+    assert command_of(render()) == ["bash", "/etc/holdfast/start.sh", "/etc/holdfast-tls", *member]
+    assert command_of(render({"tls": {"reload": False}})) == member
 
 
 def test_empty_tables_mean_the_defaults(render):
@@ -322,50 +299,35 @@ def test_values_that_cannot_work_are_refused(render):
             ({"members": {"env": [{"name": "A", "value": 1}]}}, "env"),
             ({"clusterId": "9223372036854775808"}, "below 2"),
             ({"extraConfig": "# a\nwindow = 9\n[log]"}, "must begin with a table"),
-            ({"extraConfig": "read = []"}, "must begin with a table"),
+            ({"extraConfig": "append = []"}, "must begin with a table"),
+            ({"members": {"storage": "10"}}, "counts in bytes"),
+            ({"roles": None}, "set roles"),
+            (CLEAR, "list the clients in networkPolicy.clients"),
+            ({"podMonitor": {"enabled": True}}, "networkPolicy.monitors"),
+            ({"service": {"compare": False}}, "remove service.compare"),
+            ({"store": {"onDamage": "stop"}}, "remove store.onDamage"),
+            ({"store": {"reserve": "1GiB"}}, "into extraConfig"),
             ({"extraConfig": "[tunables] window = 9\n"}, "new line after"),
             ('--namespace=a"', "namespace's name")):
         with pytest.raises(Refused, match=says):
             render(values)
 
 
-def test_values_that_work_by_chance_cause_a_warning(render, tmp_path):
-    # `helm template` prints no notes, so this copy has them in an object.
-    chart = shutil.copytree(CHART, tmp_path / "chart")
-    (chart / "templates/notes.yaml").write_text(
-        'kind: Notes\nmetadata: {name: a}\n'
-        'text: {{ include "holdfast/templates/NOTES.txt" . | quote }}\n')
-    assert "Warning" not in render({"extraConfig": "#\n [log] # a"}, chart=chart)["Notes/a"]["text"]
-    for values, says in (({"members": {"storage": "10"}}, "counts in bytes"),
-                         ({"roles": {"read": ["a"]}, "extraConfig": "append = []"}, "to [roles]")):
-        assert says in render(values, chart=chart)["Notes/a"]["text"]
-
-
-def contains(new, old):
-    if isinstance(old, dict):
-        return all(key in new and contains(new[key], value) for key, value in old.items())
-    if isinstance(old, list):
-        return all(any(contains(each, item) for each in new) for item in old)
-    return new == old
-
-
-def test_values_of_0_3_0_keep_their_meaning(render, tmp_path):
+def test_an_upgrade_from_the_chart_of_0_4_0(render, tmp_path):
     if not (released := released_chart(tmp_path)):
-        pytest.skip("this clone lacks the commit of release 0.3.0")
-    # `helm upgrade --reuse-values` gives the new templates the old defaults.
+        pytest.skip("this clone lacks the commit of release 0.4.0")
+    # The manual of that release sets these.
+    values = {"tls": {"reload": True}, "store": {"onDamage": "repair"},
+              "service": {"compare": True}}
+    old, new = (render(ALL_PODS, values, chart=chart) for chart in (released, CHART))
+    assert new == render(ALL_PODS) and new.keys() == old.keys() | {"NetworkPolicy/a"}
+    assert new["ConfigMap/a"]["data"]["fixed"] == old["ConfigMap/a"]["data"]["fixed"]
+    # Kubernetes lets an upgrade change little else.
+    for name in ("StatefulSet/a", "StatefulSet/a-listener"):
+        assert old[name]["spec"] | {"template": None} == new[name]["spec"] | {"template": None}
+
+    # `helm upgrade --reuse-values` would keep the unsafe defaults of that chart.
     reused = shutil.copytree(CHART, tmp_path / "reused")
     shutil.copy(released / "values.yaml", reused)
-    for values in ({}, with_old_texts("plain"), {"tls": {"enabled": False}, "grpc": True},
-                   {"stopped": True, "backup": {"fromListener": True}},
-                   {"roles": {"read": ["a"]}, "extraConfig": 'append = ["b"]\n[log]\nlevel="info"'},
-                   {"program": "ledger", "extraConfig": '[store]\nreserve = "1GiB"'}):
-        old, new = (render(ALL_PODS, values, chart=chart) for chart in (released, CHART))
-        assert render(ALL_PODS, values, chart=reused) == new
-        assert new.keys() == old.keys() and command_of(new) == command_of(old)
-        for name in ("StatefulSet/a", "StatefulSet/a-listener"):
-            for field in old[name]["spec"].keys() | new[name]["spec"].keys():
-                assert field == "template" or old[name]["spec"][field] == new[name]["spec"][field]
-        # Only members use this key.
-        data = old["ConfigMap/a"]["data"]
-        data["backup.toml"] = re.sub("client_authority.*", "", data["backup.toml"])
-        assert contains(json.loads(comparable(new)), json.loads(comparable(old))), values
+    with pytest.raises(Refused, match="--reset-then-reuse-values"):
+        render(chart=reused)

@@ -34,21 +34,17 @@ authority = "/etc/holdfast-tls/ca.crt"
 {{- end }}
 {{- end }}
 
-{{/* The first line of extraConfig that is no comment. */}}
-{{- define "holdfast.firstExtraLine" -}}
-{{ regexFind `(?m)^[ \t]*[^#\s].*` (default "" .Values.extraConfig) | trim }}
-{{- end }}
-
-{{/*
-The file of all pods of the StatefulSet `name`.  It has only keys that release 0.3.0 knows, because
-pods with an older image read it too: during an upgrade, and if the values name such an image.
-*/}}
+{{/* The file of all pods of the StatefulSet `name`. */}}
 {{- define "holdfast.machineConfig" -}}
 {{- $values := .root.Values }}
 {{- $host := printf "${HOSTNAME}.%s.%s" .name (include "holdfast.domain" .root) }}
 {{- include "holdfast.clientConfig" .root }}
 {{- if $values.tls.enabled }}
 client_authority = "/etc/holdfast-tls/clients.crt"
+{{- else }}
+
+[tls]
+mode = "off"
 {{- end }}
 
 [member]
@@ -64,54 +60,8 @@ data_directory = "/var/lib/holdfast/data"
 {{ $role }} = {{ toJson $names }}
 {{- end }}
 {{- end }}
-{{- /* Its first keys may continue the table above. */}}
 {{- with $values.extraConfig }}
 
 {{ . }}
-{{- end }}
-{{- end }}
-
-{{/* The same file with the newer keys.  start.sh chooses between the two. */}}
-{{- define "holdfast.newerConfig" -}}
-{{- $text := include "holdfast.machineConfig" . }}
-{{- if (.root.Values.service).compare }}
-{{- $text = include "holdfast.withKey" (dict "text" $text "table" "service" "key" "compare" "value" "true") }}
-{{- end }}
-{{- if eq (toString (.root.Values.store).onDamage) "repair" }}
-{{- $text = include "holdfast.withKey" (dict "text" $text "table" "store" "key" "on_damage" "value" `"repair"`) }}
-{{- end }}
-{{- $text }}
-{{- end }}
-
-{{/*
-The TOML `text`, with `key` = `value` in `table` unless the text has that key.  TOML allows each
-table only once, and extraConfig may have it already.
-*/}}
-{{- define "holdfast.withKey" -}}
-{{- /* A string may span lines, and these may look like tables. */}}
-{{- $piece := `(?s:"""(\\.|[^\\])*?"{3,5}|'''.*?'{3,5})|"(\\.|[^"\\\n])*"|'[^'\n]*'|#.*|.` }}
-{{- $new := printf "%s = %s\n" .key .value }}
-{{- $lines := list }}
-{{- $hasTable := false }}
-{{- $isInside := false }}
-{{- $hasKey := false }}
-{{- range $line := regexFindAll (printf "(%s)*\n" $piece) (print .text "\n") -1 }}
-{{- $lines = append $lines $line }}
-{{- if regexMatch `^\s*\[` $line }}
-{{- $isInside = regexMatch (printf `^\s*\[\s*["']?%s["']?\s*\]` $.table) $line }}
-{{- if $isInside }}
-{{- $hasTable = true }}
-{{- $lines = append $lines $new }}
-{{- end }}
-{{- else if and $isInside (regexMatch (printf `^\s*["']?%s["']?\s*=` $.key) $line) }}
-{{- $hasKey = true }}
-{{- end }}
-{{- end }}
-{{- if $hasKey }}
-{{- .text }}
-{{- else if $hasTable }}
-{{- join "" $lines }}
-{{- else }}
-{{- printf "%s\n\n[%s]\n%s" .text .table $new }}
 {{- end }}
 {{- end }}

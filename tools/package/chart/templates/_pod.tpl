@@ -5,8 +5,7 @@
 
 {{/*
 Each of these takes `root`, the `component` (member, listener or backup), and that component's
-values as `pods`.  Values that release 0.3.0 lacks may be missing, since
-`helm upgrade --reuse-values` keeps the defaults of the installed chart.
+values as `pods`.
 */}}
 
 {{- define "holdfast.labels" -}}
@@ -88,9 +87,7 @@ volumes:
       items:
         - {key: {{ .component }}.toml, path: holdfast.toml}
         {{- if ne .component "backup" }}
-        # Commands without --config need the folder to have only one file of that kind.
-        - {key: {{ .component }}-newer.toml, path: start/holdfast.toml}
-        - {key: start.sh, path: start/start.sh}
+        - {key: start.sh, path: start.sh}
         {{- end }}
   {{- if $values.tls.enabled }}
   - name: tls

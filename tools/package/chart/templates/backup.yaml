@@ -7,6 +7,12 @@
 {{- if and .Values.backup.secretName (not .Values.tls.enabled) }}
 {{- fail "backup.secretName needs tls.enabled" }}
 {{- end }}
+{{- if and .Values.tls.enabled (not .Values.backup.secretName) }}
+{{- fail "set backup.secretName to a secret with the certificate of a client that has the role read" }}
+{{- end }}
+{{- if and .Values.tls.enabled (eq .Values.backup.secretName .Values.tls.secretName) }}
+{{- fail "backup.secretName names the members' secret, whose key may do everything; give the backups a client's certificate" }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -3,11 +3,14 @@
 {{- if not (regexMatch `^\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?\d+)?$` (trim $pods.storage)) }}
 {{- fail (printf "%ss.storage is %q; write a size of Kubernetes, like 10Gi or 10G" $component $pods.storage) }}
 {{- end }}
+{{- /* An upgrade cannot change the size. */}}
+{{- if and $.Release.IsInstall (regexMatch `^([\d.]{1,6}|.*m)$` (trim $pods.storage)) }}
+{{- fail (printf "%ss.storage is %q, which Kubernetes counts in bytes; add Gi or Mi" $component $pods.storage) }}
+{{- end }}
 {{- $name := print $.Release.Name (ternary "" "-listener" (eq $component "member")) }}
 {{- $set := dict "root" $ "component" $component "name" $name "pods" $pods }}
 {{- $labels := include "holdfast.labels" $set }}
-{{- $config := include "holdfast.newerConfig" $set }}
-{{- $reloads := and $.Values.tls.enabled $.Values.tls.reload }}
+{{- $config := include "holdfast.machineConfig" $set }}
 ---
 apiVersion: v1
 kind: Service
@@ -81,11 +84,10 @@ spec:
           command: [sleep, infinity]
           {{- else }}
           command:
-            {{- if or $reloads (ne $config (include "holdfast.machineConfig" $set)) }}
+            {{- if and $.Values.tls.enabled $.Values.tls.reload }}
             - bash
-            - /etc/holdfast/start/start.sh
-            - {{ ternary "/etc/holdfast-tls" "" $reloads | quote }}
-            - /etc/holdfast/start/holdfast.toml
+            - /etc/holdfast/start.sh
+            - /etc/holdfast-tls
             {{- end }}
             - {{ quote $.Values.program }}
             - --config

@@ -1,5 +1,12 @@
 {{- $policy := .Values.networkPolicy | default dict }}
-{{- if $policy.enabled }}
+{{- if ne (toString $policy.enabled) "false" }}
+{{- $listsClients := kindIs "slice" $policy.clients }}
+{{- if not (or $listsClients .Values.tls.enabled) }}
+{{- fail "without TLS, every client that reaches the pods may do everything; list the clients in networkPolicy.clients, or set networkPolicy.enabled=false" }}
+{{- end }}
+{{- if and (.Values.podMonitor).enabled (not $policy.monitors) }}
+{{- fail "the network policy would keep Prometheus from the metrics; list it in networkPolicy.monitors" }}
+{{- end }}
 {{- $machines := include "holdfast.selector" (dict "root" . "components" (list "member" "listener")) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -14,10 +21,12 @@ spec:
       ports: [{port: 7001}, {port: 7101}, {port: 7201}]
     - from: [{podSelector: {{ include "holdfast.selector" (dict "root" . "components" (list "backup")) }}}]
       ports: [{port: 7101}]
-    {{- /* A rule with an empty list would admit everybody. */}}
-    {{- with $policy.clients }}
-    - from: {{ toJson . }}
-      ports: [{port: 7101}{{ if $.Values.grpc }}, {port: 7301}{{ end }}]
+    {{- /* A rule without a list, or with an empty one, admits everybody. */}}
+    {{- if or $policy.clients (not $listsClients) }}
+    - ports: [{port: 7101}{{ if .Values.grpc }}, {port: 7301}{{ end }}]
+      {{- with $policy.clients }}
+      from: {{ toJson . }}
+      {{- end }}
     {{- end }}
     {{- with $policy.monitors }}
     - from: {{ toJson . }}
