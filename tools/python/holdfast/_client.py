@@ -4,7 +4,6 @@ import collections
 import contextlib
 import math
 import secrets
-import warnings
 from collections.abc import Generator, Iterable, Iterator
 from typing import Any, Self
 
@@ -13,15 +12,15 @@ from ._call import UNSURE, Call, Needs
 from ._certificates import Certificates
 from ._connection import Failed
 from ._machines import Machines
-from ._messages import LINEARIZABLE, request_of
+from ._messages import LINEARIZABLE, LOCAL, request_of
 from ._results import Answer, ConfigError, Entry, Error, Key, OutcomeUnknown, Refused, Unavailable
 
 # An attempt of a write gets the time that its bytes need at this rate, in addition to its patience.
 _SLOW_BYTES_PER_SECOND = 50_000
 # A query ends after this many broken connections, because it may be killing the machines.
 _BROKEN_MAX = 2
-# How long tail() tries to compare its start with the end of the log.
-_END_SECONDS = 1.0
+# How many writes with an unknown outcome a client remembers.
+_UNKNOWN_MAX = 1024
 
 
 class Client:
@@ -52,6 +51,8 @@ class Client:
             Certificates(tls) if tls else None, follow_members)
         # The last keys of the sessions that have no write in flight.
         self._idle_sessions: collections.deque[Key] = collections.deque()
+        # The key and the `after` of recent writes whose outcome is unknown.
+        self._unknown: collections.deque[tuple[Key, int]] = collections.deque(maxlen=_UNKNOWN_MAX)
 
     @classmethod
     def open(cls, config: _config.Path | None = None, *, follow_members: bool = True,
@@ -114,40 +115,34 @@ class Client:
         return _watch(self._call(Needs.QUORUM, timeout), request)
 
     def read(self, start: int | None = None, end: int | None = None, *, since_ms: int | None = None,
-             stale: bool = False, timeout: float = 10.0) -> Generator[Entry, None, None]:
+             accept_gap: bool = False, stale: bool = False,
+             timeout: float = 10.0) -> Generator[Entry, None, None]:
         """Yields the entries from `start` or a Unix time on, up to and including `end`.
 
         By default these are all entries that were acknowledged before the call.  A stale read
-        needs no quorum, and may lack the latest entries.  `timeout` applies to each page.
+        needs no quorum, and may lack the latest entries.  `timeout` applies to each page.  If
+        entries since that time may be truncated, it raises Truncated, unless `accept_gap` is true.
         """
         if end is not None:
             _require_number("end", end)
-        fields = {**_start_of(start, since_ms), "to": end, "level": 0 if stale else LINEARIZABLE}
+        fields = {**_start_of(start, since_ms, accept_gap), "to": end,
+                  "level": LOCAL if stale else LINEARIZABLE}
         call = self._call(Needs.OWN_STATE if stale else Needs.QUORUM, timeout)
         return _entries(call, "Read", request_of("Read", fields))
 
     def tail(self, start: int | None = None, *, since_ms: int | None = None,
-             timeout: float = math.inf) -> Generator[Entry, None, None]:
+             accept_gap: bool = False, timeout: float = math.inf) -> Generator[Entry, None, None]:
         """Yields the entries from `start` or a Unix time on, and then waits for new ones.
 
         By default it begins after the entries that were acknowledged before the call.  `timeout`
-        limits each outage.  A `start` beyond the end of the log causes a RuntimeWarning.
+        limits each outage.  `accept_gap` is as in read().
         """
-        fields = _start_of(start, since_ms)
+        fields = _start_of(start, since_ms, accept_gap)
         if start is None and since_ms is None:
             fields["from"] = self._next_position(timeout)
         else:
             self._reach(timeout)
-        if start is not None:
-            self._warn_if_beyond_end(start, min(timeout, _END_SECONDS))
         return _entries(self._call(Needs.COORDINATOR, timeout), "Tail", request_of("Tail", fields))
-
-    def _warn_if_beyond_end(self, start: int, timeout: float) -> None:
-        with contextlib.suppress(Error):
-            if start > (after_end := max(self._next_position(timeout), 1)):
-                warnings.warn(f"position {start} is beyond the end of the log, which is at "
-                              f"{after_end - 1}, so the entries in between will be left out; is it "
-                              "from before a restore?", RuntimeWarning, stacklevel=3)
 
     def _call(self, needs: Needs, timeout: float) -> Call:
         _require_seconds("timeout", timeout)
@@ -177,10 +172,20 @@ class Client:
 
     def _write(self, request: Any, key: Key | None, after: int | None, timeout: float) -> Any:
         call = self._call(Needs.COORDINATOR, timeout)
-        if key is not None:
-            return _write(call, request, _checked_key(key), after)
-        if after is not None:
+        if key is None and after is not None:
             raise ValueError("`after` needs `key`; pass both as OutcomeUnknown has them")
+        try:
+            if key is None:
+                return self._write_in_session(call, request)
+            key = _checked_key(key)
+            # A newer `after` could hide the earlier attempt.
+            first_after = dict(self._unknown.copy()).get(key) if after is None else after
+            return _write(call, request, key, first_after)
+        except OutcomeUnknown as unknown:
+            self._unknown.append((unknown.key, unknown.after))
+            raise
+
+    def _write_in_session(self, call: Call, request: Any) -> Any:
         try:
             last = self._idle_sessions.pop()
         except IndexError:
@@ -216,6 +221,9 @@ def _write(call: Call, request: Any, key: Key, after: int | None) -> Any:
             return response
         except Failed as failed:
             failure = failed.failure
+            if failure.kind == "bad_request" and failure.HasField("position"):
+                # The key belongs to other bytes, so no attempt has written these, or ever will.
+                may_have_written = False
             if failure.too_old and (may_have_written or not failure.HasField("position")):
                 raise OutcomeUnknown(failure.text, key, request.after, True) from None
             if failure.too_old:
@@ -351,10 +359,12 @@ def _checked_key(key: Key) -> Key:
     return key
 
 
-def _start_of(start: int | None, since_ms: int | None) -> dict[str, int | None]:
+def _start_of(start: int | None, since_ms: int | None, accept_gap: bool) -> dict[str, int | None]:
+    if accept_gap and since_ms is None:
+        raise ValueError("`accept_gap` needs `since_ms`; after Truncated, read from its `begin`")
     if start is not None and since_ms is not None:
         raise ValueError("both `start` and `since_ms` are given; pass only one of them")
     for name, value in (("start", start), ("since_ms", since_ms)):
         if value is not None:
             _require_number(name, value)
-    return {"from": start, "since_ms": since_ms}
+    return {"from": start, "since_ms": since_ms, "accept_gap": accept_gap}

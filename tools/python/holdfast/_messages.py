@@ -10,8 +10,8 @@ from typing import Any
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 PACKAGE = "holdfast.v1"
-# The value of the enum ReadLevel, which has the encoding of an int32.
-LINEARIZABLE = 1
+# The values of the enum ReadLevel, which has the encoding of an int32.
+LINEARIZABLE, LOCAL = 1, 2
 
 FIELDS: dict[str, dict[int, str]] = {
     "Key": {1: "uint64 client", 2: "uint64 sequence"},
@@ -23,8 +23,9 @@ FIELDS: dict[str, dict[int, str]] = {
     "QueryResponse": {1: "uint64 position", 2: "uint64 cluster", 3: "bytes answer"},
     "WatchRequest": {1: "bytes question", 2: "QueryResponse previous"},
     "ReadRequest": {1: "optional uint64 from", 2: "optional uint64 to", 3: "int32 level",
-                    5: "optional uint64 since_ms"},
-    "TailRequest": {1: "optional uint64 from", 2: "optional uint64 since_ms"},
+                    5: "optional uint64 since_ms", 6: "bool accept_gap"},
+    "TailRequest": {1: "optional uint64 from", 2: "optional uint64 since_ms",
+                    3: "bool accept_gap"},
     "Entry": {1: "uint64 position", 2: "bytes entry", 3: "Key key", 4: "uint64 time_ms"},
     "Page": {1: "repeated Entry entries", 2: "uint64 next"},
     "CatchUpRequest": {},

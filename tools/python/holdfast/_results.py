@@ -53,7 +53,10 @@ class Refused(Error):
 
 
 class Truncated(Refused):
-    """The next entry of a reader is gone.  `begin` is the first position that is left."""
+    """The next entry of a reader is gone, by a truncation or a restore.
+
+    `begin` is the first position from which the reader can go on.
+    """
 
     def __init__(self, text: str, begin: int) -> None:
         super().__init__(text, "truncated")

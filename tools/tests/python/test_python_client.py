@@ -194,10 +194,10 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
     assert list(client.read(second, second, stale=True)) == entries[1:2]
     assert list(client.read(since_ms=entries[1].time_ms)) == entries[1:]
     assert next(client.tail(since_ms=entries[1].time_ms)) == entries[1]
-    with pytest.warns(RuntimeWarning, match="beyond the end of the log"):
-        client.tail(third + 1000).close()
     for call, kind in ((lambda: client.append(bytes(2 << 20)), "too_large"),
                        (lambda: client.append(bytes(65 << 20)), "too_large"),
+                       (lambda: client.append(b"other", key=key), "bad_request"),
+                       (lambda: client.append(b"other", key=key, after=0), "bad_request"),
                        (lambda: list(client.read(end=third + 1000)), "past_end"),
                        (lambda: client.submit(b"echo"), "bad_request"),
                        (lambda: machines.client_at(1, cluster=1).append(b"lost"), "refused")):
@@ -215,13 +215,17 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
     machines.run("catchup", *WAIT)
     # The client's `after` is truncated now, but no attempt has written, so it takes a newer one.
     client.append(b"last")
+    since = {"since_ms": entries[1].time_ms}
+    for read in (client.read, client.tail):
+        assert next(read(**since, accept_gap=True)).position == begin
     for reader in (client.read(first), client.tail(first)):
         with pytest.raises(holdfast.Truncated) as gone:
             next(reader)
         assert gone.value.begin == begin
-    with pytest.raises(holdfast.OutcomeUnknown) as unknown:
-        client.append(b"\0\xff", key=key, after=first - 1)
-    assert unknown.value.too_old
+    for after in (None, first - 1):
+        with pytest.raises(holdfast.OutcomeUnknown) as unknown:
+            client.append(b"\0\xff", key=key, after=after)
+        assert unknown.value.too_old
     assert data_of(client.read()) == [b"more", b"last"]
 
 
@@ -249,8 +253,10 @@ def test_lost_answers(machines):
         call.result()
     unknown = raised.value
     assert not unknown.too_old
-    with pytest.raises(holdfast.OutcomeUnknown):
-        client.submit(transfer("b"), key=unknown.key, after=unknown.after, timeout=0.2)
+    for after in (unknown.after, None):
+        with pytest.raises(holdfast.OutcomeUnknown) as again:
+            client.submit(transfer("b"), key=unknown.key, after=after, timeout=0.2)
+        assert again.value.after == unknown.after
     with pytest.raises(holdfast.Unavailable):
         client.submit(transfer("never"), timeout=0.2)
     links.mend([(0, 1), (0, 2), (0, 3)])

@@ -82,7 +82,7 @@ def test_messages_agree_with_the_proto_file(tmp_path):
 
     assert fields_of(ours) and fields_of(ours) <= fields_of(real)
     levels = {value.name: value.number for enum in real.enum_type for value in enum.value}
-    assert levels["LINEARIZABLE"] == _messages.LINEARIZABLE
+    assert (levels["LINEARIZABLE"], levels["LOCAL"]) == (_messages.LINEARIZABLE, _messages.LOCAL)
     methods = {method.name: method for method in real.service[0].method}
     for name, response in _messages.RESPONSES.items():
         assert methods[name].input_type == f".{_messages.PACKAGE}.{name}Request"
@@ -151,6 +151,7 @@ def test_mistakes_in_calls_are_named():
     for call, pattern in ((lambda: client.append(b"", after=1), "`after` needs `key`"),
                           (lambda: client.submit(b"", key=holdfast.Key(0, 0)), "means no key"),
                           (lambda: client.query(b"", timeout=0), "`timeout` must be"),
+                          (lambda: client.read(1, accept_gap=True), "needs `since_ms`"),
                           (lambda: client.read(-1), "`start` must be"),
                           (lambda: client.tail(1, since_ms=1), "only one of them")):
         with pytest.raises(ValueError, match=pattern):
