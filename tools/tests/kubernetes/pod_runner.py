@@ -13,6 +13,7 @@ import shutil
 import socket
 import struct
 import subprocess
+import tempfile
 import threading
 import time
 import urllib.error
@@ -165,6 +166,8 @@ class PodRunner:
         self.unschedulable: set[str] = set()
         # A member that exits with one of these codes stays down.  Any other fails the test.
         self.tolerated_codes: set[int] = set()
+        # `folder` is in memory, where a member refuses to keep its log.
+        self._volumes = tempfile.TemporaryDirectory(dir="/var/tmp", ignore_cleanup_errors=True)
         call("mount", "-t", "tmpfs", "tmpfs", "/run")
         call("ip", "link", "add", "switch", "up", "address", "02:00:00:00:00:01", "type", "bridge")
         call("ip", "address", "add", f"{_GATEWAY}/24", "dev", "switch")
@@ -180,7 +183,7 @@ class PodRunner:
         threading.Thread(target=self._run, daemon=True).start()
 
     def volume_of(self, claim: Any) -> pathlib.Path:
-        return self._folder / f"volume-{claim['metadata']['uid']}"
+        return pathlib.Path(self._volumes.name) / f"volume-{claim['metadata']['uid']}"
 
     def _run(self) -> None:
         while True:

@@ -52,6 +52,25 @@ def test_names_are_looked_up_by_the_system(cluster, monkeypatch):
     may_answer.set()
 
 
+def test_members_may_share_a_certificate_as_pods_do(shell, monkeypatch):
+    pods = Operator(shell, "127.0.0.1")
+    steps = pods.new_cluster(f"--tls --grpc-port {pods.port + 204} --also-name '*.pods.invalid'")
+    pods.must("for n in 2 3; do for end in pem key; do cp t/member1/t-1.$end t/member$n/t-$n.$end; "
+              "done; done")
+    pods.script(steps)
+    pods.append()
+    pods.stop("t-1")
+    look_up = socket.getaddrinfo
+    monkeypatch.setattr(socket, "getaddrinfo", lambda _, *rest, **options:
+                        look_up("127.0.0.1", *rest, **options))
+    files = [pods.folder / "t/client" / name
+             for name in ("t-members.pem", "t-client.pem", "t-client.key")]
+    addresses = [f"t-{n}.pods.invalid:{pods.port + 204 + n}" for n in range(3)]
+    with holdfast.Client(addresses, tls=holdfast.Tls(*files), follow_members=False) as client:
+        position = client.append(b"x", timeout=PATIENCE)
+        assert next(client.read(position, timeout=PATIENCE)).data == b"x"
+
+
 def test_an_ipv6_address_may_have_any_form(shell):
     port = free_ports(1)[0]
     shell.must(f'holdfast new-cluster --name t --tls --port 7001 --grpc-port {port} '
