@@ -137,6 +137,36 @@ TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
   EXPECT_EQ(list.members_version(), list.version - 1);
 }
 
+// The list says who may read the entries, and a truncation has removed it from the log.
+TEST_F(Members, take_no_entry_before_the_list_that_came_before_it) {
+  Cluster cluster(with_newcomers(3, 1));
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(change(cluster, 1, {1, 2, 3, 4}).ok());
+  cluster.run_for(Duration::seconds(2));
+  cluster.rule = Cluster::isolate(3);
+  ASSERT_TRUE(cluster
+                  .wait(cluster.spawn(1,
+                                      [](Node& node) {
+                                        const auto edit = [](MemberList& list) {
+                                          list.access.roles["read"] = {"audit"};
+                                          return "";
+                                        };
+                                        return node.change_settings(edit, Instant::never());
+                                      }))
+                  .ok());
+  const Position secret = cluster.append(1, "secret").position;
+  ASSERT_TRUE(cluster.truncate(1, secret).ok());
+  cluster.rule = drop([](const SentMessage& m) { return m.envelope.list != nullptr; });
+  ASSERT_TRUE(cluster.append(1, "later").ok());
+  cluster.run_for(Duration::seconds(2));
+  EXPECT_FALSE(cluster.read(3, secret.value, secret.value).has_value());
+  cluster.rule = {};
+  ASSERT_TRUE(cluster.append(1, "last").ok());
+  cluster.run_for(Duration::seconds(10));
+  EXPECT_THAT(cluster.texts(3, secret.value, secret.value), ElementsAre("secret"));
+  EXPECT_FALSE(cluster.node(3).members().list()->access.roles.empty());
+}
+
 // A node must report a new member to its application before it sends that member a message, so that
 // the application has begun to connect to it.
 TEST_F(Members, are_reported_before_they_are_written_to) {
