@@ -215,7 +215,7 @@ class BenchCluster(Cluster):
         """Appends entries of `size` bytes by one AppendStream, at `rate` or as fast as it can."""
         outstanding = max(1, min(OUTSTANDING, (16 << 20) // size))
         line = [self.programs / "holdfast", "bench", "--config", self.client_config, "--json",
-                f"--size={size}B", f"--time={round(seconds * 1000)}ms", "--warm-up=0s",
+                "--yes", f"--size={size}B", f"--time={round(seconds * 1000)}ms", "--warm-up=0s",
                 f"--rate={rate}" if rate else f"--outstanding={outstanding}"]
         pipe = subprocess.PIPE
         with subprocess.Popen(line, stdout=pipe, stderr=pipe, text=True) as process:

@@ -104,7 +104,7 @@ def megabytes(cluster: BenchCluster, count: int) -> Figures:
 
 
 def bench(cluster: BenchCluster, *words: object) -> Figures:
-    told = json.loads(cluster.command("bench", "--time=5s", "--json", *words))
+    told = json.loads(cluster.command("bench", "--yes", "--time=5s", "--json", *words))
     return {"appends/s": told["throughput"], "p99 ms": told["p99_ms"]}
 
 

@@ -56,6 +56,7 @@ def begin_load(cluster: Growing, rate: int, seconds: float) -> subprocess.Popen[
     command = [
         str(cluster.programs / "holdfast"),
         "bench",
+        "--yes",
         "--config",
         str(cluster.client_config),
         "--rate",

@@ -47,7 +47,8 @@ class ServiceCluster(BenchCluster):
 
     @contextlib.contextmanager
     def bench(self, connections: int, seconds: float, *flags: str) -> Iterator[Load]:
-        line = [str(self.programs / "holdfast"), "bench", f"--config={self.client_config}", *flags,
+        line = [str(self.programs / "holdfast"), "bench", "--yes", f"--config={self.client_config}",
+                *flags,
                 f"--connections={connections}", f"--outstanding={connections}", "--json",
                 f"--time={round(seconds * 1000)}ms", "--warm-up=300ms", "--deadline=60s"]
         pipe = subprocess.PIPE

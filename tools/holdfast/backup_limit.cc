@@ -56,18 +56,20 @@ SetupResult<ChosenEnd> choose_end(const std::string& backup, const LimitArgument
   }
   if (limit.until && !cut->next && cut->last->time_ms == 0)
     return bad_usage(flag + "the entries of " + backup + " have no times; use --to");
+  if (!cut->next && cut->end != wanted.to) {
+    return bad_usage(flag + backup + " has no later entry than that at " + place_of(*cut->last) +
+                     ", so nothing would be left out; correct the flag, or leave it out");
+  }
+  if (limit.until && (cut->last->time_ms == 0 || cut->last->is_time_unsure)) {
+    return bad_usage(flag + "the entry at " + place_of(*cut->last) +
+                     " has no sure time, and may be later; use --to");
+  }
   std::string text = "The last entry that is kept is at " + place_of(*cut->last) + ".\n";
-  if (!cut->next)
-    return ChosenEnd{cut->end,
-                     text + "Warning: the backup has no later entry, so nothing is left out.\n"};
+  if (!cut->next) return ChosenEnd{cut->end, text};
   text += fmt::format("{} later {} left out, from {} on.\n",
                       cut->left_out,
                       cut->left_out == 1 ? "entry is" : "entries are",
                       place_of(*cut->next));
-  if (limit.until && (cut->last->time_ms == 0 || cut->last->is_time_unsure))
-    text +=
-        "Warning: the last entries have no sure time, and may be later than --until; --to is "
-        "exact.\n";
   return ChosenEnd{cut->end, text};
 }
 

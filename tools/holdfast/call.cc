@@ -43,6 +43,10 @@ bool has_person_at_terminal() {
 }
 
 bool is_confirmed(const std::string& consequence) {
+  if (!has_person_at_terminal()) {
+    complain(consequence + "; nothing was changed; add --yes if you mean it", ExitCode::kUsage);
+    return false;
+  }
   std::fprintf(stderr, "holdfast: %s.\nGo on? [y/N] ", real::terminal_text(consequence).c_str());
   std::array<char, 16> typed{};
   const bool is_yes =
@@ -158,15 +162,10 @@ std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag) {
 
 CLI::App* add_command(CLI::App& app, const char* name, const char* what, CommonArguments& common) {
   CLI::App* command = app.add_subcommand(name, what);
-  command
-      ->add_option("--config",
-                   common.config,
-                   "The configuration file of any member, or of a client, or its folder (default: "
-                   "$HOLDFAST_CONFIG, else the "
-                   "one in /etc/holdfast)")
-      // An empty name is refused, so that an unset variable in a script does not lead to the
-      // default cluster.
-      ->check([](const std::string& file) { return file.empty() ? "the name is empty" : ""; });
+  command->add_option("--config",
+                      common.config,
+                      "The configuration file of any member, or of a client, or its folder "
+                      "(default: $HOLDFAST_CONFIG, else the one in /etc/holdfast)");
   command->add_option("--deadline", common.deadline, "How long to keep trying")
       ->capture_default_str();
   return command;

@@ -42,12 +42,9 @@ int complain(const real::Failed& failed);
 // Prints a warning in the same way, for a problem that does not stop the command.
 void warn(const std::string& text);
 
-// Returns false for a script that redirects standard input, output or error, or that runs in the
-// background, because a question would get no answer.
+// For a command without --yes.  Shows `consequence`, and asks a person at a terminal whether to go
+// on; a script is refused.  After false, the command should exit with kUsage.
 bool has_person_at_terminal();
-
-// Shows `consequence` on the terminal, and asks whether to go on.  If not, it prints that nothing
-// was changed, and the command should exit with kUsage.
 bool is_confirmed(const std::string& consequence);
 
 // The first function parses --deadline, and the second also loads the configuration.  On failure

@@ -73,13 +73,13 @@ constexpr const char* kWriteFooter =
     "in the log, or may still be added).";
 
 constexpr const char* kSubmitFooter =
-    "Each answer is followed by a newline.  On a terminal, its control characters are escaped.\n"
+    "Each answer is followed by a newline.  Without --raw, its control characters are escaped.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused (nothing was applied), 7 no\n"
     "quorum answered in time (nothing was applied), 8 outcome unknown (the command may have been\n"
     "applied, or may still be).  With several lines, these refer to the line at which it stopped.";
 
 constexpr const char* kQueryFooter =
-    "The answer is followed by a newline.  On a terminal, its control characters are escaped.\n"
+    "The answer is followed by a newline.  Without --raw, its control characters are escaped.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 the machine or its service refused, 7 no\n"
     "answer or no quorum in time.";
 
@@ -157,13 +157,9 @@ class Appender {
 void print_answer(const real::Answered& answered,
                   const CommonArguments& arguments,
                   const Output& output) {
-  std::string text = answered.answer;
-  if (arguments.json) {
-    const auto bytes = std::make_shared<const std::string>(std::move(text));
-    text = json_for(output, entry_json({.position = answered.position, .bytes = bytes}));
-  }
-  text += '\n';
-  std::fwrite(text.data(), 1, text.size(), stdout);
+  if (!arguments.json) return output.print_line(answered.answer);
+  const auto bytes = std::make_shared<const std::string>(answered.answer);
+  std::puts(json_for(output, entry_json({.position = answered.position, .bytes = bytes})).c_str());
 }
 
 // Returns a function that submits commands to a replicated service.  If a command's outcome is

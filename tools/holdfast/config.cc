@@ -27,7 +27,7 @@ std::optional<std::string> file_at(const std::string& place) {
 
 std::optional<std::string> default_config_or_complain() {
   const char* const named = std::getenv("HOLDFAST_CONFIG");
-  if (named != nullptr && *named != '\0') return named;
+  if (named != nullptr) return *named != '\0' ? named : which_cluster("that variable is empty");
   const std::string folder = "/etc/holdfast";
   if (real::configurations_in(folder).empty())
     return which_cluster(folder + " has no configuration");

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "protocol/client/readers.h"
 #include "protocol/text/units.h"
 
 #include "real/config/descriptors.h"
@@ -28,7 +29,8 @@ using real::ExitCode;
 constexpr const char* kLoadFooter =
     "Closed loop by default: --outstanding appends are in flight, and each one that completes\n"
     "is followed by the next.  With --rate appends are scheduled at even intervals, and their\n"
-    "latency counts from the scheduled time.  The entries stay in the log.\n"
+    "latency counts from the scheduled time.  The entries stay in the log, so a log that has\n"
+    "entries already needs --yes.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 the first append was refused, 7 some\n"
     "appends failed, or the cluster did not keep up.";
 
@@ -47,6 +49,7 @@ struct Arguments : CommonArguments {
   std::uint64_t rate = 0;
   std::string timeline;
   std::optional<std::string> command;
+  bool yes = false;
 };
 
 double milliseconds(Duration time) {
@@ -161,6 +164,24 @@ std::string fill_load_options(const Arguments& arguments, LoadOptions& options) 
   return {};
 }
 
+// Returns an exit code, unless the log is empty or the user confirms that the load may go into it.
+std::optional<int> refuse_used_log(const Call& call) {
+  real::Client client(call.client);
+  const auto member = real::choose_voter(client, call.patience);
+  const auto page = member.and_then([&](NodeId id) {
+    return client.catchup(id, call.patience).and_then([&](std::optional<Position> upto) {
+      return upto ? client.read(id, {}, call.patience) : real::Entries();
+    });
+  });
+  if (!page && page.error().kind != real::ErrorKind::kNotAllowed) return complain(page.error());
+  if (page && page->entries.empty() && !page->next) return std::nullopt;
+  if (is_confirmed(fmt::format("the log {} entries; those of the load stay among them, reach its "
+                               "readers, and push older ones out under a size limit",
+                               page ? "has" : "may have")))
+    return std::nullopt;
+  return static_cast<int>(ExitCode::kUsage);
+}
+
 int bench(Arguments arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
@@ -187,6 +208,7 @@ int bench(Arguments arguments) {
       return complain("--timeline: " + wrong, ExitCode::kUsage);
     }
   }
+  if (const auto code = arguments.yes ? std::nullopt : refuse_used_log(*call)) return *code;
   note_interrupts();
   const bool terminal = ::isatty(STDERR_FILENO) != 0;
   const LoadResult result = LoadRun(options).run([&](const LoadResult& so_far) {
@@ -252,6 +274,7 @@ void add_bench_command(CLI::App& app, const std::function<void(int exit_code)>& 
                    "Write the latencies of each second to FILE, one line per second")
       ->option_text("FILE");
   command->add_flag("--json", arguments->json, "Print one JSON object");
+  command->add_flag("--yes", arguments->yes, "Put the load into a log that has entries");
   command->footer(kLoadFooter);
   command->callback([=] { done(bench(*arguments)); });
 }

@@ -96,6 +96,15 @@ void Output::send(std::string_view bytes) {
   }
 }
 
+void Output::print_line(std::string_view bytes) const {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~'; };
+  std::string escaped;
+  if (!is_raw_ && !std::ranges::all_of(bytes, is_plain))
+    bytes = escaped = real::terminal_text(bytes);
+  ::fwrite_unlocked(bytes.data(), 1, bytes.size(), stdout);
+  ::fputc_unlocked('\n', stdout);
+}
+
 void Output::print_unescaped(std::string_view text) {
   std::fflush(stdout);
   send(real::terminal_lines(std::exchange(unfinished_, {})));

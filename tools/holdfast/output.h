@@ -28,6 +28,12 @@ class Output {
 
   bool is_terminal() const { return is_terminal_; }
 
+  // Prints an entry or an answer, and a newline.  Control characters and bytes that are not UTF-8
+  // are escaped, so that it cannot pass for several, unless print_bytes_raw() was called.
+  void print_line(std::string_view bytes) const;
+
+  void print_bytes_raw() { is_raw_ = true; }
+
   // Prints `text` without escaping it, for text that contains our own colour codes.  Requires: all
   // parts of `text` that come from users or other machines are already escaped.
   void print_unescaped(std::string_view text);
@@ -46,6 +52,7 @@ class Output {
 
   std::FILE* const inherited_;
   bool is_terminal_ = false;
+  bool is_raw_ = false;
   // The last bytes written, held back because they may begin a UTF-8 character whose remaining
   // bytes are still in stdio's buffer.
   std::string unfinished_;

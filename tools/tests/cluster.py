@@ -186,7 +186,7 @@ def explain(cluster, program):
   {program} append   --config {config} 'hello'
   {program} read     --config {config}
   {program} truncate --config {config} --to 1
-  {program} bench    --config {config}
+  {program} bench    --config {config} --yes
 
   gRPC (real/endpoints/grpc/holdfast.proto): {" ".join(cluster.grpc_addresses())}
   the clients of tools/examples: copy_lines {cluster.id()} {" ".join(f"127.0.0.1:{cluster.ports_of(i + 1)[1]}" for i in range(MEMBERS))}

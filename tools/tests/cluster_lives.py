@@ -87,7 +87,7 @@ def recorded(cluster):
     def load():
         # Who waits for an election for all of a load's second has appended nothing.
         wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
-        done = cluster.call("bench", "--time", "1s", "--warm-up", "0s", "--outstanding", "32", "--connections", "2")
+        done = cluster.call("bench", "--yes", "--time", "1s", "--warm-up", "0s", "--outstanding", "32", "--connections", "2")
         check(done.returncode == DONE, "a load", cluster, done)
 
     for member in ALL:

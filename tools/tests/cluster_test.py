@@ -236,9 +236,9 @@ def bench(cluster):
         refused = cluster.call("bench", *wrong)
         check(refused.returncode == USAGE and said in refused.stderr, f"bench {wrong}", cluster, refused)
     wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
-    large = cluster.call("bench", "--size", "2MiB")
+    large = cluster.call("bench", "--yes", "--size", "2MiB")
     check(large.returncode == REFUSED and "too_large: " in large.stderr, "a load of entries that are too large", cluster, large)
-    with subprocess.Popen([f"{cluster.programs}/holdfast", "bench", "--config", str(cluster.client_config), "--connections", "2",
+    with subprocess.Popen([f"{cluster.programs}/holdfast", "bench", "--yes", "--config", str(cluster.client_config), "--connections", "2",
                            "--outstanding", "16", "--time", "5s", "--deadline", "60s", "--json",
                            "--timeline", str(cluster.folder / "timeline")],
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
@@ -261,7 +261,7 @@ def bench(cluster):
     numbers = [entry.partition("x")[0] for entry in entries]
     check(len(numbers) == len(set(numbers)), "each entry is there once", cluster)
     check(len(numbers) >= told["appends"], f"{told['appends']} were acknowledged, {len(numbers)} are there", cluster)
-    paced = cluster.call("bench", "--rate", "200", "--time", "1s", "--warm-up", "0s", "--json")
+    paced = cluster.call("bench", "--yes", "--rate", "200", "--time", "1s", "--warm-up", "0s", "--json")
     check(paced.returncode == DONE, "an open loop", cluster, paced)
     told = json.loads(paced.stdout)
     check(150 <= told["appends"] <= 201, f"an open loop sends at its rate: {told}", cluster)
@@ -503,7 +503,7 @@ def tls(plain):
         wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
         log = Log(cluster)
         log.append(5)
-        load = cluster.call("bench", "--time", "1s", "--warm-up", "0s", "--json")
+        load = cluster.call("bench", "--yes", "--time", "1s", "--warm-up", "0s", "--json")
         check(load.returncode == DONE, "a load over TLS", cluster, load)
 
         def refused(name, text, said):

@@ -179,7 +179,7 @@ def all_well(cluster, operator):
     check(operator.get("/readyz") == "ready\n", "probes get what release 0.1.0 answered", cluster)
 
     def is_plotted():
-        cluster.call("bench", "--rate", 200, "--time", "1s", "--warm-up", "0s")
+        cluster.call("bench", "--yes", "--rate", 200, "--time", "1s", "--warm-up", "0s")
         lines = "return [...document.querySelectorAll('path')].map(p => p.getAttribute('d') ?? '')"
         return (
             " ms" in operator.text("p99")

@@ -151,7 +151,7 @@ class Holdfast:
             return False
 
     def load_command(self, outstanding, _):
-        return [self.cluster.programs / "holdfast", "bench", "--config", self.cluster.client_config,
+        return [self.cluster.programs / "holdfast", "bench", "--yes", "--config", self.cluster.client_config,
                 "--outstanding", outstanding, "--warm-up", "0s", "--time", f"{2 * PATIENCE}s", "--json"]
 
     def close(self):

@@ -217,6 +217,7 @@ class Holdfast(Machines):
             [
                 str(self.programs / "holdfast"),
                 "bench",
+                "--yes",
                 "--config",
                 str(self.config(1)),
                 "--rate",
@@ -301,7 +302,7 @@ class Holdfast(Machines):
 
     def remove(self, machines: Iterable[int]) -> None:
         listed = self.listed()
-        self.call("member", "remove", *(str(listed[machine]) for machine in machines))
+        self.call("member", "remove", "--yes", *(str(listed[machine]) for machine in machines))
 
     def replace(self, old: int, new: int) -> None:
         self.start(new)

@@ -157,7 +157,7 @@ class Holdfast(System):
         self.cluster.configure_distant(free_ports(self.ports * MEMBERS), self.delays)
 
     def load(self, outstanding, connections, size, seconds):
-        done = self.cluster.call("bench", "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
+        done = self.cluster.call("bench", "--yes", "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
                                  "--time", f"{seconds}s", "--warm-up", "1s", "--json", timeout=120)
         if done.returncode != 0:
             raise Failed(f"holdfast bench: exit {done.returncode}\n{done.stdout}{done.stderr}")

@@ -94,6 +94,32 @@ Manual manual() {
       }};
 }
 
+// An unset variable in a script must not select a default.  Only what goes into the log, or to its
+// service, may be empty.
+void refuse_empty_values(CLI::App& app) {
+  for (CLI::Option* const option : app.get_options()) {
+    const std::string name = option->get_name();
+    const bool is_data =
+        name == "ENTRY" || name == "COMMAND" || name == "QUESTION" || name == "--submit";
+    if (is_data || !option->get_type_name().starts_with("TEXT")) continue;
+    option->check(
+        [](const std::string& value) { return value.empty() ? "the value is empty" : ""; });
+  }
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
+    refuse_empty_values(*command);
+}
+
+void add_raw_flags(CLI::App& app, Output& output) {
+  for (const char* const name : {"read", "tail", "submit", "query"}) {
+    app.get_subcommand(name)
+        ->add_flag_callback(
+            "--raw",
+            [&output] { output.print_bytes_raw(); },
+            "Give a pipe or a file the bytes as they are, also newlines")
+        ->excludes("--json");
+  }
+}
+
 }  // namespace
 
 int holdfast_main(int argc, char** argv) {
@@ -127,6 +153,8 @@ int holdfast_main(int argc, char** argv) {
   add_folder_commands(app, done);
   add_doctor_command(app, done);
   add_manual(app, manual());
+  add_raw_flags(app, output);
+  refuse_empty_values(app);
   make_integers_decimal(app);
   group_commands(app, command_groups());
   if (argc <= 1) {

@@ -17,7 +17,7 @@ def forgotten_hold(site):
     site.must(f"holdfast retention hold billing --from 1 {WAIT}")
     fill(site)
     check("billing" not in site.must("holdfast status"), "a harmless hold is no news")
-    site.must(f"holdfast retention set --size 1MiB {WAIT}")
+    site.must(f"holdfast retention set --size 1MiB --yes {WAIT}")
     page = f"curl -s --noproxy '*' http://{site.address(201)}/cluster.json"
     for view in ("holdfast status --json", "holdfast doctor --json", page):
         site.until(f"{view} | grep 'The hold billing .* above its limit'")
@@ -36,7 +36,7 @@ def lost_id(site):
     site.begin()
     site.new(4, 5, 6)
     site.must(f"holdfast member add {' '.join(map(site.address, (4, 5, 6)))} {WAIT}")
-    site.must(f"holdfast member remove 1 2 3 {WAIT}")
+    site.must(f"holdfast member remove 1 2 3 --yes {WAIT}")
     site.down(1, 2, 3)
     site.must("export HOLDFAST_CONFIG=t/member4")
     site.works(4, 5, 6)
@@ -96,7 +96,7 @@ def slow_read(site):
     fill(site)
     site.must(f"mkfifo pipe; holdfast read {WAIT} >pipe 2>read.log & reader=$!")
     site.must("exec 7<pipe; read -u 7")
-    site.must(f"holdfast retention set --size 1MiB {WAIT}")
+    site.must(f"holdfast retention set --size 1MiB --yes {WAIT}")
     # Retention takes the page that the reader has.
     site.until("grep retention_truncated ?.log")
     site.must(f"holdfast append later {WAIT}")

@@ -45,7 +45,7 @@ def outlived(site):
     site.until(f"holdfast read --at {site.client_address(7)}")
     site.down(7)
     site.must(f"holdfast member add {' '.join(map(site.address, (4, 5, 6)))} {WAIT}")
-    site.must(f"holdfast member remove 1 2 3 {WAIT}")
+    site.must(f"holdfast member remove 1 2 3 --yes {WAIT}")
     site.down(1, 2, 3)
     site.must(f"holdfast new-cluster --name u --port {site.port} --data $PWD/d {site.host(8)}")
     site.must("mkdir d; holdfastd --config u/member1 2>u.log &")
@@ -78,7 +78,7 @@ def file_kept(site):
     site.must("sed -i /^seeds/d t/client/*.toml")
     site.new(4, 5)
     site.must(f"holdfast member add {site.address(4)} {WAIT}")
-    site.must(f"holdfast member remove 1 2 3 {WAIT}")
+    site.must(f"holdfast member remove 1 2 3 --yes {WAIT}")
     for fd, in_flight in ((7, 1), (8, 4)):
         site.must(f"exec {fd}> >(holdfast append --in-flight {in_flight} {WAIT} &>writer{fd}.log)")
         site.must(f"echo before >&{fd}")

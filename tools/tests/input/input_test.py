@@ -126,7 +126,8 @@ def retention(folder):
         said = run("retention", "set", "--age", "60m", "--size", "1.5 GiB", says="")
         check(b"for 1 hour, and at most 1.5 GiB" in said, f"the limits in words: {said}")
         check(b"6 minutes" in run("retention", "set", "--age", "6m", "--dry-run"), "m is minutes")
-        run("retention", "set", "--age", "", "--size", "10GB", says="--age is empty")
+        run("retention", "set", "--age", "", "--size", "10GB", code=USAGE, says="--age: .*empty")
+        run("retention", "set", "--size", "10GB")
         check((report()["age_ms"], report()["size_bytes"]) == (3_600_000, 10**10), f"{report()}")
 
         run("retention", "hold", "billing", "--from", report()["begin"])

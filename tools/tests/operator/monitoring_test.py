@@ -75,7 +75,7 @@ def scrape_states(programs, folder):
         cluster.start(LISTENER)
         call("append", "x")
         call("retention", "hold", "billing", "--from", 1)
-        call("retention", "set", "--size", "1MiB")
+        call("retention", "set", "--size", "1MiB", "--yes")
         call("append", stdin=3 * ("x" * 499_999 + "\n"))
         reach("held", link_up=6, coordinating=1, listening_depth=1, retention_held=1)
         call("retention", "set", "--size", "1GiB")

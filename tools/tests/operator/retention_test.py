@@ -180,7 +180,7 @@ def size_and_holds(folder):
         held = positions[1000]
         run(cluster, "retention", "hold", "billing", "--from", held)
         run(cluster, "truncate", "--to", held + 1, code=REFUSED, says="retention release billing")
-        run(cluster, "retention", "set", "--size", "1MiB")
+        run(cluster, "retention", "set", "--size", "1MiB", "--yes")
         wait_until(
             lambda: report(cluster)["begin"] == held, "it is truncated up to the hold", cluster
         )
@@ -255,7 +255,7 @@ def age_and_clocks(folder):
         )
         cluster.stop(1)
 
-        run(cluster, "retention", "set", "--age", "2s")
+        run(cluster, "retention", "set", "--age", "2s", "--yes")
         before = time.time()
         run(cluster, "append", "younger")
         wait_until(lambda: report(cluster)["bytes"] == 0, "entries go by their age", cluster)

@@ -423,7 +423,7 @@ def test_client_follows_replaced_members(machines):
     assert lines_of(machines.called[4]) not in machines.config(1).read_text()
     machines.up(4)
     machines.run("member", "replace", 3, machines.address(4, "address"), *WAIT)
-    machines.run("member", "remove", 1, 2, *WAIT)
+    machines.run("member", "remove", 1, 2, "--yes", *WAIT)
     newcomer = machines.address(4, "grpc_address")
 
     def both_know_the_newcomer():

@@ -39,7 +39,7 @@ def wait_for_warning(cluster, member, words):
 
 def one_behind(cluster):
     cluster.begin()
-    cluster.run("retention", "set", "--age", "7d")
+    cluster.run("retention", "set", "--age", "7d", "--yes")
     restart_with_clock(cluster, 1, -30)
     cluster.run("hand-over", "--to", 1)
     append_at_true_time(cluster, "order")
@@ -51,7 +51,7 @@ def one_behind(cluster):
 
     # Retention does not wait for the slow clock either.
     cluster.run("hand-over", "--to", 1)
-    cluster.run("retention", "set", "--age", "1s")
+    cluster.run("retention", "set", "--age", "1s", "--yes")
     wait_until(lambda: cluster.retention()["bytes"] == 0, "the entry goes by its age", cluster)
 
     restart_with_clock(cluster, 1, 365)
@@ -63,7 +63,7 @@ def one_behind(cluster):
 def two_answer(cluster):
     """The fast member has never heard the third clock, so it cannot tell which one is wrong."""
     cluster.begin()
-    cluster.run("retention", "set", "--age", "7d")
+    cluster.run("retention", "set", "--age", "7d", "--yes")
     cluster.stop(3)
     restart_with_clock(cluster, 1, 365)
     cluster.run("hand-over", "--to", 1)
@@ -84,7 +84,7 @@ def unreachable(cluster):
     append_at_true_time(cluster, "order")
 
     # The clocks are read at the addresses for members, which retention by age needs.
-    cluster.run("retention", "set", "--age", "1s")
+    cluster.run("retention", "set", "--age", "1s", "--yes")
     wait_until(lambda: cluster.retention()["bytes"] == 0, "the entry goes by its age", cluster)
 
 

@@ -47,7 +47,7 @@ def on_terminal(cluster, *arguments):
 def bytes_of_users(cluster):
     file = cluster.folder / "command"
     file.write_bytes(b"echo " + HOSTILE)
-    check(cluster.attempt("submit", "--file", file, *WAIT).stdout == HOSTILE + b"\n",
+    check(cluster.attempt("submit", "--raw", "--file", file, *WAIT).stdout == HOSTILE + b"\n",
           "a pipe gets the bytes")
     shown = json.loads(cluster.run("submit", "--file", file, "--json", *WAIT))
     check(shown["hex"] == HOSTILE.hex(), "JSON has them in hex")
@@ -80,13 +80,14 @@ def commands(cluster):
     keys(cluster)
     bytes_of_users(cluster)
     cluster.fails(REFUSED, "holdfast submit", "append", "entry", *WAIT)
-    cluster.fails(REFUSED, "holdfast submit", "bench", *WAIT)
+    cluster.fails(REFUSED, "holdfast submit", "bench", "--yes", *WAIT)
     cluster.fails(REFUSED, "takes no limits", "retention", "set", "--size", "1GiB", *WAIT)
     kept = cluster.run("retention", "show", *WAIT)
     check("keeps the latest snapshot" in kept, f"the log of a service is truncated: {kept}")
     cluster.fails(REFUSED, "the service needs", "truncate", "--to", 1 << 40, *WAIT)
 
-    bench = ("bench", "--submit", "transfer b bank x 1", "--time=500ms", "--warm-up=0s", "--json")
+    bench = ("bench", "--submit", "transfer b bank x 1", "--time=500ms", "--warm-up=0s", "--json",
+             "--yes")
     counts = []
 
     def is_measured():

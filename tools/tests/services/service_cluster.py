@@ -84,7 +84,7 @@ class Service(Serving):
               f"exit {code}, and it says: {says}", self, done)
 
     def submit(self, command: str, *flags: object) -> str:
-        return self.run("submit", command, *flags, *WAIT).removesuffix("\n")
+        return self.run("submit", "--raw", command, *flags, *WAIT).removesuffix("\n")
 
     def at(self, machine: int) -> tuple[str, str]:
         return "--at", self.address(machine, "client_address")
@@ -94,7 +94,7 @@ class Service(Serving):
         answers = []
 
         def is_answered() -> bool:
-            answers.append(self.attempt("query", question, *self.at(machine), *WAIT))
+            answers.append(self.attempt("query", "--raw", question, *self.at(machine), *WAIT))
             return answers[-1].returncode == DONE
 
         wait_until(is_answered, f"machine {machine} answers", self)

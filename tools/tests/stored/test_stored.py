@@ -312,7 +312,7 @@ def test_state_of_a_service(programs, tmp_path, release):
             # The snapshot has this session, so the seat is not taken again.
             assert call(cluster, "submit", "--key", "9:1", "take K1") == (
                 folder / "keyed.txt").read_text()
-            assert call(cluster, "query", "all") == (folder / "all.txt").read_text()
+            assert call(cluster, "query", "--raw", "all") == (folder / "all.txt").read_text()
             assert call(cluster, "submit", "take K2").startswith("ticket ")
 
 
