@@ -411,7 +411,11 @@ void Forwarder::split(std::uint64_t number) {
   const auto parts = std::make_shared<Parts>(
       Parts{std::vector<AppendOutcome>(all.count()), all.count(), std::move(whole.reply)});
   for (std::size_t i = 0; i < all.count(); ++i) {
-    whole.request.body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after};
+    StreamOrder order = all.order;
+    if (i > 0 && order != StreamOrder{}) order.follows = all.at(i - 1).key;
+    if (all.at(i).key != IdempotencyKey{all.key.client, all.key.sequence + i})
+      order.last_sequence = 0;
+    whole.request.body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after, {}, order};
     whole.reply = [parts, i](const Response& response) {
       HOLDFAST_CHECK(parts->missing > 0);
       parts->outcomes[i] = outcomes_of(response, 1).front();

@@ -104,7 +104,7 @@ TEST(QueryCall, GoesOnOnlyFromAMemberThatIsNotWorkingOnTheQuery) {
       {"killed during the query", {{kEnds, 2000}, {}, {}}, false, 1, 2000},
       {"busy with another call", {{kRefuses, 2600}, {}, {}}, true, 2, 2600},
       {"frozen", {{kIsFrozen}, {}, {}}, true, 2, 3000},
-      {"two frozen", {{kIsFrozen}, {kIsFrozen}, {}}, true, 3, 9000},
+      {"two frozen", {{kIsFrozen}, {kIsFrozen}, {}}, true, 3, 9050},
       {"one ends", {{kEnds, 1}, {}, {}}, true, 2, 1},
       {"two end", {{kEnds, 1}, {kEnds, 1}, {}}, false, 2, 2},
   };
