@@ -93,11 +93,14 @@ class World:
         self.cluster = ChaosCluster((self.older or self.build) / "bin", self.folder / "cluster")
         for member in ALL:
             self.cluster.disk(member).mkdir(parents=True)
-        self.mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={SMALL_DISK}", "holdfast-chaos",
-                                       self.cluster.disk(SMALL)], capture_output=True, check=False).returncode == 0
+        # An earlier release does not know the key that allows a directory in memory.
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={SMALL_DISK}", "holdfast-chaos", self.cluster.disk(SMALL)]
+        self.mounted = not older and subprocess.run(mount, capture_output=True, check=False).returncode == 0
         if not self.mounted:
-            print("chaos: no disk fills up: that takes a tmpfs, which this user cannot mount", file=sys.stderr)
-        self.cluster.configure(own, port_for=lambda bearer, member: pairs.get((bearer, member)))
+            print("chaos: no disk fills up: that takes a tmpfs, and so root and one release", file=sys.stderr)
+        small = {f"member{SMALL}": "\n[store]\nin_memory = true\n"} if self.mounted else {}
+        self.cluster.configure(own, tables=lambda bearer: small.get(bearer, ""),
+                               port_for=lambda bearer, member: pairs.get((bearer, member)))
         for member in ALL:
             config, port = self.cluster.config(member), pairs[member, chaos_surroundings.named_by(member)]
             config.write_text(config.read_text().replace(f'"127.0.0.1:{port}"', f'"localhost:{port}"'))

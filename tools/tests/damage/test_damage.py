@@ -11,7 +11,8 @@ from cluster import Cluster
 from cluster_testing import DAMAGED, DONE, wait_until
 from ports import free_ports
 
-MEMBER = '[member]\nid = 1\ndata_directory = "data1"\n[tunables]\nscrub_interval = "1s"\n'
+MEMBER = ('[member]\nid = 1\ndata_directory = "data1"\n[store]\non_damage = "stop"\n'
+          '[tunables]\nscrub_interval = "1s"\n')
 HUGE = 600 << 20
 MEMORY = 500 << 20
 

@@ -67,8 +67,7 @@ def use(root, image):
     (listen,) = re.findall(r"^#   (\[listen\].*?)^#$", FILE.read_text(), re.S | re.M)
     with (files / "member1/holdfast.toml").open("a") as file:
         file.write("\n" + listen.replace("#   ", ""))
-    run("cp", "-a", volume, root.parent / "volume")
-    run("mount", "--bind", root.parent / "volume", volume)
+    run("mount", "--bind", volume, volume)
     run("mount", "--bind", "-o", "ro", files / "member1", root / "etc/holdfast")
     run("mount", "-o", "remount,bind,ro", root)
     run(*inside(root, "holdfast", "init", "--config", CONFIG, user=user))

@@ -128,7 +128,11 @@ def install(machine, programs):
 def begin(site):
     # So that gRPC, too, starts under the unit's restrictions.
     admin = site.hosts["admin"]
-    site.follow(admin.must("holdfast new-cluster --name orders --tls --grpc-port 7301 db1 db2 db3"))
+    steps = admin.must("holdfast new-cluster --name orders --tls --grpc-port 7301 db1 db2 db3")
+    # The machines' disks are in memory, so that they can be made smaller.
+    admin.must('''printf '[store]\\nin_memory = true\\non_damage = "repair"\\n' |'''
+               " tee -a orders/member*/*.toml")
+    site.follow(steps)
     site.wait(lambda: site.db1.run("holdfast roles show")[0] == 0, "a member coordinates")
     site.follow(admin.must("holdfast new-client orders shop:append"))
     check("agree" in site.type("holdfast doctor"), "the folder and the machines agree")

@@ -100,7 +100,7 @@ def small_disks(service):
 
 
 def test_snapshot_that_does_not_fit_causes_no_election(service, small_disks):
-    service.found(lambda bearer: CALM)
+    service.found(lambda bearer: CALM + "[store]\nin_memory = true\n")
     leader = service.leader()
     elections = [service.events(member, "electing") for member in service.members]
     room = service.own_status(leader)["disk"]["free_bytes"] - (64 << 20)
