@@ -46,7 +46,7 @@ constexpr const char* kFooter =
     "Exit codes: 0 done (or intact), 2 bad usage or configuration, 3 damaged, 4 the wrong\n"
     "directory, 5 in use, 6 the cluster refused, 7 no answer in time, 8 outcome unknown, 10 the\n"
     "disk failed, 11 the disk is full, 12 what was rescued contradicts itself, 13 doctor found\n"
-    "a problem, 141 broken pipe on standard output.\n"
+    "a problem, 15 no thread can be started, 141 broken pipe on standard output.\n"
     "docs/reference/exit-codes.md says what to do.";
 
 std::vector<CommandGroup> command_groups() {
