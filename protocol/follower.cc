@@ -40,7 +40,7 @@ void Follower::seek(Position position) {
 
 Follower::Batch Follower::next_until(Instant deadline) {
   Scheduler& scheduler = node_.scheduler();
-  const LogImage& image = node_.image();
+  Log::Reader reader = node_.log().reader();
   const StackNote note(scheduler, "follow", [&](StateHash& hash) {
     hash.add(deadline);
     hash.add(position_);
@@ -48,14 +48,15 @@ Follower::Batch Follower::next_until(Instant deadline) {
     hash.add(rewound_to_);
     hash.add(std::uint64_t{must_pause_});
   });
-  if (reported_begin_ == image.begin().position) {
+  if (reported_begin_ && reported_begin_ == goes_on_at()) {
     pause_until(std::min(deadline, scheduler.now() + kRepeatAfter));
   } else if (must_pause_) {
     pause_until(scheduler.now() + kShortestWait);
   }
   must_pause_ = false;
 
-  const auto has_news = [&] { return image.first_missing(Position{}) > position_; };
+  const auto unread = [&] { return reader.gaps().count(position_, reader.first_missing()); };
+  const auto has_news = [&] { return unread() > 0 || goes_on_at(); };
   if (!has_news()) {
     const NotedWait wait(scheduler, "for news");
     // Reader::await() is not used here, because it keeps asking the other members for a position
@@ -63,28 +64,34 @@ Follower::Batch Follower::next_until(Instant deadline) {
     if (!node_.log().w_.replica.progress().await_until(deadline, has_news))
       return {.kind = Kind::kNothingYet, .next = position_};
   }
-  if (position_ < image.begin().position) return truncated();
+  if (const auto next = goes_on_at()) return truncated(*next);
 
-  const std::uint64_t learned = image.first_missing(Position{}).value - position_.value;
-  const Position end =
-      position_ + std::min(learned, lowered(Limit::kFollowerBatch, kBatchPositions));
-  auto page =
-      node_.log().reader().read_page(position_, end.previous(), node_.options().entry_bytes_max);
+  const std::uint64_t count = std::min(unread(), lowered(Limit::kFollowerBatch, kBatchPositions));
+  auto page = reader.read_page(
+      position_, reader.gaps().advance(position_, count - 1), node_.options().entry_bytes_max);
   if (page) {
     position_ = page->last.next();
     return {.kind = Kind::kEntries, .entries = std::move(page->entries), .next = position_};
   }
-  if (position_ < image.begin().position) return truncated();
+  if (const auto next = goes_on_at()) return truncated(*next);
   // The read failed on a truncation that is already on the disk, but has not yet moved the log's
   // first position in memory.  The follower pauses, and a later call reports the truncation.
   pause_until(scheduler.now() + kShortestWait);
   return {.kind = Kind::kNothingYet, .next = position_};
 }
 
-Follower::Batch Follower::truncated() {
-  const Begin begin = node_.image().begin();
-  reported_begin_ = begin.position;
-  return {.kind = Kind::kTruncated, .next = begin.position, .truncated_at = begin.made_at};
+// Returns the first position that is left above `position_`, if that one is truncated or lost.
+std::optional<Position> Follower::goes_on_at() const {
+  const Log::Reader reader = node_.log().reader();
+  const Position next = reader.gaps().skip(position_);
+  if (next < reader.beginning()) return reader.beginning();
+  return reader.gaps().around_start(position_) ? std::optional(next) : std::nullopt;
+}
+
+Follower::Batch Follower::truncated(Position next) {
+  reported_begin_ = next;
+  // A truncation is written after the last restore, so its slot is its position.
+  return {.kind = Kind::kTruncated, .next = next, .truncated_at = node_.image().begin().made_at};
 }
 
 void Follower::pause_until(Instant at) {

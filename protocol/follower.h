@@ -36,7 +36,9 @@ class Follower {
     // entries.
     kEntries,
     kNothingYet,  // The member learned nothing new before the timeout.
-    kTruncated,   // The log was truncated past position(), and now begins at `next`.
+    // The log was truncated past position(), and now begins at `next`.  Or a restore has lost that
+    // position, and the log goes on at `next`.
+    kTruncated,
   };
 
   struct Batch {
@@ -69,7 +71,8 @@ class Follower {
 
  private:
   Batch next_until(Instant deadline);
-  Batch truncated();
+  std::optional<Position> goes_on_at() const;
+  Batch truncated(Position next);
   void pause_until(Instant at);
 
   Node& node_;

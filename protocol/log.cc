@@ -40,27 +40,60 @@ void record_result(Tracer& tracer,
   tracer.record(EventKind::kReadReturned, {op, outcome, range.first.value, range.last.value});
 }
 
+// A machine that has lost its state may hold entries of a restored log before it has the member
+// list, which says what positions they have.  It must not show them until then.
+bool lacks_gaps(const Proposer::Wiring& w) {
+  const LogImage& image = w.replica.image();
+  return !w.members.list() && image.metadata().status == Status::kEmpty &&
+         image.begin().position >= RestoreGaps::kSlotMin;
+}
+
+std::optional<Position> last_learned_slot(const LogImage& image) {
+  const Position missing = image.first_missing(Position{});
+  if (missing <= image.begin().position) return std::nullopt;
+  return missing.previous();
+}
+
+// These turn the slots in a result into positions.
+
+std::optional<Position> in_positions(const Members& members, std::optional<Position> slot) {
+  return slot ? std::optional(members.gaps().position_of(*slot)) : std::nullopt;
+}
+
+tl::unexpected<ReadError> in_positions(const Members& members, const ReadError& error) {
+  return tl::unexpected(ReadError{error.kind, members.gaps().position_of(error.position)});
+}
+
+ReadResult<std::optional<Position>> end_in_positions(
+    const Members& members, const ReadResult<std::optional<Position>>& end) {
+  if (!end) return in_positions(members, end.error());
+  return in_positions(members, *end);
+}
+
+WriteResult in_positions(const Members& members, WriteResult result) {
+  result.position = members.gaps().position_of(result.position);
+  return result;
+}
+
 }  // namespace
 
 Position Log::Reader::beginning() const {
-  return w_.replica.image().begin().position;
+  return lacks_gaps(w_) ? Position{} : gaps().position_of(w_.replica.image().begin().position);
 }
 
 std::optional<Position> Log::Reader::ending() const {
-  return w_.replica.image().end();
+  return lacks_gaps(w_) ? std::nullopt : in_positions(w_.members, w_.replica.image().end());
 }
 
 std::optional<Position> Log::Reader::learned() const {
-  const Position missing = w_.replica.image().first_missing(Position{});
-  if (missing <= beginning()) return std::nullopt;
-  return missing.previous();
+  if (lacks_gaps(w_)) return std::nullopt;
+  return in_positions(w_.members, last_learned_slot(w_.replica.image()));
 }
 
 std::optional<ReadError> Log::Reader::refuse(Position from, Position to) const {
   using Kind = ReadError::Kind;
   const LogImage& image = w_.replica.image();
   Tracer& tracer = w_.ports.tracer;
-  if (to < from) return ReadError{Kind::kBadRange, from};
   if (from < image.begin().position) {
     tracer.reach(Point::kReadTruncated);
     return ReadError{Kind::kTruncated, from};
@@ -117,10 +150,33 @@ ReadResult<Log::Reader::Page> Log::Reader::do_read(Position from,
   }
 }
 
+ReadResult<Log::Reader::Page> Log::Reader::read_positions(Position from,
+                                                          Position to,
+                                                          std::size_t bytes_max) {
+  using Kind = ReadError::Kind;
+  if (to < from) return tl::unexpected(ReadError{Kind::kBadRange, from});
+  if (lacks_gaps(w_)) return tl::unexpected(ReadError{Kind::kMissing, from});
+  if (const auto gap = gaps().around_start(from))
+    return tl::unexpected(ReadError{Kind::kTruncated, from, gap});
+  // After kTruncated a reader may go on above the gap, so that error must not hide entries below
+  // it.
+  if (const auto gap = gaps().around(to)) {
+    const Kind kind = from == gap->first ? Kind::kTruncated : Kind::kBadRange;
+    return tl::unexpected(ReadError{kind, to, gap});
+  }
+  auto page = do_read(gaps().slot_of(from), gaps().slot_of(to), bytes_max);
+  if (!page) return in_positions(w_.members, page.error());
+  const RestoreGaps& left_out = gaps();
+  for (Entry& entry : page->entries)
+    entry.position = left_out.position_of(entry.position);
+  page->last = left_out.position_of(page->last);
+  return page;
+}
+
 ReadResult<std::vector<Entry>> Log::Reader::read(Position from, Position to) {
   const std::uint64_t op = calls_.next_number ? calls_.next_number() : 0;
   if (calls_.next_number) calls_.tracer.record(EventKind::kReadCalled, {op, from.value, to.value});
-  auto page = do_read(from, to, std::numeric_limits<std::size_t>::max());
+  auto page = read_positions(from, to, std::numeric_limits<std::size_t>::max());
   if (calls_.next_number) record_result(calls_.tracer, op, {from, to}, page);
   if (!page) return tl::unexpected(page.error());
   return std::move(page->entries);
@@ -132,7 +188,7 @@ ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
                                                      Position to,
                                                      std::size_t bytes_max) {
   HOLDFAST_REQUIRE(bytes_max > 0);
-  auto page = do_read(from, to, bytes_max);
+  auto page = read_positions(from, to, bytes_max);
   if (!calls_.next_number) return page;
   const std::uint64_t op = calls_.next_number();
   const Position last = page ? page->last : to;
@@ -182,15 +238,20 @@ std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Un
 
 std::optional<ReadError> Log::Reader::await_begin(Instant deadline) {
   if (catchup_.await_begin(deadline)) return std::nullopt;
-  return ReadError{ReadError::Kind::kNotCaughtUp, beginning()};
+  return ReadError{ReadError::Kind::kNotCaughtUp, w_.replica.image().begin().position};
 }
 
 ReadResult<void> Log::Reader::await(Position to, Duration patience) {
-  if (w_.replica.image().first_missing(Position{}) > to) return {};
-  w_.ports.tracer.reach(Point::kAwaitWaits);
-  if (const auto error = learn_to(to, w_.scheduler.now() + patience, Unlearned::kWaitedFor))
-    return tl::unexpected(*error);
-  return {};
+  const Instant deadline = w_.scheduler.now() + patience;
+  // The member list may arrive during the wait, and give `to` a higher slot.
+  while (!gaps().around_start(to)) {
+    const Position slot = gaps().slot_of(to);
+    if (w_.replica.image().first_missing(Position{}) > slot) return {};
+    w_.ports.tracer.reach(Point::kAwaitWaits);
+    if (const auto error = learn_to(slot, deadline, Unlearned::kWaitedFor))
+      return in_positions(w_.members, *error);
+  }
+  return tl::unexpected(ReadError{ReadError::Kind::kTruncated, to, gaps().around(to)});
 }
 
 ReadResult<std::optional<Position>> Log::Reader::barrier_by_member(Instant deadline) {
@@ -243,10 +304,10 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
 }
 
 ReadResult<std::optional<Position>> Log::Reader::barrier(Duration patience) {
-  if (!calls_.next_number) return do_barrier(patience);
+  if (!calls_.next_number) return end_in_positions(w_.members, do_barrier(patience));
   const std::uint64_t op = calls_.next_number();
   calls_.tracer.record(EventKind::kBarrierCalled, {op});
-  const auto end = do_barrier(patience);
+  const auto end = end_in_positions(w_.members, do_barrier(patience));
   const std::uint64_t outcome = record_refusal(calls_.tracer, op, end);
   calls_.tracer.record(EventKind::kBarrierReturned,
                        {op, outcome, end && *end ? (*end)->value : kNoPosition});
@@ -257,9 +318,9 @@ ReadResult<Log::Reader::Copy> Log::Reader::copy(Duration patience) {
   const Instant deadline = w_.scheduler.now() + patience;
   while (true) {
     const StackNote note(w_.scheduler, "copy", [&](StateHash& hash) { hash.add(deadline); });
-    const auto end = catchup(deadline - w_.scheduler.now());
+    const auto end = barrier(deadline - w_.scheduler.now());
     if (!end) return tl::unexpected(end.error());
-    // If the log was truncated beyond the end that catchup() returned, the copy has no entries.
+    // If the log was truncated beyond the end that barrier() returned, the copy has no entries.
     Copy copy{.begin = beginning(), .end = *end, .entries = {}};
     if (!*end || copy.begin > **end) return copy;
     auto entries = read(copy.begin, **end);
@@ -291,7 +352,7 @@ ReadResult<std::optional<Position>> Log::Reader::do_catchup(Duration patience) {
   // catch-up stops there, because a write may be in flight above it, and a ballot would depose the
   // coordinator.
   const ChosenUpto& chosen = w_.peers.chosen();
-  if (chosen.ballot == Ballot{}) return learned();
+  if (chosen.ballot == Ballot{}) return last_learned_slot(image);
   const Position upto = chosen.upto;
   if (!catchup_.complete(upto, CatchUp::Means::kFetchFill, {deadline, nullptr})) {
     return tl::unexpected(ReadError{Kind::kNotCaughtUp, image.first_missing(Position{})});
@@ -300,10 +361,10 @@ ReadResult<std::optional<Position>> Log::Reader::do_catchup(Duration patience) {
 }
 
 ReadResult<std::optional<Position>> Log::Reader::catchup(Duration patience) {
-  if (!calls_.next_number) return do_catchup(patience);
+  if (!calls_.next_number) return end_in_positions(w_.members, do_catchup(patience));
   const std::uint64_t op = calls_.next_number();
   calls_.tracer.record(EventKind::kCatchupCalled, {op});
-  const auto end = do_catchup(patience);
+  const auto end = end_in_positions(w_.members, do_catchup(patience));
   record_refusal(calls_.tracer, op, end);
   const bool ok = end && *end;
   calls_.tracer.record(EventKind::kCatchupReturned,
@@ -313,7 +374,8 @@ ReadResult<std::optional<Position>> Log::Reader::catchup(Duration patience) {
 
 ElectResult Log::Writer::start() {
   term_ = 0;
-  const ElectResult result = coordinator_->elect();
+  ElectResult result = coordinator_->elect();
+  result.end = calls_->members.gaps().position_of(result.end);
   if (result.ok()) term_ = result.term;
   return result;
 }
@@ -327,12 +389,19 @@ WriteResult Log::Writer::append_at(std::uint64_t time_ms, Payload bytes, Idempot
 }
 
 WriteResult Log::Writer::append_timed(EntryTime time, Payload bytes, IdempotencyKey key) {
-  if (!calls_->next_number) return coordinator_->append(term_, std::move(bytes), key, time);
+  if (!calls_->next_number)
+    return in_positions(calls_->members, coordinator_->append(term_, std::move(bytes), key, time));
   return append_many(time, {{std::move(bytes), key}}).front();
 }
 
 std::vector<WriteResult> Log::Writer::append_many(EntryTime time, std::vector<KeyedEntry> entries) {
-  if (!calls_->next_number) return coordinator_->append_many(term_, std::move(entries), time);
+  const auto append = [&] {
+    std::vector<WriteResult> results = coordinator_->append_many(term_, std::move(entries), time);
+    for (WriteResult& result : results)
+      result = in_positions(calls_->members, result);
+    return results;
+  };
+  if (!calls_->next_number) return append();
   std::vector<std::uint64_t> ops;
   for (const auto& [bytes, key] : entries) {
     ops.push_back(calls_->next_number());
@@ -340,7 +409,7 @@ std::vector<WriteResult> Log::Writer::append_many(EntryTime time, std::vector<Ke
         EventKind::kAppendCalled,
         {ops.back(), Value::append(bytes, key).digest(), key.client, key.sequence});
   }
-  std::vector<WriteResult> results = coordinator_->append_many(term_, std::move(entries), time);
+  std::vector<WriteResult> results = append();
   for (std::size_t i = 0; i < ops.size(); ++i)
     calls_->tracer.record(EventKind::kAppendReturned,
                           {ops[i], word(results[i].outcome), results[i].position.value});
@@ -348,11 +417,16 @@ std::vector<WriteResult> Log::Writer::append_many(EntryTime time, std::vector<Ke
 }
 
 WriteResult Log::Writer::truncate(Position to) {
-  if (!calls_->next_number) return coordinator_->truncate(term_, to);
+  const auto write = [&]() -> WriteResult {
+    const RestoreGaps& gaps = calls_->members.gaps();
+    if (gaps.around_start(to)) return {Outcome::kFailed, Failure::kBadTruncate, {}};
+    return coordinator_->truncate(term_, gaps.slot_of(to));
+  };
+  if (!calls_->next_number) return write();
   Tracer& tracer = calls_->tracer;
   const std::uint64_t op = calls_->next_number();
   tracer.record(EventKind::kTruncateCalled, {op, to.value});
-  WriteResult result = coordinator_->truncate(term_, to);
+  WriteResult result = write();
   tracer.record(EventKind::kTruncateReturned, {op, word(result.outcome), result.position.value});
   return result;
 }

@@ -49,9 +49,10 @@ template <typename T>
 using ReadResult = tl::expected<T, ReadError>;
 
 class Log {
-  // State that all readers and writers share: the tracer, which records events, and the functions
-  // given to record_calls() and take_time_from().  Either function may be empty.
+  // State that all readers and writers share: the members, the tracer, which records events, and
+  // the functions given to record_calls() and take_time_from().  Either function may be empty.
   struct Calls {
+    const Members& members;
     Tracer& tracer;
     std::function<std::uint64_t()> next_number;
     std::function<std::uint64_t()> wall_ms;
@@ -81,6 +82,16 @@ class Log {
     // Returns the last position up to which this member has learned the log without a gap, or
     // nullopt if it has learned nothing.
     std::optional<Position> learned() const;
+
+    // Returns the position after learned(), or beginning() if nothing is learned.
+    Position first_missing() const {
+      const auto last = learned();
+      return last ? last->next() : beginning();
+    }
+
+    // Returns the positions that restores have left out.  A read passes over them, but fails if it
+    // begins or ends among them.  The result is valid until the fiber waits.
+    const RestoreGaps& gaps() const { return calls_.members.gaps(); }
 
     // Returns the entries of [from, to], both inclusive, in order.  Positions that hold no client
     // entry are skipped.  The whole read fails if any position is missing on this member, not yet
@@ -120,7 +131,7 @@ class Log {
       std::vector<Entry> entries;
     };
 
-    // Calls catchup() and read(), and repeats them if the log is truncated meanwhile.
+    // Calls barrier() and read(), and repeats them if the log is truncated meanwhile.
     ReadResult<Copy> copy(Duration patience);
 
    private:
@@ -143,7 +154,8 @@ class Log {
           calls_(log.calls_) {}
 
     // The implementations of the public calls above, without the recording that record_calls()
-    // enables.
+    // enables.  All functions after the first take and return slots (restore_gaps.h).
+    ReadResult<Page> read_positions(Position from, Position to, std::size_t bytes_max);
     ReadResult<Page> do_read(Position from, Position to, std::size_t bytes_max);
     ReadResult<std::optional<Position>> do_catchup(Duration patience);
     ReadResult<std::optional<Position>> do_barrier(Duration patience);
@@ -167,8 +179,9 @@ class Log {
   // start() invalidates all other writers, which notice this at their next write at the latest.
   //
   // If the outcome of a write is kUnknown, the next successful election, at any member, decides
-  // whether the write happened.  Every failure except a refused argument (kTooLarge, kBadTruncate)
-  // invalidates the writer: further calls fail with kNotElected until start() succeeds again.
+  // whether the write happened.  Every failure except a refused argument (kTooLarge, kBadTruncate,
+  // kKeyInUse, kTooOld) invalidates the writer: further calls fail with kNotElected until start()
+  // succeeds again.
   //
   // If the fiber of a call is cancelled, treat the outcome as kUnknown: the entry may be written.
   // The writer stays valid.  If start() itself is cancelled, the writer is not started.
@@ -182,10 +195,10 @@ class Log {
     // Appends an entry.  Several fibers may append at once.  Positions ascend in the order of the
     // calls, however many writes are in flight.
     //
-    // If an entry in the log or in flight has the same idempotency key, nothing is appended, and
-    // the result is kOk with the position of that entry, even if its bytes differ.  A key is
-    // forgotten when its entry is truncated, or lies more than NodeOptions::key_positions below the
-    // end of the log.
+    // If an entry in the log or in flight has the same idempotency key, nothing is appended.  The
+    // result is then kOk with the position of that entry, kKeyInUse if its bytes differ, or kTooOld
+    // if it is truncated.  A key may be forgotten when its entry is truncated, or lies more than
+    // NodeOptions::key_positions below the end of the log.
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
     // Like append(), but the caller gives the entry's Unix time in milliseconds, which append()
@@ -201,7 +214,7 @@ class Log {
     std::vector<WriteResult> append_many(EntryTime time, std::vector<KeyedEntry> entries);
 
     // Removes every position below `to`.  Fails with kBadTruncate if `to` is below the start of the
-    // log, or above the last acknowledged position + 1.
+    // log, above the last acknowledged position + 1, or lost in a restore.
     WriteResult truncate(Position to);
 
    private:
@@ -231,7 +244,7 @@ class Log {
         member_barrier_(member_barrier),
         quorum_rounds_(wiring.scheduler),
         listener_rounds_(wiring.scheduler),
-        calls_{wiring.ports.tracer, nullptr, nullptr} {}
+        calls_{wiring.members, wiring.ports.tracer, nullptr, nullptr} {}
 
   Reader reader() { return Reader(*this); }
 

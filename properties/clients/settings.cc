@@ -165,7 +165,7 @@ void SettingsJudge::on_event(const Event& e) {
 
 void SettingsJudge::check_holds(NodeId node) {
   std::erase_if(confirmed_, [&](const Retention::Hold& kept) {
-    if (kept.from >= begin_) return false;
+    if (latest_.gaps.slot_of(kept.from) >= begin_) return false;
     violated(node,
              fmt::format("the log begins at position {}, but the hold {} keeps those from {} on",
                          begin_.value,

@@ -71,6 +71,8 @@ struct Survey {
   std::optional<RetentionReport> retention{};
   // The listeners that have learned from a machine within the last day, and now learn from none.
   std::vector<Branch::Gone> gone{};
+  // The positions that restores have left out.
+  RestoreGaps gaps{};
 };
 
 // Surveys the cluster.  `patience` is the timeout for each member.  The search for listeners as a

@@ -46,7 +46,12 @@ class RestoreGaps {
   Position position_of(Position slot) const;
 
   // Returns `position`, or the first position after the gap that contains it.
-  Position skip(Position position) const { return position_of(slot_of(position)); }
+  Position skip(Position position) const { return advance(position, 0); }
+
+  // Like `from + steps`, but counts only the positions outside the gaps.
+  Position advance(Position from, std::uint64_t steps) const {
+    return position_of(slot_of(from) + steps);
+  }
 
   // Returns how many positions outside the gaps are at least `from` and below `to`.
   std::uint64_t count(Position from, Position to) const;

@@ -53,6 +53,9 @@ class Members {
 
   std::uint32_t format() const { return list_ ? list_->format : kFormat2; }
 
+  // The result is valid until the next list is taken over.
+  const RestoreGaps& gaps() const { return list_ ? list_->gaps : no_gaps_; }
+
   // Returns the current member list, or null while the version is 0.
   const MemberListPtr& list() const { return list_; }
 
@@ -83,6 +86,7 @@ class Members {
   Founding founding_;
   Configuration now_;
   MemberListPtr list_;
+  RestoreGaps no_gaps_;
 };
 
 }  // namespace holdfast

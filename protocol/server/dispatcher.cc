@@ -76,6 +76,8 @@ std::string Dispatcher::unready_for(std::uint32_t format) const {
       return name + " runs release 0.2.0, which cannot read format 3: upgrade it first";
     if (format >= kFormat4 && connected.at(id) < kFormat4Version)
       return name + " runs release 0.3.0, which cannot read format 4: upgrade it first";
+    if (format >= kFormat5 && connected.at(id) < kFormat5Version)
+      return name + " runs release 0.4.0, which cannot read format 5: upgrade it first";
   }
   return "";
 }
@@ -215,8 +217,8 @@ void Dispatcher::end_turn() {
 }
 
 bool Dispatcher::is_learned(Position p) const {
-  const auto learned = reader_.learned();
-  return p < reader_.beginning() || (learned && p <= *learned);
+  // A position that a restore has lost is never learned, so a read must not wait for it.
+  return reader_.gaps().skip(p) < reader_.first_missing() || reader_.gaps().around_start(p);
 }
 
 void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time) {

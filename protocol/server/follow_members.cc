@@ -15,8 +15,11 @@ std::vector<MemberAddress> listed_members(const Node& node) {
 void follow_members(const Node& node, Mesh& mesh) {
   const MemberListPtr& list = node.members().list();
   if (!list) return;
-  if (list->format >= kFormat3)
-    mesh.require_version(list->format >= kFormat4 ? kFormat4Version : kFormat3Version);
+  if (list->format >= kFormat3) {
+    mesh.require_version(list->format >= kFormat5   ? kFormat5Version
+                         : list->format >= kFormat4 ? kFormat4Version
+                                                    : kFormat3Version);
+  }
   std::vector<MemberAddress> all = listed_members(node);
   for (const MemberAddress& configured : mesh.options().members) {
     const ListedMember* const listed = list->find(configured.id);

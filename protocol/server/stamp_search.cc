@@ -20,10 +20,14 @@ struct Stamped {
 };
 
 // Searches a log by its entries' stamps: their times and running totals of bytes.  After a read has
-// failed, every search finds nothing, and error() says why.
+// failed, every search finds nothing, and error() says why.  A bisection needs dense numbers, so
+// all positions in this class are slots (protocol/model/restore_gaps.h).
 class Search {
  public:
-  explicit Search(const LearnedLog& log) : log_(log) {}
+  explicit Search(const LearnedLog& log)
+      : log_(log),
+        begin_(log.gaps.slot_of(log.begin)),
+        end_(log.gaps.slot_of(log.end)) {}
 
   const std::optional<ReadError>& error() const { return error_; }
 
@@ -32,14 +36,15 @@ class Search {
     for (std::uint64_t step = 1; from < end && !error_;
          step = std::min(2 * step, lowered(Limit::kSearchStep, kStepMax))) {
       const Position last = std::min(from + (step - 1), end.previous());
-      const auto entries = log_.read(from, last);
+      const auto entries = log_.read(log_.gaps.position_of(from), log_.gaps.position_of(last));
       if (!entries) error_ = entries.error();
       if (entries && !entries->empty()) {
         const Entry& entry = entries->front();
-        const auto lost = lost_from_.upper_bound(entry.position);
+        const Position slot = log_.gaps.slot_of(entry.position);
+        const auto lost = lost_from_.upper_bound(slot);
         const std::uint64_t total =
             entry.stamp.total_bytes + (lost == lost_from_.end() ? 0 : lost->second);
-        return Stamped{entry.position,
+        return Stamped{slot,
                        {entry.stamp.time_ms, total, entry.stamp.unsure_from},
                        total - std::min<std::uint64_t>(total, entry.bytes->size())};
       }
@@ -53,8 +58,8 @@ class Search {
   template <typename IsOld>
   std::optional<Stamped> last_old(const IsOld& is_old) {
     std::optional<Stamped> found;
-    Position low = log_.begin;
-    Position high = log_.end;
+    Position low = begin_;
+    Position high = end_;
     // The search tries the first entry before it bisects, because usually not even that entry is
     // old.
     for (Position at = low; low < high; at = low + (high.value - low.value) / 2) {
@@ -79,7 +84,7 @@ class Search {
     std::optional<Stamped> found;
     // An entry whose timestamp is flagged as unreliable may be young, and so may the flagged
     // entries before it.  So the search is repeated below the first of them.
-    for (Position sure_end = log_.end;;
+    for (Position sure_end = end_;;
          sure_end = std::min(found->stamp.unsure_from, found->position)) {
       found = last_old([&](const Stamped& entry) {
         const bool is_older = entry.stamp.time_ms < since_ms && entry.position < sure_end;
@@ -96,10 +101,10 @@ class Search {
     std::map<Position, std::uint64_t> lost;
     for (const Interval& nops : log_.filled) {
       LostBytes& known = *log_.lost_bytes;
-      known.erase(known.begin(), known.lower_bound(log_.begin));
-      if (nops.first <= log_.begin) continue;
+      known.erase(known.begin(), known.lower_bound(begin_));
+      if (nops.first <= begin_) continue;
       if (!known.contains(nops.last)) {
-        const auto after = first(nops.last.next(), log_.end);
+        const auto after = first(nops.last.next(), end_);
         const auto before = after && after->stamp ? last_below(nops.first) : std::nullopt;
         if (!after || error_) break;
         const std::uint64_t total =
@@ -116,11 +121,13 @@ class Search {
 
   std::optional<Stamped> first_stamped() {
     const auto before = last_old([](const Stamped& entry) { return !entry.stamp; });
-    return first(before ? before->position.next() : log_.begin, log_.end);
+    return first(before ? before->position.next() : begin_, end_);
   }
 
  private:
   const LearnedLog& log_;
+  const Position begin_;
+  const Position end_;
   std::optional<ReadError> error_;
   // Maps the position of an entry to the size of the appends that elections replaced by NOPs right
   // before that entry or later.
@@ -139,7 +146,7 @@ ReadResult<Position> find_since(const LearnedLog& log, std::uint64_t since_ms) {
   Search search(log);
   const auto last = search.last_before(since_ms, 0);
   if (search.error()) return tl::unexpected(*search.error());
-  return last ? last->position.next() : log.begin;
+  return last ? log.gaps.position_of(last->position).next() : log.begin;
 }
 
 ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
@@ -158,16 +165,16 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
   const auto oldest = search.first_stamped();
   auto last = oldest ? last_to_go(false) : std::nullopt;
   const Retention::Hold* const hold = retention.lowest_hold();
-  if (last && hold != nullptr && hold->from <= last->position) {
+  if (last && hold != nullptr && log.gaps.slot_of(hold->from) <= last->position) {
     report.held_by = hold->name;
-    last = search.last_below(hold->from);
+    last = search.last_below(log.gaps.slot_of(hold->from));
   }
   if (oldest) {
     report.oldest_ms = oldest->stamp.time_ms;
     report.bytes = log.last.total_bytes - oldest->bytes_before;
   }
   if (last) {
-    report.keep_from = last->position.next();
+    report.keep_from = log.gaps.position_of(last->position).next();
     report.bytes_to_go = last->stamp ? last->stamp.total_bytes - oldest->bytes_before : 0;
     report.is_due = last_to_go(true).has_value();
   }

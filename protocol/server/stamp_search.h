@@ -31,10 +31,11 @@ struct LearnedLog {
   // Reads entries as Log::Reader::read() (protocol/log.h) does, but is allowed to stop after the
   // first entry of the range.
   std::function<ReadResult<std::vector<Entry>>(Position from, Position to)> read;
-  // The positions that may have such NOPs.  If there are any, `lost_bytes` must point to a map in
-  // which searches keep what they have found.
+  // The slots (protocol/model/restore_gaps.h) that may have such NOPs.  If there are any,
+  // `lost_bytes` must point to a map in which searches keep what they have found.
   std::vector<Interval> filled{};
   LostBytes* lost_bytes = nullptr;
+  RestoreGaps gaps{};
 };
 
 // Returns the position after the last entry that is known to be older than the Unix time

@@ -5,6 +5,7 @@
 // call and each result as a trace event, such as kAppendCalled and kAppendReturned, for the code
 // that checks the log's properties.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -59,6 +60,17 @@ class Notebook {
   // The highest position that was acknowledged to any client.
   std::optional<Position> last_acknowledged() const { return last_acknowledged_; }
 
+  // The positions that the restore of the log has left out.  Empty for any other log.
+  const RestoreGaps& gaps() const { return gaps_; }
+
+  void restored(RestoreGaps gaps) { gaps_ = std::move(gaps); }
+
+  // Returns the position that is `steps` below `from`, or 0.  Gaps do not count.
+  Position back(Position from, std::uint64_t steps) const {
+    const std::uint64_t slot = gaps_.slot_of(from).value;
+    return gaps_.position_of({slot - std::min(steps, slot)});
+  }
+
  private:
   static constexpr std::size_t kAttemptsMax = 64;
 
@@ -66,6 +78,7 @@ class Notebook {
   // The most recent appends, oldest first.
   std::deque<Attempt> attempts_;
   std::optional<Position> last_acknowledged_;
+  RestoreGaps gaps_;
 };
 
 class Application {
