@@ -435,8 +435,9 @@ void Node::reply_to_barrier(ConnectionId line) {
     const StackNote note(scheduler_, "say the end", [&](StateHash& hash) { hash.add(line); });
     const auto upto = log_.reader().barrier(options_.recovery_deadline);
     --barriers_;
-    non_voter_channel_.say(
-        line, BarrierReply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)});
+    BarrierReply reply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)};
+    if (reply.upto) reply.upto = members_.gaps().slot_of(*reply.upto);
+    non_voter_channel_.say(line, reply);
   });
 }
 

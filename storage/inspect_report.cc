@@ -102,6 +102,8 @@ Json list_json(const MemberList& list) {
       json["retention"]["hold"].push_back({{"name", hold.name}, {"from", hold.from.value}});
   }
   if (list.access != Access{}) json["access"] = access_json(list.access);
+  for (const Interval& gap : list.gaps.list())
+    json["gaps"].push_back({{"first", gap.first.value}, {"last", gap.last.value}});
   return json;
 }
 
@@ -179,16 +181,31 @@ std::string metadata_text(const Metadata& metadata) {
   return text + fields_text("state", later_fields(metadata), "");
 }
 
+// Returns the position under which clients know a slot (protocol/model/restore_gaps.h).
+Position known_as(const Inspection& inspection, Position slot) {
+  const bool has_list = inspection.metadata && inspection.metadata->list;
+  return has_list ? inspection.metadata->list->gaps.position_of(slot) : slot;
+}
+
+Action known_as(const Inspection& inspection, Action action) {
+  action.position = known_as(inspection, action.position);
+  if (action.value) action.value->to = known_as(inspection, action.value->to);
+  return action;
+}
+
 std::string range_text(const Inspection& inspection) {
   std::string text =
       fmt::format("records    {} ({} unlearned)\n", inspection.record_count, inspection.unlearned);
-  text += fmt::format("begin      {}", inspection.begin.position.value);
+  text += fmt::format("begin      {}", known_as(inspection, inspection.begin.position).value);
   if (inspection.begin.made_at)
     text += fmt::format(" (made at {})", inspection.begin.made_at->value);
-  text += inspection.end ? fmt::format("\nend        {}\n", inspection.end->value)
-                         : "\nend        none\n";
+  text += inspection.end
+              ? fmt::format("\nend        {}\n", known_as(inspection, *inspection.end).value)
+              : "\nend        none\n";
   for (const Interval& hole : inspection.holes)
-    text += fmt::format("hole       {}..{}\n", hole.first.value, hole.last.value);
+    text += fmt::format("hole       {}..{}\n",
+                        known_as(inspection, hole.first).value,
+                        known_as(inspection, hole.last).value);
   return text;
 }
 
@@ -255,7 +272,7 @@ std::string to_text(const Inspection& inspection, Detail detail) {
   text += range_text(inspection);
   if (detail == Detail::kRecords) {
     for (const Action& action : inspection.records)
-      text += record_text(action);
+      text += record_text(known_as(inspection, action));
   }
   for (const Finding& finding : inspection.findings)
     text += fmt::format("{:<10} {}\n", name_of(finding.severity), finding.text);
@@ -273,19 +290,20 @@ std::string to_json(const Inspection& inspection, Detail detail) {
   for (const Finding& finding : inspection.findings)
     json["findings"].push_back({{"severity", name_of(finding.severity)}, {"text", finding.text}});
   if (inspection.metadata) json["metadata"] = metadata_json(*inspection.metadata);
-  json["begin"] = inspection.begin.position.value;
+  json["begin"] = known_as(inspection, inspection.begin.position).value;
   if (inspection.begin.made_at) json["begin_at"] = inspection.begin.made_at->value;
-  if (inspection.end) json["end"] = inspection.end->value;
+  if (inspection.end) json["end"] = known_as(inspection, *inspection.end).value;
   json["record_count"] = inspection.record_count;
   if (inspection.in_runs != 0) json["in_runs"] = inspection.in_runs;
   json["unlearned"] = inspection.unlearned;
   json["holes"] = Json::array();
   for (const Interval& hole : inspection.holes)
-    json["holes"].push_back({{"first", hole.first.value}, {"last", hole.last.value}});
+    json["holes"].push_back({{"first", known_as(inspection, hole.first).value},
+                             {"last", known_as(inspection, hole.last).value}});
   if (detail == Detail::kRecords) {
     json["records"] = Json::array();
     for (const Action& action : inspection.records)
-      json["records"].push_back(record_json(action));
+      json["records"].push_back(record_json(known_as(inspection, action)));
   }
   // Invalid UTF-8 is replaced, because file names may hold any bytes.
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -126,7 +126,8 @@ class BackupCall {
   }
 
   ClientResult<Entries> read_page(const Address& at, const ReadRequest& rest) {
-    return client_.read_while_moving(at, rest, control_.timeout, control_.page_time_max);
+    return client_.read_while_moving(
+        at, rest, control_.timeout, control_.page_time_max, Consistency::kStale);
   }
 
   // Returns the machines to ask after `at` has failed, with `at` as the last.

@@ -573,14 +573,16 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
       ask(at, {.body = awaiting}, patience, silence, {silence, Instant::never()}));
   if (!page && page.error().kind == ErrorKind::kNotCaughtUp)
     return Followed{.kind = Kind::kNothingYet, .next = from};
+  if (!page && page.error().gap)
+    return Followed{.kind = Kind::kTruncated, .next = from, .begin = page.error().gap->last.next()};
   // The status is needed here, because a response to a read tells neither where the log begins, nor
   // where a range without entries ended.
   if (page ? page->entries.empty() && !page->next : page.error().kind == ErrorKind::kTruncated) {
     const auto member = status(at, silence);
     if (!member) return tl::unexpected(member.error());
-    if (from < member->begin)
+    if (member->gaps.skip(from) < member->begin)
       return Followed{.kind = Kind::kTruncated, .next = from, .begin = member->begin};
-    const Position learned = std::max(from, member->learned.value_or(from));
+    const Position learned = std::max(member->gaps.skip(from), member->learned.value_or(from));
     page = read_while_moving(
         at, {.from = from, .to = learned}, silence, kWhileMoving, Consistency::kStale);
     if (page && !page->next) page->next = learned.next();

@@ -335,7 +335,7 @@ Notices notices_of(const Survey& found) {
 std::uint64_t unapplied_of(const MemberStatus& status) {
   if (!status.service || !status.learned) return 0;
   const Position next = std::max(status.service->next, status.begin);
-  return *status.learned < next ? 0 : status.learned->value - next.value + 1;
+  return status.gaps.count(next, status.learned->next());
 }
 
 std::string version_of(const MemberStatus& status) {

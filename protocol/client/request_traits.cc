@@ -120,9 +120,10 @@ RequestTraits traits_of_kind(const ChangeMembersRequest& request) {
   return {.name = "change_members",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = request.format >= kFormat4 ? kLinksVersion
-                   : has_newer_fields         ? kAgesVersion
-                                              : kMembersVersion,
+          .since = request.format >= kFormat5   ? kGapsVersion
+                   : request.format >= kFormat4 ? kLinksVersion
+                   : has_newer_fields           ? kAgesVersion
+                                                : kMembersVersion,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kListenerRedirects,

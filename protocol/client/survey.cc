@@ -25,7 +25,7 @@ Position first_unlearned(Position begin, std::optional<Position> learned) {
 }
 
 std::uint64_t lag_of(const Survey& found, Position begin, std::optional<Position> learned) {
-  return found.next.value - std::min(found.next, first_unlearned(begin, learned)).value;
+  return found.gaps.count(first_unlearned(begin, learned), found.next);
 }
 
 // Returns how many positions the member has not learned: the distance from its first unlearned
@@ -372,6 +372,7 @@ Survey survey_members(ClusterClient& client, Duration patience) {
     if (member.id == NodeId{}) continue;
     const auto& status = found.rows.emplace_back(ask(client, member, patience)).status;
     if (!status) continue;
+    if (found.gaps.empty()) found.gaps = status->gaps;
     found.begin = std::max(found.begin, status->begin);
     found.next = std::max(found.next, first_unlearned(status->begin, status->learned));
   }
@@ -441,7 +442,7 @@ Survey survey_with_holds(ClusterClient& client, Duration patience) {
 }
 
 std::uint64_t percent_learned(const Survey& found, std::uint64_t lag) {
-  const std::uint64_t all = found.next.value - found.begin.value;
+  const std::uint64_t all = found.gaps.count(found.begin, found.next);
   if (lag == 0) return 100;
   return lag >= all ? 0 : 100 * (all - lag) / all;
 }

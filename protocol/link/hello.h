@@ -20,7 +20,7 @@ namespace holdfast::protocol_link {
 // The newest and the oldest version of the protocol between members that this release supports.  A
 // release that adds a version also supports the previous one, so that members can be upgraded or
 // downgraded one at a time.  Each connection uses the newest version that both sides support.
-inline constexpr std::uint16_t kWireVersion = 5;
+inline constexpr std::uint16_t kWireVersion = 6;
 inline constexpr std::uint16_t kWireVersionMin = 1;
 // From this version on, a calling member must echo Welcome::challenge before it sends anything
 // else.

@@ -13,6 +13,8 @@ holdfast_test(position_map_test PROGRAM base_tests
   SOURCES position_map_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(key_table_test PROGRAM base_tests SOURCES key_table_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(founding_test PROGRAM base_tests SOURCES founding_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
+holdfast_test(restore_gaps_test PROGRAM base_tests
+  SOURCES restore_gaps_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(text_test PROGRAM base_tests SOURCES text_test.cc DEPS model)
 holdfast_test(interval_set_test PROGRAM base_tests
   SOURCES interval_set_test.cc DEPS model LIBS rapidcheck rapidcheck_gtest)

@@ -81,7 +81,7 @@ inline constexpr std::uint32_t kFormat2 = 2;
 inline constexpr std::uint32_t kFormat3 = 3;
 inline constexpr std::uint32_t kFormat4 = 4;
 inline constexpr std::uint32_t kFormat5 = 5;
-inline constexpr std::uint32_t kNewestFormat = kFormat4;
+inline constexpr std::uint32_t kNewestFormat = kFormat5;
 
 struct MemberList {
   // Rises by one with each new list.  Version 0 is the configured list of founders, which is not

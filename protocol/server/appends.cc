@@ -24,17 +24,18 @@ std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& re
                           ", which is beyond the end of the log; use a position that this cluster "
                           "has reported"};
   }
+  const RestoreGaps& gaps = node.members().gaps();
   const Position floor = std::max(image.begin().position, image.keys().complete_from());
-  if (request.after->value + 1 >= floor.value || image.keys().find(request.key))
+  if (gaps.slot_of(request.after->next()) >= floor || image.keys().find(request.key))
     return std::nullopt;
   return Failed{.kind = ErrorKind::kUnknown,
                 .text =
                     "outcome unknown: the append is too old to tell whether it is in the log, and "
                     "was not repeated; an earlier attempt may have put it at a position from " +
                     std::to_string(request.after->value + 1) + " to " +
-                    std::to_string(floor.value - 1) +
+                    std::to_string(gaps.position_of(floor.previous()).value) +
                     ": look for it there, unless those are truncated",
-                .position = image.first_missing(Position{}).previous(),
+                .position = gaps.position_of(image.first_missing(Position{}).previous()),
                 .is_too_old = true};
 }
 
@@ -58,7 +59,7 @@ std::optional<Failed> refusal_of_order(const Node& node,
   if (later > key && !node.has_key(key)) {
     return Failed{.kind = ErrorKind::kMissing,
                   .text = "not appended, because a later entry of the stream is in the log already",
-                  .position = keys.find(*later)};
+                  .position = node.members().gaps().position_of(keys.find(*later).value())};
   }
   if (order.follows != IdempotencyKey{} && !node.has_key(order.follows) && !node.has_key(key)) {
     return Failed{.kind = ErrorKind::kMissing,

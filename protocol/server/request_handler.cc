@@ -47,11 +47,18 @@ ErrorKind kind_of(ReadError::Kind kind) {
 }
 
 Failed failed_read(const ReadError& error, Position begin) {
-  std::string text = error.text();
-  if (error.kind == ReadError::Kind::kTruncated) {
-    text += "; the first position left is " + std::to_string(begin.value);
-  }
-  return {.kind = kind_of(error.kind), .text = std::move(text), .position = error.position};
+  Failed failed{.kind = kind_of(error.kind), .text = error.text(), .position = error.position};
+  if (failed.kind != ErrorKind::kTruncated) return failed;
+  failed.gap = error.gap;
+  if (!failed.gap) failed.text += "; the first position left is " + std::to_string(begin.value);
+  return failed;
+}
+
+// Refuses a read, a hold or a truncation from a position that a restore has lost.
+std::optional<Failed> refusal_of_lost(const RestoreGaps& gaps, Position from) {
+  const auto gap = gaps.around_start(from);
+  if (!gap) return std::nullopt;
+  return failed_read({ReadError::Kind::kTruncated, from, gap}, {});
 }
 
 Failed too_many_reads() {
@@ -289,6 +296,7 @@ std::optional<Failed> RequestHandler::refusal_of_truncation(Position to) const {
   const auto refuse = [](const std::string& why) {
     return Failed{.kind = ErrorKind::kBadTruncate, .text = "nothing written: " + why};
   };
+  if (auto lost = refusal_of_lost(reader_.gaps(), to)) return lost;
   if (has_program_ && service_ == nullptr)
     return refuse("the state machine inside this member truncates the log itself");
   if (service_ != nullptr && to > service_->needs_from()) {
@@ -297,7 +305,8 @@ std::optional<Failed> RequestHandler::refusal_of_truncation(Position to) const {
                   " on, and truncates the log itself after each snapshot");
   }
   const Retention kept = retention();
-  if (const Retention::Hold* const hold = kept.lowest_hold(); hold != nullptr && hold->from < to) {
+  if (const Retention::Hold* const hold = kept.lowest_hold();
+      hold != nullptr && reader_.gaps().skip(hold->from) < to) {
     return refuse("the reader " + hold->name + " holds the positions from " +
                   std::to_string(hold->from.value) +
                   " on; truncate less, or run `holdfast retention release " + hold->name + "`");
@@ -477,17 +486,20 @@ RequestHandler::Answer RequestHandler::answer(const ReadRequest& request, Instan
   const Position from = request.from.value_or(reader_.beginning());
   const auto end = reader_.learned();
   // A read without an end gets an empty page, and no error, if nothing is learned from `from` on.
-  if (!request.to && (!end || from > *end)) return Entries{};
+  if (!request.to && (!end || from > *end)) {
+    if (auto lost = refusal_of_lost(reader_.gaps(), from)) return std::move(*lost);
+    return Entries{};
+  }
   return read(from, request.to ? *request.to : *end);
 }
 
 RequestHandler::Answer RequestHandler::read(Position from, Position to) {
   // A range that ends before it begins is passed on unchanged, so that the reader refuses it.
-  const Position last =
-      to < from ? to
-                : from + std::min<std::uint64_t>(to.value - from.value, limits_.page_positions - 1);
+  const RestoreGaps& gaps = reader_.gaps();
+  const auto more = std::min<std::uint64_t>(gaps.count(from, to), limits_.page_positions - 1);
+  const Position last = std::min(to, gaps.advance(from, more));
   auto found = reader_.read_page(from, last, limits_.page_bytes);
-  if (!found) return failed_read(found.error(), node_.image().begin().position);
+  if (!found) return failed_read(found.error(), reader_.beginning());
   Entries page;
   page.entries.reserve(found->entries.size());
   for (Entry& entry : found->entries)
@@ -502,7 +514,7 @@ RequestHandler::Answer RequestHandler::read(Position from, Position to) {
 
 RequestHandler::Answer RequestHandler::answer(const CatchupRequest&, Instant deadline) {
   const auto upto = reader_.barrier(deadline - node_.scheduler().now());
-  if (!upto) return failed_read(upto.error(), node_.image().begin().position);
+  if (!upto) return failed_read(upto.error(), reader_.beginning());
   return CaughtUp{*upto};
 }
 
@@ -518,8 +530,8 @@ MemberStatus RequestHandler::status() const {
       .member = node_.options().self,
       .status = image.metadata().status,
       .role = node_.coordinating() ? MemberRole::kCoordinator : MemberRole::kFollower,
-      .begin = image.begin().position,
-      .end = image.end(),
+      .begin = reader_.beginning(),
+      .end = reader_.ending(),
       .learned = reader_.learned(),
       .coordinator = node_.coordinator(),
       .incarnation = image.metadata().incarnation,
@@ -532,13 +544,15 @@ MemberStatus RequestHandler::status() const {
       .out_of_touch = node_.feeds().is_out_of_touch(),
       .scrub_age = node_.scrub_age(),
       .founding = node_.members().founding(),
-      .lost = image.lost().positions()};
+      .lost = image.lost().positions(),
+      .gaps = reader_.gaps()};
   for (const NodeId id : node_.members().now().members) {
     const bool is_silent = node_.silence_of(id) > node_.options().election_timeout;
     if (node_.coordinating() && id != status.member && is_silent) status.unheard.push_back(id);
   }
   for (const Interval& run : image.learned_intervals())
-    if (run.first > status.begin) status.learned_above += run.last.value - run.first.value + 1;
+    if (run.first > image.begin().position)
+      status.learned_above += run.last.value - run.first.value + 1;
   if (service_ != nullptr) status.service = service_->status();
   if (service_ != nullptr && status.waits_for.empty()) status.waits_for = service_->trouble();
   if (host_.describe) host_.describe(status);
@@ -554,14 +568,15 @@ Retention RequestHandler::retention() const {
 
 LearnedLog RequestHandler::learned_log() {
   return {.begin = reader_.beginning(),
-          .end = node_.image().first_missing(Position{}),
+          .end = reader_.first_missing(),
           .last = node_.image().last_stamp(),
           .read =
               [this](Position from, Position to) {
                 return reader_.read_page(from, to, 1).map(&Log::Reader::Page::entries);
               },
           .filled = node_.image().filled().list(),
-          .lost_bytes = &lost_bytes_};
+          .lost_bytes = &lost_bytes_,
+          .gaps = reader_.gaps()};
 }
 
 RequestHandler::Answer RequestHandler::answer(const FindRequest& request, Instant) {
@@ -679,7 +694,12 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     failed.text += rest;
     return failed;
   };
-  if (holds && request.hold.from < reader_.beginning()) return too_late("; nothing was changed");
+  const auto is_left = [&] {
+    return reader_.gaps().skip(request.hold.from) >= reader_.beginning();
+  };
+  if (auto lost = holds ? refusal_of_lost(reader_.gaps(), request.hold.from) : std::nullopt)
+    return lost;
+  if (holds && !is_left()) return too_late("; nothing was changed");
   const ChangeResult changed = node_.change_settings(edit, deadline);
   if (changed.failure == Failure::kBadMembers) return refusal;
   if (!changed.ok()) {
@@ -699,7 +719,7 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return refuse(ErrorKind::kUnknown,
                   "the hold is not confirmed; repeat it: " + upto.error().text());
   }
-  if (request.hold.from >= reader_.beginning()) return std::nullopt;
+  if (is_left()) return std::nullopt;
   return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
 }
 

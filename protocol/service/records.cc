@@ -108,18 +108,6 @@ ServiceRecord decode_service_record(std::string_view entry) {
                                            : ServiceRecord{.kind = StoredKind::kUnreadable};
 }
 
-Position EntryMover::moved(Position position) const {
-  return to_ + (std::max(position, from_).value - from_.value);
-}
-
-Payload EntryMover::move(Position position, const Payload& entry) {
-  ServiceRecord record = decode_service_record(*entry);
-  if (record.kind >= StoredKind::kForeign) return entry;
-  record.origin = record.origin.value_or(position);
-  record.is_first |= std::exchange(is_first_, false);
-  return encode_service_record(record);
-}
-
 std::uint8_t FieldReader::byte() {
   is_whole_ = is_whole_ && !rest_.empty();
   return is_whole_ ? static_cast<std::uint8_t>(std::exchange(rest_, rest_.substr(1)).front()) : 0;

@@ -58,8 +58,8 @@ struct ServiceRecord {
   std::uint64_t resumed_ms = 0;
   // For kCommand: the name in the client's certificate.
   std::string_view caller = {};
-  // Set if a restore has moved the entry: the position that it had at first.  `is_first` then says
-  // that no entry of the service ever preceded it.
+  // Set if a restore of release 0.4.0 has moved the entry: the position that it had at first.
+  // `is_first` then says that no entry of the service ever preceded it.
   std::optional<Position> origin = {};
   bool is_first = false;
 
@@ -68,29 +68,6 @@ struct ServiceRecord {
 
 Payload encode_service_record(const ServiceRecord& record);
 ServiceRecord decode_service_record(std::string_view entry);
-
-// Returns the first position of a service's log that is restored at the Unix time `seconds`.  It is
-// above all positions of a log that has taken fewer than a million entries per second.
-constexpr Position raised_begin(std::uint64_t seconds) {
-  return Position{seconds << 20};
-}
-
-// Rewrites the entries of a backup for higher positions.
-class EntryMover {
- public:
-  // The backup begins at `from`, and the new log at `to`.
-  EntryMover(Position from, Position to) : from_(from), to_(to), is_first_(from == Position{}) {}
-
-  Position moved(Position position) const;
-
-  // Call it for all entries, in their order.
-  Payload move(Position position, const Payload& entry);
-
- private:
-  const Position from_;
-  const Position to_;
-  bool is_first_;
-};
 
 // Numbers have seven bits in each byte, the lowest first.
 void put_varint(std::uint64_t number, std::string& out);

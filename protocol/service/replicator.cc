@@ -357,7 +357,7 @@ void Replicator::search(const Follower::Batch& batch) {
   for (const Entry& entry : batch.entries) {
     const ServiceRecord record = read(entry);
     if (record.is_first && is_new_log() && !has_passed_over_) {
-      // A restore has moved a log that was never truncated, so that log needs no snapshot.
+      // Release 0.4.0 has moved a log that was never truncated, so that log needs no snapshot.
       is_searching_ = false;
       first_ = applied_ = entry.position;
       return follower_.seek(first_);
@@ -391,7 +391,7 @@ void Replicator::fail_if_too_old() {
                std::to_string(info_.oldest) + " on",
            "start a program that supports both versions, and run `holdfast upgrade --finish`");
     }
-    if (searched_ < host_.node().image().first_missing(Position{})) return;
+    if (searched_ < host_.log().reader().first_missing()) return;
     if (const auto upto = host_.log().reader().barrier(settings_.retry_interval); upto && !barrier_)
       barrier_ = *upto;
     host_.scheduler().sleep_for(settings_.check_interval);
@@ -441,7 +441,8 @@ bool Replicator::await_applied(Position position, Instant deadline) {
 }
 
 bool Replicator::is_overloaded() const {
-  return host_.node().image().first_missing(Position{}) > applied_ + settings_.backlog_max;
+  const Log::Reader reader = host_.log().reader();
+  return reader.gaps().count(applied_, reader.first_missing()) > settings_.backlog_max;
 }
 
 ServiceStatus Replicator::status() const {

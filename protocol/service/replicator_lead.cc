@@ -107,7 +107,7 @@ std::optional<Failed> Replicator::administer(const ServiceRequest& request, Inst
   const auto refuse = [](ErrorKind kind, const std::string& why) {
     return Failed{.kind = kind, .text = "there is no new snapshot: " + why};
   };
-  if (request.after > host_.node().image().first_missing(Position{}))
+  if (request.after > host_.log().reader().first_missing())
     return refuse(ErrorKind::kNotReady, "this member is behind; retry");
   if (is_done()) return std::nullopt;
   if (!accepts && is_suspended()) return refuse(ErrorKind::kChangeRefused, trouble());
@@ -143,13 +143,13 @@ std::uint64_t Replicator::missing_for(std::uint64_t bytes) const {
 // snapshot (a mark) is this member's own.
 void Replicator::take_over() {
   has_taken_over_ = false;
-  const LogImage& image = host_.node().image();
-  const Position begin = image.begin().position;
-  const Position end = image.first_missing(Position{});
+  const Log::Reader reader = host_.log().reader();
+  const Position begin = reader.beginning();
+  const Position end = reader.first_missing();
   // A coordinator has the whole log.  So if the search for a snapshot has read all of it, the log
   // has none.
   const auto lacks_snapshot = [&] {
-    return is_searching_ && searched_ >= end && image.begin().position == begin;
+    return is_searching_ && searched_ >= end && reader.beginning() == begin;
   };
   advanced_.await([&] { return (!is_searching_ && applied_ >= end) || lacks_snapshot(); });
   if (is_searching_ && has_passed_over_) {

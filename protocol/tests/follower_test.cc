@@ -63,6 +63,33 @@ TEST(Follower, ReturnsEveryEntryInOrderInBoundedBatches) {
   EXPECT_THAT(drain(cluster, 2, follower), ElementsAre("149"));
 }
 
+TEST(Follower, PassesOverTheGapOfARestoreButDoesNotBeginInIt) {
+  Cluster cluster(
+      {.first = Position{1000}, .change = [](NodeOptions& node) { node.first_format = kFormat5; }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const Position slot = cluster.append(1, "restored").position;
+  // From here on that entry has the position 7, as if a backup had ended with it.
+  const auto add_gap = [&](MemberList& list) {
+    list.gaps.add({{8}, slot});
+    return std::string();
+  };
+  ASSERT_TRUE(cluster.wait(cluster.spawn(1, [&](Node& node) {
+    return node.change_settings(add_gap, node.scheduler().now() + kPatience).ok();
+  })));
+  ASSERT_TRUE(cluster.append(1, "new").ok());
+  Follower before(cluster.node(1), {7});
+  EXPECT_EQ(next(cluster, 1, before).entries.at(0).position, Position{7});
+  Follower exact(cluster.node(1), {8});
+  EXPECT_THAT(drain(cluster, 1, exact), ElementsAre("new"));
+  Follower lost(cluster.node(1), {9});
+  const Follower::Batch batch = next(cluster, 1, lost);
+  EXPECT_EQ(batch.kind, Kind::kTruncated);
+  EXPECT_EQ(batch.next, slot.next());
+  lost.seek(batch.next);
+  EXPECT_THAT(drain(cluster, 1, lost), ElementsAre("new"));
+  EXPECT_EQ(cluster.truncate(1, {9}).failure, Failure::kBadTruncate);
+}
+
 TEST(Follower, LargeEntriesComeInSmallBatches) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());

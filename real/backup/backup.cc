@@ -1,6 +1,7 @@
 #include "real/backup/backup.h"
 
 #include <algorithm>
+#include <chrono>
 #include <random>
 #include <utility>
 #include <vector>
@@ -23,7 +24,14 @@ constexpr std::string_view kMagic = "holdfast backup 1\n";
 // A backup with runs (consecutive entries packed into one record) or clients' roles has this magic,
 // so that an older release refuses the file instead of silently skipping them.
 constexpr std::string_view kMagic2 = "holdfast backup 2\n";
+// The same for a backup with gaps, which an older release would fill position by position.
+constexpr std::string_view kMagic3 = "holdfast backup 3\n";
 constexpr std::size_t kRunBytes = 128 << 10;
+// The id of a restored cluster has the moment of the restore in its low bits, and a hash above.
+constexpr unsigned kTickBits = 39;
+constexpr unsigned kHashBits = 24;
+// Above this position, a restored log would have no room to go on.
+constexpr Position kEndMax{(std::uint64_t{1} << 63) - 1};
 
 // Returns true if a replicated service wrote the entry `bytes`.  A log whose first entry is of that
 // kind counts as the log of a service.
@@ -32,7 +40,50 @@ bool is_service_entry(const std::string& bytes) {
   return protocol_service::decode_service_record(bytes).kind < Kind::kForeign;
 }
 
+std::uint64_t ticks_in(std::uint64_t cluster) {
+  return cluster % (std::uint64_t{1} << kTickBits);
+}
+
+std::uint64_t cluster_of(std::uint64_t digest, std::uint64_t ticks) {
+  BackupSum sum;
+  sum.add(digest);
+  sum.add(ticks);
+  return sum.value() >> (64 - kHashBits) << kTickBits | ticks;
+}
+
+std::uint64_t ticks_now() {
+  using Ticks = std::chrono::duration<std::uint64_t, std::ratio<1, kRestoreTicksPerSecond>>;
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return ticks_in(std::chrono::duration_cast<Ticks>(now).count());
+}
+
+// The command of release 0.4.0 can back up a restored log, but does not know its gaps.  They are
+// then found between the entries, because each ends just below a multiple of the same number.
+class GapFinder {
+ public:
+  explicit GapFinder(const BackupHead& head)
+      : gaps_(head.gaps),
+        searches_(head.format >= kFormat5 && gaps_.empty() && head.end >= RestoreGaps::kSlotMin),
+        last_(head.begin) {}
+
+  // Call it for the position of each entry, and then for the end.
+  void pass(Position position) {
+    const Position resume{position.value - position.value % kPositionsPerRestoreTick};
+    if (searches_ && resume > last_ + kPositionsPerRestoreTick)
+      gaps_.add({last_.next(), resume.previous()});
+    last_ = position;
+  }
+
+  const RestoreGaps& gaps() const { return gaps_; }
+
+ private:
+  RestoreGaps gaps_;
+  const bool searches_;
+  Position last_;
+};
+
 std::string_view magic_of(const BackupHead& head) {
+  if (!head.gaps.empty()) return kMagic3;
   return head.access.roles.empty() && !head.has_runs ? kMagic : kMagic2;
 }
 
@@ -61,6 +112,8 @@ backup::Record record_of(const BackupHead& head) {
   if (head.access != Access()) written.set_access(encode_access(head.access));
   if (head.has_checked_roles) written.set_has_checked_roles(true);
   if (head.format != kFormat2) written.set_format(head.format);
+  for (const std::uint64_t number : head.gaps.numbers())
+    written.add_gaps(number);
   if (!head.retention) return record;
   backup::Retention& retention = *written.mutable_retention();
   retention.set_age_ms(head.retention->age_ms);
@@ -152,7 +205,7 @@ BackupReader::~BackupReader() = default;
 
 BackupResult<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& file) {
   auto in = RecordFileReader::open(
-      file, kMagic, "a backup of a log (`holdfast backup` makes them)", kMagic2);
+      file, kMagic, "a backup of a log (`holdfast backup` makes them)", {kMagic2, kMagic3});
   if (!in) return tl::unexpected(in.error());
   std::unique_ptr<BackupReader> reader(new BackupReader(std::move(*in)));
   if (const auto taken = reader->take_head(); !taken) return tl::unexpected(taken.error());
@@ -164,7 +217,7 @@ BackupResult<void> BackupReader::take_head() {
   if (const auto taken = in_->take(record); !taken) return tl::unexpected(taken.error());
   if (!record.has_head()) return in_->damaged("the header is missing");
   const backup::Head& head = record.head();
-  if (head.begin() > head.end() || head.end() > Position::max().value) {
+  if (head.begin() > head.end() || head.end() > kEndMax.value) {
     return in_->damaged("the header has an invalid range");
   }
   head_ = {.cluster = head.cluster(),
@@ -178,6 +231,10 @@ BackupResult<void> BackupReader::take_head() {
   head_.access = std::move(*access);
   head_.has_checked_roles = head.has_checked_roles();
   head_.format = std::clamp(head.format(), kFormat2, kNewestFormat);
+  auto gaps = RestoreGaps::of_numbers({head.gaps().data(), head.gaps().data() + head.gaps_size()});
+  if (!gaps || gaps->around(head_.begin) || gaps->around(head_.end))
+    return in_->damaged("the header has invalid gaps");
+  head_.gaps = std::move(*gaps);
   if (!head.has_retention()) return {};
   auto retention = retention_of(head.retention());
   if (!retention) return in_->damaged("the header has an invalid retention: " + retention.error());
@@ -186,7 +243,8 @@ BackupResult<void> BackupReader::take_head() {
 }
 
 BackupResult<std::optional<ReadEntry>> BackupReader::in_order(ReadEntry entry) {
-  if (entry.position < head_.begin || entry.position > head_.end || entry.position <= last_)
+  if (entry.position < head_.begin || entry.position > head_.end || entry.position <= last_ ||
+      head_.gaps.around(entry.position))
     return in_->damaged("a position is out of order or out of range");
   last_ = entry.position;
   return entry;
@@ -229,13 +287,20 @@ BackupResult<BackupSurvey> survey_backup(
   for (const auto& [key, name] : head.access.revoked)
     sum.add(key);
   if (head.has_checked_roles) sum.add(encode_access(head.access));
+  for (const std::uint64_t number : head.gaps.numbers())
+    sum.add(number);
+  GapFinder finder(head);
   bool is_of_service = false;
   for (std::uint64_t entries = 0;; ++entries) {
     const auto entry = (*reader)->next();
     if (!entry) return tl::unexpected(entry.error());
-    // At the end of the backup, the entries' checksum becomes a cluster id.  `>> 1 | 1` brings it
-    // into the range that a configuration allows for such an id, 1 to 2^63 - 1.
-    if (!*entry) return BackupSurvey{head, entries, sum.value() >> 1 | 1, is_of_service};
+    finder.pass(*entry ? (*entry)->position : head.end);
+    if (!*entry) {
+      BackupSurvey survey{
+          head, entries, cluster_of(sum.value(), ticks_now()), is_of_service, sum.value()};
+      survey.head.gaps = finder.gaps();
+      return survey;
+    }
     const auto& [position, bytes, key] = **entry;
     for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})
       sum.add(number);
@@ -245,12 +310,14 @@ BackupResult<BackupSurvey> survey_backup(
   }
 }
 
-std::uint64_t BackupSurvey::other_cluster(std::uint64_t nonce) const {
-  constexpr std::uint64_t kNonces = 1 << 24;
-  BackupSum sum;
-  sum.add(restored_cluster);
-  sum.add(nonce % kNonces);
-  return (sum.value() / 2 / kNonces | 1) * kNonces + nonce % kNonces;
+Position resume_position(const BackupHead& head, std::uint64_t cluster) {
+  return protocol_service::resume_position(head.end, head.taken, ticks_in(cluster));
+}
+
+std::string resume_text(const BackupHead& head, std::uint64_t cluster) {
+  return "The backup ends at position " + std::to_string(head.end.value) +
+         ", and the log goes on at position " +
+         std::to_string(resume_position(head, cluster).value) + ".";
 }
 
 Retention restored_retention(const BackupHead& head) {
@@ -275,13 +342,28 @@ tl::unexpected<StoreError> failed(StoreError::Kind kind, std::string text) {
   return tl::unexpected(StoreError{kind, std::move(text)});
 }
 
+StoreResult<BackupHead> head_of_fitting(const std::string& file,
+                                        const Config& config,
+                                        const BackupProgress& at) {
+  const auto survey = survey_backup(file, at);
+  if (!survey) return failed(StoreError::Kind::kCorrupt, survey.error());
+  if (config.cluster == cluster_of(survey->digest, ticks_in(config.cluster))) return survey->head;
+  return failed(StoreError::Kind::kForeign,
+                config.file +
+                    ": cluster.id: write id = " + std::to_string(survey->restored_cluster) +
+                    " here and in the files of all other machines and clients; it is a new id for "
+                    "a cluster from this backup, and keeps out the members of all other clusters");
+}
+
 StoreResult<void> fill_store(BackupReader& reader,
+                             const BackupHead& head,
                              const Config& config,
                              ReplicaStore& store,
                              const BackupProgress& at) {
-  const BackupHead& head = reader.head();
   BackupRestorer restorer(
-      store, {head.begin, head.end, head.retention, restored_access(head, config), kNewestFormat});
+      store,
+      {head.begin, head.end, head.retention, restored_access(head, config), head.format, head.gaps},
+      resume_position(head, config.cluster));
   for (bool is_first = true;; is_first = false) {
     const auto entry = reader.next();
     if (!entry) return failed(StoreError::Kind::kCorrupt, entry.error());
@@ -302,16 +384,7 @@ StoreResult<void> check_restored_cluster(const std::string& file, const Config& 
 StoreResult<void> check_restored_cluster(const std::string& file,
                                          const Config& config,
                                          const BackupProgress& at) {
-  const auto survey = survey_backup(file, at);
-  if (!survey) return failed(StoreError::Kind::kCorrupt, survey.error());
-  if (config.cluster == survey->restored_cluster ||
-      config.cluster == survey->other_cluster(config.cluster))
-    return {};
-  return failed(StoreError::Kind::kForeign,
-                config.file +
-                    ": cluster.id: write id = " + std::to_string(survey->restored_cluster) +
-                    ", the id of the new cluster that this backup makes; with it no member of the "
-                    "old cluster, or of another backup, can take part");
+  return head_of_fitting(file, config, at).map([](const BackupHead&) {});
 }
 
 StoreResult<void> restore(const std::string& file, const Config& config) {
@@ -319,7 +392,8 @@ StoreResult<void> restore(const std::string& file, const Config& config) {
 }
 
 StoreResult<void> restore(const std::string& file, const Config& config, const BackupProgress& at) {
-  if (const auto fits = check_restored_cluster(file, config, at); !fits) return fits;
+  const auto head = head_of_fitting(file, config, at);
+  if (!head) return tl::unexpected(head.error());
   auto reader = BackupReader::open(file);
   if (!reader) return failed(StoreError::Kind::kCorrupt, reader.error());
   // The members in the configuration are the founders of the new cluster, regardless of the
@@ -339,7 +413,7 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
         StoreError::Kind::kForeign,
         directory->path() + ": already holds a log; restore into a directory that does not exist");
   }
-  return directory->fill([&] { return fill_store(**reader, founder, *store, at); });
+  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); });
 }
 
 }  // namespace holdfast::real

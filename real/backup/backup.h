@@ -37,6 +37,8 @@ struct BackupHead {
   std::uint32_t format = kFormat2;
   // For writing: the entries are stored as runs, which releases 0.1.0 and 0.2.0 cannot read.
   bool has_runs = false;
+  // The positions that earlier restores have left out.
+  RestoreGaps gaps{};
   // True in a copy whose roles were chosen for one restore.  Other roles may be out of date.
   bool has_checked_roles = false;
 
@@ -114,16 +116,22 @@ using BackupProgress = std::function<void(const BackupHead&, Position)>;
 struct BackupSurvey {
   BackupHead head;
   std::uint64_t entries = 0;
-  // An id for a cluster that is restored from this backup.  It is a hash of the backup's header and
-  // entries, so members restored from different backups never form one cluster.
+  // An id for a cluster that is restored from this backup now.  It consists of the present time,
+  // which decides where the log goes on, and of a hash of that time and `digest`.  So members with
+  // one id have the same log, and every survey gives another id.
   std::uint64_t restored_cluster = 0;
   // True if the log holds the state of a service.
   bool is_of_service = false;
-
-  // Returns one of 2^24 other ids for such a cluster, so that two restores of one backup can
-  // differ. The id keeps the low bits of `nonce`, and the rest is a hash of them and the backup.
-  std::uint64_t other_cluster(std::uint64_t nonce) const;
+  // A hash of the backup's header and entries.
+  std::uint64_t digest = 0;
 };
+
+// Returns the position at which the log goes on in the cluster with the id `cluster`, which is
+// restored from the backup with this header.
+Position resume_position(const BackupHead& head, std::uint64_t cluster);
+
+// Says where the backup ends and where that log goes on, for the operator of a restore.
+std::string resume_text(const BackupHead& head, std::uint64_t cluster);
 
 // Reads and verifies the whole backup, calling `at` for each entry.  Errors are those of
 // BackupReader.

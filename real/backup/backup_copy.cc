@@ -64,18 +64,19 @@ BackupResult<void> copy_backup(const std::string& file,
                                const BackupChanges& changes) {
   const auto reader = BackupReader::open(file);
   if (!reader) return tl::unexpected(reader.error());
-  BackupHead head = (*reader)->head();
-  const Position end = changes.end.value_or(head.end);
-  protocol_service::EntryMover mover(head.begin, changes.begin.value_or(head.begin));
+  const auto survey = survey_backup(file);
+  if (!survey) return tl::unexpected(survey.error());
+  BackupHead head = survey->head;
+  head.end = changes.end.value_or(head.end);
+  if (const auto gap = head.gaps.around(head.end)) head.end = gap->first.previous();
+  head.gaps = head.gaps.within(Position{}, head.end);
   if (head.retention) {
     for (Retention::Hold& hold : head.retention->holds)
-      hold.from = mover.moved(std::min(hold.from, end.next()));
+      hold.from = std::min(hold.from, head.end.next());
   }
-  head.begin = mover.moved(head.begin);
-  head.end = mover.moved(end);
   head.access = changes.access.value_or(head.access);
   head.has_checked_roles = changes.access.has_value();
-  if (changes.begin || !head.access.revoked.empty()) head.format = std::max(head.format, kFormat4);
+  if (!head.access.revoked.empty()) head.format = std::max(head.format, kFormat4);
   head.has_runs = head.format >= kFormat3;
   const auto writer = BackupWriter::create(copy, head);
   if (!writer) return tl::unexpected(writer.error());
@@ -85,9 +86,7 @@ BackupResult<void> copy_backup(const std::string& file,
     if (!*next) return (*writer)->finish();
     ReadEntry& entry = **next;
     // The rest is read too, because only the end of the file has its checksum.
-    if (entry.position > end) continue;
-    if (changes.begin) entry.bytes = mover.move(entry.position, entry.bytes);
-    entry.position = mover.moved(entry.position);
+    if (entry.position > head.end) continue;
     if (auto added = (*writer)->add(entry); !added) return added;
   }
 }

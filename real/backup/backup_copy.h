@@ -1,6 +1,6 @@
 #pragma once
 
-// Writes a changed copy of a backup: a shorter one, or one with higher positions.
+// Writes a changed copy of a backup: a shorter one, or one with other settings.
 
 #include <cstdint>
 #include <optional>
@@ -34,9 +34,6 @@ BackupResult<BackupCut> find_cut(const std::string& file, const BackupLimit& lim
 
 struct BackupChanges {
   std::optional<Position> end{};
-  // For a service: the position at which the copy begins.  The service still applies each command
-  // as if it had its earlier position.
-  std::optional<Position> begin{};
   // Replaces the roles and revocations of the backup, which then count as checked.
   std::optional<Access> access{};
 };

@@ -9,6 +9,8 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/server/restore/restore.h"
+
 #include "real/member/data_directory.h"
 #include "real/wire/test_folder.h"
 
@@ -148,15 +150,18 @@ TEST_F(BackupTest, MakesADirectoryOfANewCluster) {
   ASSERT_TRUE(opened.has_value()) << opened.error().text;
   EXPECT_EQ(opened->metadata.status, Status::kVoting);
   EXPECT_EQ(opened->metadata.cluster, survey->restored_cluster);
-  EXPECT_EQ(opened->begin.position, kHead.begin);
-  EXPECT_EQ(opened->end, kHead.end);
+  const RestoreGaps& gaps = opened->metadata.list->gaps;
+  const Position resume = resume_position(kHead, made.cluster);
+  EXPECT_EQ(gaps.list(), (std::vector<Interval>{{kHead.end.next(), resume.previous()}}));
+  EXPECT_EQ(opened->begin.position, gaps.slot_of(kHead.begin));
+  EXPECT_EQ(opened->end, resume.previous());
   EXPECT_TRUE(opened->unlearned.empty());
-  EXPECT_EQ(opened->keys, (std::vector<KeyedPosition>{{Position{5}, {8, 9}}}));
-  const auto records = store->read(kHead.begin, kHead.end, 1 << 20);
+  EXPECT_EQ(opened->keys, (std::vector<KeyedPosition>{{gaps.slot_of({5}), {8, 9}}}));
+  const auto records = store->read(opened->begin.position, *opened->end, 1 << 20);
   ASSERT_EQ(records->size(), 7u);
   for (std::size_t i = 0; i < records->size(); ++i) {
     const Action& action = (*records)[i];
-    EXPECT_EQ(action.position, Position{3 + i});
+    EXPECT_EQ(gaps.position_of(action.position), Position{3 + i});
     EXPECT_TRUE(action.learned);
     const bool is_entry = i == 1 || i == 2 || i == 5;
     EXPECT_EQ(action.value->type, is_entry ? ValueType::kAppend : ValueType::kNop) << i;
@@ -223,22 +228,54 @@ TEST_F(BackupTest, AnotherBackupIsAnotherCluster) {
   const std::uint64_t one = survey_backup(file_)->restored_cluster;
   fs::remove(file_);
   write({entry(4, "four"), entry(5, "", {8, 10}), entry(8, "eight")});
-  const std::uint64_t other = survey_backup(file_)->restored_cluster;
-  EXPECT_NE(one, other);
   for (const std::uint64_t cluster : {kOldCluster, one}) {
     const auto refused = check_restored_cluster(file_, config(cluster));
     ASSERT_FALSE(refused.has_value());
     EXPECT_EQ(refused.error().kind, StoreError::Kind::kForeign);
-    EXPECT_THAT(refused.error().text, HasSubstr("write id = " + std::to_string(other)));
+    EXPECT_THAT(refused.error().text, HasSubstr("write id = "));
     EXPECT_FALSE(fs::exists(root_ + "/data"));
   }
 }
 
-TEST_F(BackupTest, OneBackupMakesManyClustersButAMistypedIdIsRefused) {
+TEST(ResumePosition, LiesAboveEveryEarlierCluster) {
+  constexpr std::uint64_t kNow = 1'800'000'000;
+  const auto at = [](Position end, std::uint64_t taken, std::uint64_t seconds) {
+    return protocol_service::resume_position(end, taken, seconds * kRestoreTicksPerSecond);
+  };
+  const Position first = at({9}, kNow - 60, kNow);
+  EXPECT_EQ(first, Position{kNow << 20});
+  // A second later: the same backup again, and a backup of the restored log.
+  EXPECT_GT(at({9}, kNow - 60, kNow + 1), first + 1'000'000);
+  EXPECT_GT(at(first + 5, kNow, kNow + 1), first + 1'000'000);
+  // The clock of the restore is behind that of the backup, or both are behind the first restore.
+  EXPECT_GT(at(first + 5, kNow + 1, 0), first + 1'000'000);
+  EXPECT_GT(at(first + 5, 100, 200), first + 1'000'000'000'000);
+  EXPECT_GT(at(first + 5, 100, 201), at(first + 5, 100, 200) + 1'000'000);
+  EXPECT_GT(at({9}, 0, 0), RestoreGaps::kSlotMin);
+  // JSON has exact numbers below 2^53, which lasts beyond the year 2200.
+  EXPECT_LT(at({9}, kNow, 7'300'000'000), Position{std::uint64_t{1} << 53});
+}
+
+TEST_F(BackupTest, GapsSurviveAndAreFoundIfTheHeaderLacksThem) {
+  constexpr std::uint64_t kResume = std::uint64_t{1} << 50;
+  BackupHead head = kHead;
+  head.format = kFormat5;
+  head.end = {kResume + 3};
+  write({entry(4, "four"), entry(kResume + 1, "new")}, head);
+  head.gaps.add({{5}, {kResume - 1}});
+  EXPECT_EQ(survey_backup(file_)->head, head);
+  fs::remove(file_);
+  head.gaps = *RestoreGaps::of_numbers(std::vector<std::uint64_t>{7, kResume - 1});
+  write({entry(4, "four"), entry(kResume + 1, "new")}, head);
+  EXPECT_EQ(survey_backup(file_)->head, head);
+  fs::remove(file_);
+  write({entry(7, "lost")}, head);
+  EXPECT_THAT(read(), HasSubstr("out of range"));
+}
+
+TEST_F(BackupTest, AMistypedIdIsRefused) {
   write_some();
-  const BackupSurvey survey = *survey_backup(file_);
-  const std::uint64_t id = survey.other_cluster(7);
-  EXPECT_NE(id, survey.other_cluster(8));
+  const std::uint64_t id = survey_backup(file_)->restored_cluster;
   EXPECT_TRUE(check_restored_cluster(file_, config(id)).has_value());
   EXPECT_FALSE(check_restored_cluster(file_, config(id + 1)).has_value());
   fs::remove(file_);

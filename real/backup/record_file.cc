@@ -1,5 +1,6 @@
 #include "real/backup/record_file.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -151,7 +152,7 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
     const std::string& file,
     std::string_view magic,
     std::string_view what,
-    std::string_view later_magic) {
+    std::initializer_list<std::string_view> later_magics) {
   // /dev/stdin cannot be opened by name if the input is a socket, or another user's pipe.
   std::FILE* in = file == "/dev/stdin" && ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0
                       ? ::fdopen(::dup(STDIN_FILENO), "rb")
@@ -160,7 +161,7 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
   std::unique_ptr<RecordFileReader> reader(new RecordFileReader(file, in));
   std::string found(magic.size(), '\0');
   if (std::fread(found.data(), 1, found.size(), in) != found.size() ||
-      (found != magic && found != later_magic)) {
+      (found != magic && std::ranges::count(later_magics, found) == 0)) {
     return reader->damaged("not " + std::string(what));
   }
   reader->sum_->add(found);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -70,11 +71,12 @@ class RecordFileWriter {
 class RecordFileReader {
  public:
   // Opens `file` and checks that it begins with `magic`.  If it does not, the error says "not "
-  // followed by `what`.  `later_magic`, of the same length, is accepted too.
-  static BackupResult<std::unique_ptr<RecordFileReader>> open(const std::string& file,
-                                                              std::string_view magic,
-                                                              std::string_view what,
-                                                              std::string_view later_magic = {});
+  // followed by `what`.  `later_magics`, of the same length, are accepted too.
+  static BackupResult<std::unique_ptr<RecordFileReader>> open(
+      const std::string& file,
+      std::string_view magic,
+      std::string_view what,
+      std::initializer_list<std::string_view> later_magics = {});
 
   ~RecordFileReader();
 

@@ -348,7 +348,8 @@ void add_links(prometheus::Registry& scrape,
 std::uint64_t lag_of(const MemberStatus& status) {
   if (!status.end) return 0;
   const Position next = status.learned ? status.learned->next() : status.begin;
-  return *status.end < next ? 0 : status.end->value - next.value + 1 - status.learned_above;
+  return *status.end < next ? 0
+                            : status.gaps.count(next, status.end->next()) - status.learned_above;
 }
 
 void add_certificates(prometheus::Registry& scrape,

@@ -119,7 +119,7 @@ TEST_F(DataDirectoryTest, AnIdentityThatCannotBeReadIsNotTakenForNone) {
 
 TEST_F(DataDirectoryTest, OfAnotherReleaseIsRefusedAsThat) {
   ASSERT_TRUE(initialise(config()).has_value());
-  for (const char* found : {"holdfast 5\nwhatever\n", "holdfast 10\ncluster 7\n", ""}) {
+  for (const char* found : {"holdfast 6\nwhatever\n", "holdfast 10\ncluster 7\n", ""}) {
     std::ofstream(path() + "/identity") << found;
     const auto taken = DataDirectory::take(config());
     ASSERT_FALSE(taken.has_value());

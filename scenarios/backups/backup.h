@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "protocol/client/backup.h"
+#include "protocol/model/events.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/replica/options.h"
 
@@ -17,12 +18,25 @@ struct Backup {
   std::vector<protocol_client::ReadEntry> entries;
 };
 
+// The cluster of a backup has used this many positions after the end of that backup.
+inline constexpr std::uint64_t kLostPositions = 50;
+
 // Draws the backup of a log that no run has written.  It has `entries` entries from `begin` on,
-// some with keys and some with times below `now_ms`, and may have limits and holds.
+// some with keys and some with times below `now_ms`, and may have limits, holds and the gap of an
+// earlier restore.
 Backup draw_backup(std::uint64_t seed, Position begin, std::int64_t entries, std::uint64_t now_ms);
 
 // The limits and holds that the manual promises for a cluster restored from `backup`.
 Retention promised_retention(const protocol_client::BackupRange& backup);
+
+// The gaps of a cluster that is restored from `backup`.
+RestoreGaps promised_gaps(const protocol_client::BackupRange& backup);
+
+// The judges know the slots of a log (protocol/model/restore_gaps.h), but calls and their results
+// have positions.  Returns the words of an event with slots in their place.
+std::vector<std::uint64_t> with_slots(const RestoreGaps& gaps,
+                                      EventKind kind,
+                                      std::vector<std::uint64_t> words);
 
 // Runs the code of `holdfast restore`.  Requires: `store` is open and empty, and does not fail.
 void restore(const Backup& backup, const NodeOptions& member, ReplicaStore& store);

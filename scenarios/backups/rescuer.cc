@@ -155,9 +155,12 @@ RescueCheck Rescuer::merge() const {
   if (const auto refused = refuse_to_merge(survivors)) return {.wrong = refused->text};
   Rescue rescue(std::move(sources));
   Merged merged;
-  Backup backup{
-      .range = {.begin = rescue.begin(), .end = {}, .retention = retention_among(survivors)},
-      .entries = {}};
+  const RestoreGaps gaps = newest_list_among(survivors).gaps;
+  Backup backup{.range = {.begin = gaps.position_of(rescue.begin()),
+                          .end = {},
+                          .retention = retention_among(survivors),
+                          .gaps = gaps},
+                .entries = {}};
   while (true) {
     const auto next = rescue.next();
     if (!next) return {.wrong = next.error().text};
@@ -165,8 +168,11 @@ RescueCheck Rescuer::merge() const {
     const auto& [position, certainty, value] =
         merged.emplace((*next)->position, **next).first->second;
     if (value.type == ValueType::kAppend)
-      backup.entries.push_back(
-          {position, value.bytes, value.key, value.stamp.time_ms, value.stamp.is_unsure()});
+      backup.entries.push_back({gaps.position_of(position),
+                                value.bytes,
+                                value.key,
+                                value.stamp.time_ms,
+                                value.stamp.is_unsure()});
   }
   const std::optional<Position> lost = first_lost(rescue, merged);
   RescueCheck check{.wrong = check_learned(rescue, merged),
@@ -183,7 +189,7 @@ RescueCheck Rescuer::merge() const {
   const bool knows_begin = std::ranges::any_of(
       survivors, [&](const storage::Survivor& each) { return each.begin.position >= first_; });
   if (check.wrong.empty() && rescue.end() >= rescue.begin() && knows_begin) {
-    backup.range.end = *rescue.end();
+    backup.range.end = gaps.position_of(*rescue.end());
     check.wrong = check_restore(backup, founder_);
   }
   return check;

@@ -255,8 +255,9 @@ void Application::truncate(std::uint32_t keep) {
   const Position begin = reader_.beginning();
   if (!end) return;
   // If `keep` is 0, the target lies beyond what may be truncated, and the log must refuse it.
+  const Position beyond = notebook_.gaps().advance(*end, 2);
   const Position to =
-      std::max(begin, Position{end->value + 2 - std::min<std::uint64_t>(keep, end->value)});
+      std::max(begin, notebook_.back(beyond, std::min<std::uint64_t>(keep, end->value)));
   const std::uint64_t op = notebook_.ids().next();
   ports_.tracer.record(EventKind::kTruncateCalled, {op, to.value});
   const WriteResult result = writer_.truncate(to);
@@ -272,9 +273,9 @@ void Application::read_last(std::uint32_t count) {
   // the truncated positions, and the log must then refuse the read.
   const std::uint64_t length = count == 0 ? ~std::uint64_t{0} : count;
   const Position from =
-      length <= end->value ? Position{end->value + 1 - length} : reader_.beginning();
+      length <= end->value ? notebook_.back(*end, length - 1) : reader_.beginning();
   // One value of `count` in eight makes the read go past the log's end, which the log must refuse.
-  const Position to = count % 8 == 7 ? end->next() : *end;
+  const Position to = count % 8 == 7 ? notebook_.gaps().advance(*end, 1) : *end;
   if (from <= to) read_range(from, to);
 }
 

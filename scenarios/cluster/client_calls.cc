@@ -106,8 +106,7 @@ void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) 
 }
 
 Position ClientCalls::first_of_last(std::uint32_t count) const {
-  const Position last = acknowledged();
-  return {last.value - std::min<std::uint64_t>(count, last.value)};
+  return host_.notebook.back(acknowledged(), count);
 }
 
 void ClientCalls::truncate(
@@ -125,8 +124,10 @@ void ClientCalls::truncate(
 // position is recorded as a truncate call that never returns, so any further truncation is an
 // error.
 void ClientCalls::allow_retention(Position to) {
-  while (released_ < to) {
-    released_ = released_.next();
+  const RestoreGaps& gaps = host_.notebook.gaps();
+  if (!gaps.empty()) released_ = std::max(released_, Position{host_.options.first_position});
+  while (gaps.skip(released_) < to) {
+    released_ = gaps.advance(released_, 1);
     tracer_.record(EventKind::kTruncateCalled, {host_.notebook.ids().next(), released_.value});
   }
 }
@@ -153,7 +154,7 @@ void ClientCalls::record_page(std::string_view caller,
   from = last.next();
   // The judges (the invariant checkers) keep no record of the positions below forgotten(), so they
   // cannot check a read that starts there.
-  if (first < host_.judges.facts().chosen().forgotten()) return;
+  if (host_.notebook.gaps().slot_of(first) < host_.judges.facts().chosen().forgotten()) return;
   const std::uint64_t op = host_.notebook.ids().next();
   tracer_.record(EventKind::kReadCalled, {op, first.value, last.value}, caller);
   record_read_entries(tracer_, op, page.entries, &host_.judges);

@@ -14,6 +14,7 @@
 
 #include "scenarios/cluster/bad_requests.h"
 #include "scenarios/cluster/client_events.h"
+#include "scenarios/cluster/former_client.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -142,6 +143,8 @@ void ClientPool::perform(const Operation& operation) {
   if (Operator::performs(kind)) spawn(1, [=, this] { operator_.perform(operation); });
   if (kind == K::kRevoke) spawn(1, [=, this] { append_until_revoked(node); });
   if (kind == K::kFind) spawn(1, [=, this] { find(node, arg); });
+  if (!notebook_.gaps().empty() && (kind == K::kFind || kind == K::kTail || kind == K::kRpcRead))
+    spawn(1, [this] { act_as_former_client(calls_); });
   if (kind == K::kTail) spawn(arg, [this] { tail(std::nullopt); });
   if (kind == K::kTailAt) spawn(arg, [=, this] { tail(node); });
   if (kind == K::kLeave) readers_gone_ = std::min(readers_gone_ + arg, readers_);

@@ -355,6 +355,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
     restored_ = draw_backup(
         seed_, Position{options_.first_position}, options_.clients.restored_entries, kWallAtZeroMs);
   }
+  if (restored_) notebook_.restored(promised_gaps(restored_->range));
   const int founders = membership_.founders().size();
   for (int i = 0; i < founders && options_.auto_initialise == AutoInitialise::kOff; ++i)
     initialise(sim::node_at(static_cast<unsigned>(i)));
@@ -668,12 +669,14 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (state_machines_ != nullptr) state_machines_->on_event(event);
   if (LinkWatch* const watch = link_watch()) watch->on_event(event);
   if (!beyond_promise_.empty()) return;
-  const properties::Event judged{.seq = event.sequence,
-                                 .time_ns = event.at.ns(),
-                                 .node = event.node,
-                                 .kind = event.kind,
-                                 .words = {event.words.begin(), event.words.end()},
-                                 .bytes = event.bytes};
+  properties::Event judged{.seq = event.sequence,
+                           .time_ns = event.at.ns(),
+                           .node = event.node,
+                           .kind = event.kind,
+                           .words = {event.words.begin(), event.words.end()},
+                           .bytes = event.bytes};
+  std::vector<std::uint64_t> words;
+  if (restored_) judged.words = words = with_slots(notebook_.gaps(), event.kind, event.words);
   judge_set_.on_event(judged);
   if (event.node.value <= nodes_) check_restored(event);
   const Node* const member = node(event.node);

@@ -155,6 +155,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
 
   std::uint64_t operations() { return notebook_.ids().last(); }
 
+  // The slot at which the log began.
+  Position first_slot() const { return notebook_.gaps().slot_of({options_.first_position}); }
+
  private:
   class Member;
 

@@ -21,10 +21,13 @@ constexpr std::int64_t kNsPerMs = 1'000'000;
 
 // Tells the judge `times` of a request that may remove entries.  The invalid requests of
 // bad_requests.cc are left out, because they must not excuse a removal.
-void tell_of_request(properties::Times& times, const protocol_client::Request& request) {
+void tell_of_request(properties::Times& times,
+                     const RestoreGaps& gaps,
+                     const protocol_client::Request& request) {
   const auto* const truncation = std::get_if<protocol_client::TruncateRequest>(&request.body);
-  if (truncation != nullptr && truncation->to != Position::max())
-    times.asked_to_truncate(truncation->to);
+  if (truncation != nullptr && truncation->to != Position::max() &&
+      !gaps.around_start(truncation->to))
+    times.asked_to_truncate(gaps.slot_of(truncation->to));
   const auto* const retention = std::get_if<protocol_client::RetentionRequest>(&request.body);
   using Purpose = protocol_client::RetentionRequest::Purpose;
   if (retention != nullptr && retention->purpose == Purpose::kSet && retention->age_ms >= 1000u &&
@@ -37,6 +40,7 @@ std::int64_t simulated_ns(std::uint64_t wall_ms) {
 }
 
 void tell_of_answer(properties::Times& times,
+                    const RestoreGaps& gaps,
                     NodeId member,
                     const protocol_client::Response& response,
                     Instant now) {
@@ -45,7 +49,10 @@ void tell_of_answer(properties::Times& times,
   for (const protocol_client::ReadEntry& entry : page->entries) {
     if (entry.time_ms == 0) continue;
     times.read(member,
-               {entry.position, entry.key, simulated_ns(entry.time_ms), entry.is_time_unsure},
+               {gaps.slot_of(entry.position),
+                entry.key,
+                simulated_ns(entry.time_ms),
+                entry.is_time_unsure},
                now.ns());
   }
 }
@@ -400,7 +407,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
                                                   const protocol_client::Request& request) {
   properties::Times* const times = judge_set_.times();
   if (times == nullptr) return [](const protocol_client::Response&) {};
-  tell_of_request(*times, request);
+  tell_of_request(*times, host_.notebook.gaps(), request);
   if (const auto* const find = std::get_if<protocol_client::FindRequest>(&request.body)) {
     const Position end = node.image().first_missing(Position{});
     return
@@ -409,7 +416,10 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
           const auto* const found = std::get_if<protocol_client::Found>(&response.body);
           if (found == nullptr) return;
           times->found(node.options().self,
-                       {since_ns, node.image().begin().position, end, found->position});
+                       {since_ns,
+                        node.image().begin().position,
+                        end,
+                        node.members().gaps().slot_of(found->position)});
         };
   }
   if (const auto* const change =
@@ -429,7 +439,7 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
     check_encoding(id, response);
     if (tells) check_freshness(node, response);
     check_roles_known(node, response);
-    tell_of_answer(*times, id, response, world_.now());
+    tell_of_answer(*times, host_.notebook.gaps(), id, response, world_.now());
     compare_with_backup(id, response);
   };
 }
@@ -544,7 +554,6 @@ void ClusterClients::compare_with_backup(NodeId member, const protocol_client::R
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr || host_.restored == nullptr) return;
   for (const protocol_client::ReadEntry& entry : page->entries) {
-    if (entry.position > host_.restored->range.end) return;
     std::string difference = difference_from(*host_.restored, entry);
     if (!difference.empty()) judge_set_.object(properties::kBackups, member, std::move(difference));
   }

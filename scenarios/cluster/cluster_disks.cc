@@ -97,8 +97,7 @@ void Cluster::check_stop(const sim::TraceEvent& stop) {
 }
 
 RescueCheck Cluster::rescue(sim::NodeSet machines) {
-  Rescuer rescuer(
-      judge_set_.facts().chosen(), options_of(NodeId{1}), Position{options_.first_position});
+  Rescuer rescuer(judge_set_.facts().chosen(), options_of(NodeId{1}), first_slot());
   for (const NodeId id : ids_of(machines)) {
     if (!is_sound(id)) continue;
     if (options_.store == StoreKind::kMemory) {

@@ -225,7 +225,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     const Position first = std::max(node.image().first_missing(Position{}),
                                     cluster_.judge_set().facts().chosen().truncated());
     const std::uint64_t lacking =
-        appended_->next().value - std::max(first.value, options_.first_position);
+        appended_->next().value - std::max(first, cluster_.first_slot()).value;
     return time + (turn() + options_.fetch_pause) * static_cast<std::int64_t>(lacking);
   }
 

@@ -47,8 +47,8 @@ std::string wrong_in_row(const Survey::Row& row,
       !facts.replica(*status.coordinator).elected) {
     return "the coordinator";
   }
-  if (status.begin != facts.chosen().truncated() || row.lag != 0 || status.end != status.learned ||
-      status.learned != facts.chosen().frontier().previous()) {
+  if (status.gaps.slot_of(status.begin) != facts.chosen().truncated() || row.lag != 0 ||
+      status.end != status.learned || status.learned != facts.chosen().frontier().previous()) {
     return "the range of its log";
   }
   if (status.out_of_touch || !status.unheard.empty()) return "who is in touch";
@@ -315,7 +315,8 @@ LastFailure LastCommands::compare_status() {
     const std::string what = wrong_in_row(row, facts, found.rows.size() - 1);
     if (!what.empty()) return wrong(node_text(row.member.id) + ": " + what);
   }
-  if (found.begin != facts.chosen().truncated() || found.next != facts.chosen().frontier())
+  if (found.gaps.slot_of(found.begin) != facts.chosen().truncated() ||
+      found.next != facts.chosen().frontier())
     return wrong("the range of the log");
   if (found.health_summary.level != protocol_client::HealthSummary::Level::kWell)
     return wrong("the cluster: " + found.health_summary.answer);

@@ -127,8 +127,7 @@ std::string RpcClient::choose_start(RpcReading& reading, std::uint32_t back) {
     reading.since_ms = seen_.time_ms;
     return " since a time";
   }
-  const std::uint64_t last = calls_.acknowledged().value;
-  reading.from = Position{last - std::min<std::uint64_t>(back - 1, last)};
+  reading.from = calls_.first_of_last(back - 1);
   return " from a position";
 }
 
@@ -171,7 +170,7 @@ bool RpcClient::read_everything(NodeId at) {
   const Position last = calls_.acknowledged();
   RpcReading reading{.linearizable = true};
   if (last > calls_.host().judges.facts().chosen().truncated() + kPositionsMax)
-    reading.from = Position{last.value - kPositionsMax};
+    reading.from = calls_.host().notebook.back(last, kPositionsMax);
   return read("Read linearizable", at, reading, last);
 }
 
@@ -181,7 +180,8 @@ bool RpcClient::read(const std::string& method,
                      std::optional<Position> must_include) {
   const Position since = seen_.position;
   const auto exchange = call(method, at, {.request = reading});
-  const Position truncated = calls_.host().judges.facts().chosen().truncated();
+  const Position truncated =
+      calls_.host().notebook.gaps().position_of(calls_.host().judges.facts().chosen().truncated());
   const auto wrong = [&](const std::string& what) {
     calls_.object(properties::kReports, "gRPC " + method + " " + what);
   };

@@ -63,9 +63,8 @@ constexpr const char* kRestoreFooter =
     "for\n"
     "each member, with the same file, and never for one that has been started: a member whose "
     "disk\n"
-    "was lost starts with an empty directory (docs/operate/disasters.md).  The id of the new "
-    "cluster\n"
-    "is derived from the file; the command prints the id to configure.\n"
+    "was lost starts with an empty directory (docs/operate/disasters.md).  Each restore needs a\n"
+    "new cluster.id, the same for all members; `holdfast check-backup` prints one.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged or cannot be read,\n"
     "4 the directory is not empty, or cluster.id is wrong, 5 in use, 6 the cluster is or may be "
     "in\n"
@@ -155,17 +154,22 @@ class BackupOutput {
 
   bool begin(const real::BackupRange& range) {
     out_ = nullptr;
-    head_ = {
-        .cluster = call_.config.cluster,
-        .log = call_.config.log,
-        .cluster_name = call_.config.cluster_name,
-        .begin = range.begin,
-        .end = range.end,
-        .taken = static_cast<std::uint64_t>(std::time(nullptr)),
-        .retention = range.retention,
-        .access = range.access,
-        .format = range.format,
-        .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2};
+    head_ = {.cluster = call_.config.cluster,
+             .log = call_.config.log,
+             .cluster_name = call_.config.cluster_name,
+             .begin = range.begin,
+             .end = range.end,
+             .taken = static_cast<std::uint64_t>(std::time(nullptr)),
+             .retention = range.retention,
+             .access = range.access,
+             .format = range.format,
+             .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2,
+             .gaps = range.gaps};
+    if (arguments_.format == 1 && !range.gaps.empty()) {
+      out_ = tl::unexpected<std::string>(
+          "--format 1: that format cannot hold a restored log; leave out the flag");
+      return false;
+    }
     if (arguments_.format == 1 && !range.access.revoked.empty()) {
       out_ = tl::unexpected<std::string>(
           "--format 1: that format cannot hold revocations; leave out the flag");
@@ -191,11 +195,11 @@ class BackupOutput {
       return false;
     }
     if (!page.next || !line_->is_due()) return true;
-    const std::uint64_t all = head_.end.value - head_.begin.value + 1;
+    const std::uint64_t all = head_.gaps.count(head_.begin, head_.end.next());
     line_->show(fmt::format("backup: position {} of {}, {}%",
                             page.next->value,
                             head_.end.value,
-                            100 * (page.next->value - head_.begin.value) / all));
+                            100 * head_.gaps.count(head_.begin, *page.next) / all));
     return true;
   }
 
@@ -307,7 +311,7 @@ int check_backup(const CheckArguments& arguments) {
   }
   std::puts(fmt::format("{}: intact, {} entries of positions {} to {} of cluster {} (id {}, log "
                         "{}), taken {}; retention: {}; without prepare-restore, a cluster restored "
-                        "from it has the id {}",
+                        "from it now gets the id {}",
                         arguments.file,
                         survey->entries,
                         head.begin.value,
@@ -409,11 +413,7 @@ int restore_member(const RestoreArguments& arguments) {
               config->self->data_directory.c_str());
   report_roles(head, *config);
   report_retention(head);
-  std::printf("clients: positions above %" PRIu64
-              " will hold other entries than in the old log; a gRPC client notices that only if it "
-              "sends the id that it knows, as the metadata `holdfast-cluster: %" PRIu64 "`\n",
-              head.end.value,
-              head.cluster);
+  std::puts(real::resume_text(head, config->cluster).c_str());
   if (config->node.membership.digest() != config->listed_ids().digest()) {
     warn(config->file +
          ": cluster.founders is ignored, because [[members]] founds the new cluster; remove that "

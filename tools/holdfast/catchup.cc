@@ -61,8 +61,8 @@ void show_progress(const real::ClientOptions& options,
                                 at.text(),
                                 learned.value,
                                 goal.value,
-                                100 * (learned.value - status->begin.value) /
-                                    (goal.value - status->begin.value)));
+                                100 * status->gaps.count(status->begin, learned) /
+                                    status->gaps.count(status->begin, goal)));
   }
 }
 

@@ -481,11 +481,10 @@ std::string release_before(std::uint32_t format) {
 }
 
 void say_finished(std::uint32_t format) {
-  fmt::print("finished: the members use format {}, and there is no way back to release {}\n",
+  fmt::print("finished: the members use format {}, and there is no way back to release {}{}\n",
              format,
-             format == kFormat2   ? "0.1.0"
-             : format == kFormat3 ? "0.1.0 or 0.2.0"
-                                  : "0.3.0 or earlier");
+             release_before(format),
+             format == kFormat2 ? "" : " or earlier");
 }
 
 real::Survey survey_for_upgrade(const Call& call, Client& client) {
@@ -546,15 +545,14 @@ int check_format(const Call& call, std::uint32_t format) {
 
 // What a finish without --format does beyond format 3.
 struct UpgradePlan {
-  // Why the log stays in format 3.  That is no failure, because a finish of release 0.3.0 ends
-  // there.
-  std::vector<std::string> below_format_4;
+  // What keeps the log from the newest format.
+  std::vector<std::string> obstacles;
   ServiceUpgrade service;
-  bool has_format_4 = false;
+  bool has_newest_format = false;
 
   // True if the format is final but the service's version is not, so "finished" would mislead.
   bool is_only_for_service() const {
-    return has_format_4 && (service.possible > service.present || !service.obstacles.empty());
+    return has_newest_format && (service.possible > service.present || !service.obstacles.empty());
   }
 };
 
@@ -562,29 +560,31 @@ UpgradePlan plan_upgrade(const Call& call) {
   Client client(call.client);
   const auto list = client.members(call.patience);
   const real::Survey found = survey_for_upgrade(call, client);
-  UpgradePlan plan{{}, plan_service_upgrade(client, found), list && list->format >= kFormat4};
-  if (plan.has_format_4) return plan;
-  plan.below_format_4 = older_listeners(found, kFormat4);
+  UpgradePlan plan{{}, plan_service_upgrade(client, found), list && list->format >= kNewestFormat};
+  if (plan.has_newest_format) return plan;
+  plan.obstacles = older_listeners(found, kNewestFormat);
   for (const real::Survey::Listener& listener : found.listeners) {
     if (listener.branch) continue;
-    plan.below_format_4.push_back(real::terminal_text(
+    plan.obstacles.push_back(real::terminal_text(
         fmt::format("listener {}: {}; make it answer, or stop it until the finish is done",
                     listener.address,
                     listener.branch.error().text)));
   }
   for (const real::Survey::Row& row : found.rows) {
-    const std::string why = row.status ? lack_of_member(call, client, row.member.address, kFormat4)
-                                       : row.status.error().text;
+    const std::string why = row.status
+                                ? lack_of_member(call, client, row.member.address, kNewestFormat)
+                                : row.status.error().text;
     if (!why.empty())
-      plan.below_format_4.push_back(fmt::format("member {}: {}", row.member.id.value, why));
+      plan.obstacles.push_back(fmt::format("member {}: {}", row.member.id.value, why));
   }
   return plan;
 }
 
-// Prints what keeps the log in format 3.  Returns true if different services block the finish.
+// Prints what keeps the log in an older format.  Returns true if different services block the
+// finish.
 bool tell_obstacles(const UpgradePlan& plan) {
-  for (const std::string& line : plan.below_format_4)
-    warn("format 4 has to wait for " + line);
+  for (const std::string& line : plan.obstacles)
+    warn(fmt::format("format {} has to wait for {}", kNewestFormat, line));
   if (!plan.service.other_names.empty()) warn(plan.service.other_names);
   return !plan.service.other_names.empty() && plan.service.compares;
 }
@@ -592,11 +592,12 @@ bool tell_obstacles(const UpgradePlan& plan) {
 int check_upgrade(const Call& call) {
   const UpgradePlan plan = plan_upgrade(call);
   if (!plan.is_only_for_service()) {
-    const int code = check_format(call, plan.below_format_4.empty() ? kFormat4 : kFormat3);
+    const int code = check_format(call, kNewestFormat);
     if (code != 0) return code;
   }
   const ServiceUpgrade& service = plan.service;
-  const bool is_blocked = tell_obstacles(plan) || !service.obstacles.empty();
+  const bool is_blocked =
+      tell_obstacles(plan) || !plan.obstacles.empty() || !service.obstacles.empty();
   for (const std::string& line : service.obstacles)
     std::puts(line.c_str());
   if (service.possible > service.present) {
@@ -630,13 +631,16 @@ int upgrade(const MemberArguments& arguments) {
     auto list = real::change_and_wait(client, request, std::move(seen), control);
     if (list && arguments.format == 0) {
       plan = plan_upgrade(*call);
-      request.format = kFormat4;
-      if (!tell_obstacles(plan) && plan.below_format_4.empty() && list->format < kFormat4)
+      request.format = kNewestFormat;
+      if (!tell_obstacles(plan) && plan.obstacles.empty() && list->format < kNewestFormat)
         list = real::change_and_wait(client, request, *list, control);
     }
     if (list) reached = list->format;
     return list;
   });
+  if (code == 0 && !plan.obstacles.empty())
+    return complain("the upgrade is not finished; remove the obstacles above, and repeat it",
+                    ExitCode::kRefused);
   if (reached && !plan.is_only_for_service()) say_finished(*reached);
   if (code != 0) return code;
   if (!plan.service.other_names.empty() && plan.service.compares)
@@ -677,9 +681,9 @@ void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>
   command
       ->add_option("--format",
                    arguments->format,
-                   "Stop at an older format: 2, which release 0.2.0 reads, or 3, which 0.3.0 reads "
-                   "(default: the newest format that all machines read)")
-      ->check(CLI::Range(kFormat2, kFormat3));
+                   "Stop at an older format: 2, 3 or 4, which the releases 0.2.0, 0.3.0 and 0.4.0 "
+                   "read (default: the newest format)")
+      ->check(CLI::Range(kFormat2, kFormat4));
   command->footer(kUpgradeFooter);
   command->callback([=] { done(upgrade(*arguments)); });
 }

@@ -196,10 +196,6 @@ void add_folder_commands(CLI::App& app, const std::function<void(int)>& done) {
                       "The folders of its members, such as member1 (default: the present members)");
   command->add_option("--input", restored->input, "A file that backup wrote")->required();
   command->add_option("--output", restored->output, "The folder to create")->required();
-  command->add_flag("--raise-positions",
-                    restored->raises_positions,
-                    "For a service: go on above all positions of the old cluster, so that fencing "
-                    "tokens and ids keep rising");
   command->add_flag(
       "--yes",
       restored->is_forced,

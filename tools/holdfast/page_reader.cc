@@ -75,8 +75,10 @@ real::ClientResult<real::Entries> PageReader::next() {
     return page;
   }
   const Instant now = real::monotonic_now();
-  if (client == &first_ || now >= deadline) return page;
-  // The machine may have no place for another reader, so the first connection goes on alone.
+  const bool ends_in_gap = page.error().kind == real::ErrorKind::kBadRange || page.error().gap;
+  if ((client == &first_ && !ends_in_gap) || now >= deadline) return page;
+  // The machine may have no place for another reader, or the part may end among the positions that
+  // a restore has left out.  So the first connection goes on alone, without parts.
   splits_ = false;
   asked_.clear();
   return first_.read_while_moving(at_,

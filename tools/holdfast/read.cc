@@ -165,7 +165,7 @@ void add_times(CLI::App& command, TimeArguments& time) {
 // Prints the error and, if the requested entries were truncated, where the log now begins.
 int complain_of(Client& client, const Address& at, const Call& call, const Failed& failed) {
   const int code = complain(failed);
-  if (failed.kind != ErrorKind::kTruncated) return code;
+  if (failed.kind != ErrorKind::kTruncated || failed.gap) return code;
   if (const auto status = client.status(at, call.patience)) {
     std::fprintf(stderr,
                  "holdfast: the log now begins at %" PRIu64 ": continue with --from %" PRIu64 "\n",
@@ -278,9 +278,12 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     const auto upto = client.catchup(*at, call->patience);
     if (!upto) return complain(upto.error());
     end = *upto;
-    if (range.from) warn_if_beyond_end(*range.from, end);
-  } else if (range.from) {
-    warn_if_beyond_end(*range.from, client, *at);
+  }
+  if (range.from > end) {
+    // With --local, the read goes on without a quorum.
+    const auto checked = check_start(*range.from, client, *at);
+    if (!checked && (!arguments.local || checked.error().kind == ErrorKind::kPastEnd))
+      return complain(checked.error());
   }
   const Printer printer{
       output, arguments.json, arguments.time.shown, since_ms, arguments.time.accepts_gap};
@@ -343,7 +346,8 @@ class Tail {
         from.reset();
       } else {
         if ((awaits_quorum_ || source_.has_moved()) && !options_.has_deadline) answered = now;
-        if (worked.error().kind == ErrorKind::kNotAllowed || now >= answered + call_.patience)
+        if (worked.error().kind == ErrorKind::kNotAllowed ||
+            worked.error().kind == ErrorKind::kPastEnd || now >= answered + call_.patience)
           return complain(worked.error());
         if (awaits_quorum_ || real::is_other_cluster(worked.error()) ||
             now >= answered + client_.options().silence)
@@ -419,8 +423,12 @@ class Tail {
     }
     const auto page = source_.read(*from);
     if (!page) return tl::unexpected(page.error());
-    if (std::exchange(checks_start_, false) && page->entries.empty()) {
-      if (const auto at = source_.choose()) warn_if_beyond_end(*from, client_, *at);
+    if (checks_start_ && page->entries.empty()) {
+      const auto checked = source_.choose().and_then(
+          [&](const Address& at) { return check_start(*from, client_, at); });
+      if (!checked && checked.error().kind == ErrorKind::kPastEnd)
+        return tl::unexpected(checked.error());
+      checks_start_ = !checked;
     }
     for (const real::ReadEntry& entry : page->entries) {
       printer_.print(entry);

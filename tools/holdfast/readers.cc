@@ -32,21 +32,24 @@ struct SeenReaders {
   // The positions that the log has are from `begin` to below `next`.
   Position begin;
   Position next;
+  RestoreGaps gaps;
   bool has_answer = false;
   // The machines that did not tell, and why.
   std::vector<real::Failed> failures;
 
   std::uint64_t behind(const SeenReader& seen) const {
-    return next.value - std::clamp(seen.reader.from, std::min(begin, next), next).value;
+    return gaps.count(std::max(seen.reader.from, begin), next);
   }
 
-  bool is_beyond_end(const SeenReader& seen) const { return seen.reader.from > next.next(); }
+  bool is_beyond_end(const SeenReader& seen) const {
+    return seen.reader.from > gaps.advance(next, 1);
+  }
 };
 
 SeenReaders find_readers(const Call& call) {
   real::Client client(call.client);
   const real::Survey found = survey_with_all_listeners(client, call.patience);
-  SeenReaders seen{.begin = found.begin, .next = found.next};
+  SeenReaders seen{.begin = found.begin, .next = found.next, .gaps = found.gaps};
   const auto ask = [&](const std::string& machine, const real::Address& at) {
     const auto branch = client.inspect(at, real::ListenersRequest::Detail::kReaders, call.patience);
     if (!branch)
@@ -111,21 +114,24 @@ int show_readers(const Call& call, bool json, Output& output) {
   return 0;
 }
 
-void warn_if_beyond_end(Position from, std::optional<Position> end) {
-  if (from <= end.value_or(Position{}).next()) return;
-  warn(fmt::format(
-      "--from {} is beyond the end of the log, which is at {}, so the entries in between will be "
-      "left out; if the position is from before a restore, go back to the position that `holdfast "
-      "restore` has printed",
-      from.value,
-      end.value_or(Position{}).value));
-}
-
-// The status costs no round among the members, and settles the usual case.
-void warn_if_beyond_end(Position from, real::Client& client, const real::Address& at) {
-  const auto status = client.status(at, kEndTime);
-  if (!status || from <= status->learned.value_or(Position{}).next()) return;
-  if (const auto end = client.catchup(at, kEndTime)) warn_if_beyond_end(from, *end);
+real::ClientResult<void> check_start(Position from, real::Client& client, const real::Address& at) {
+  // The status costs no round among the members, and settles the usual case.
+  const auto before = client.status(at, kEndTime);
+  if (!before) return tl::unexpected(before.error());
+  if (from <= before->learned.value_or(Position{}).next()) return {};
+  const auto upto = client.catchup(at, kEndTime);
+  if (!upto) return tl::unexpected(upto.error());
+  // A machine that has just joined knows the gaps only after the catch-up.
+  const auto after = client.status(at, kEndTime);
+  if (!after) return tl::unexpected(after.error());
+  const Position end = upto->value_or(Position{});
+  if (from <= after->gaps.skip(end.next())) return {};
+  return tl::unexpected(real::Failed{
+      .kind = real::ErrorKind::kPastEnd,
+      .text = fmt::format("--from {} is beyond the end of the log, which is at {}; check that the "
+                          "position is from this cluster",
+                          from.value,
+                          end.value)});
 }
 
 }  // namespace holdfast::tools

@@ -143,7 +143,9 @@ int save(storage::Survivor survivor,
                         metadata.log,
                         known.learned,
                         known.voted,
-                        survivor.begin.position.value,
+                        (metadata.list ? metadata.list->gaps : RestoreGaps())
+                            .position_of(survivor.begin.position)
+                            .value,
                         arguments.output)
                 .c_str());
   return 0;
@@ -220,17 +222,26 @@ std::string why_uncertain(Certainty why, bool is_complete) {
   return is_complete ? "empty: nothing was acknowledged" : "nothing is left";
 }
 
+// A rescue merges slots (protocol/model/restore_gaps.h), and its user knows positions.
+RescueReport in_positions(RescueReport report, const RestoreGaps& gaps) {
+  if (report.certain_upto) report.certain_upto = gaps.position_of(*report.certain_upto);
+  for (storage::UncertainRange& range : report.uncertain)
+    range.positions = {gaps.position_of(range.positions.first),
+                       gaps.position_of(range.positions.last)};
+  return report;
+}
+
 void report(const Rescue& rescue,
-            const Retention& retention,
+            const real::BackupHead& head,
             const BackupWriter& out,
             const MergeArguments& arguments) {
-  const RescueReport& said = rescue.report();
+  const RescueReport said = in_positions(rescue.report(), head.gaps);
   const bool is_complete = said.may_miss.empty();
   if (arguments.json) {
     nlohmann::ordered_json json{{"schema", "holdfast/rescue/1"},
                                 {"file", arguments.output},
-                                {"begin", rescue.begin().value},
-                                {"end", rescue.end()->value},
+                                {"begin", head.begin.value},
+                                {"end", head.end.value},
                                 {"entries", out.entries()}};
     if (said.certain_upto) json["certain_upto"] = said.certain_upto->value;
     json["uncertain"] = nlohmann::ordered_json::array();
@@ -241,21 +252,21 @@ void report(const Rescue& rescue,
     }
     json["may_miss"] = !is_complete;
     if (!is_complete) json["why"] = said.may_miss;
-    return print_backup_json(stdout, std::move(json), retention);
+    return print_backup_json(stdout, std::move(json), head.retention);
   }
   std::string text = fmt::format("{} entries of positions {} to {} in {}; retention: {}\n",
                                  out.entries(),
-                                 rescue.begin().value,
-                                 rescue.end()->value,
+                                 head.begin.value,
+                                 head.end.value,
                                  arguments.output,
-                                 stored_retention_text(retention));
+                                 stored_retention_text(head.retention));
   text += said.certain_upto
               ? fmt::format("certain: everything up to position {}\n", said.certain_upto->value)
               : "certain: nothing\n";
   for (const auto& [positions, why] : said.uncertain)
     text +=
         fmt::format("uncertain: {}: {}\n", range_text(positions), why_uncertain(why, is_complete));
-  const Position first = said.certain_upto ? said.certain_upto->next() : rescue.begin();
+  const Position first = said.certain_upto ? said.certain_upto->next() : head.begin;
   text += is_complete
               ? "missing: no acknowledged entry"
               : fmt::format("missing: perhaps acknowledged entries, from position {} on; {}",
@@ -265,19 +276,20 @@ void report(const Rescue& rescue,
 }
 
 // Copies only the clients' entries, because other records mean nothing to a new cluster.
-int copy(Rescue& rescue, BackupWriter& out) {
+int copy(Rescue& rescue, const real::BackupHead& head, BackupWriter& out) {
   ProgressLine line;
   while (true) {
     const auto next = rescue.next();
     if (!next) return complain_of_store(next.error());
     if (!*next) break;
-    const auto& [position, certainty, value] = **next;
+    const auto& [slot, certainty, value] = **next;
     if (value.type != ValueType::kAppend) continue;
+    const Position position = head.gaps.position_of(slot);
     const auto added =
         out.add({position, value.bytes, value.key, value.stamp.time_ms, value.stamp.is_unsure()});
     if (!added) return complain_of_output(added.error());
     if (line.is_due())
-      line.show(fmt::format("rescue: position {} of {}", position.value, rescue.end()->value));
+      line.show(fmt::format("rescue: position {} of {}", position.value, head.end.value));
   }
   const auto done = out.finish();
   return done ? 0 : complain_of_output(done.error());
@@ -313,19 +325,21 @@ int merge(const MergeArguments& arguments) {
   if (!rescue.end() || *rescue.end() < rescue.begin()) {
     return tools::complain("the log is empty: there is nothing to rescue", ExitCode::kRefused);
   }
+  const MemberList list = newest_list_among(survivors);
   const real::BackupHead head{.cluster = survivors.front().metadata.cluster,
                               .log = survivors.front().metadata.log,
                               .cluster_name = "rescued",
-                              .begin = rescue.begin(),
-                              .end = *rescue.end(),
+                              .begin = list.gaps.position_of(rescue.begin()),
+                              .end = list.gaps.position_of(*rescue.end()),
                               .taken = taken,
                               .retention = retention_among(survivors),
-                              .access = newest_list_among(survivors).access,
-                              .format = newest_list_among(survivors).format};
+                              .access = list.access,
+                              .format = list.format,
+                              .gaps = list.gaps};
   const auto out = BackupWriter::create(arguments.output, head);
   if (!out) return complain_of_output(out.error());
-  const int code = copy(rescue, **out);
-  if (code == 0) report(rescue, *head.retention, **out, arguments);
+  const int code = copy(rescue, head, **out);
+  if (code == 0) report(rescue, head, **out, arguments);
   return code;
 }
 

@@ -266,8 +266,7 @@ class RestoreRun {
                folder_.path.string());
     if (!head_) return 0;
     report_retention(*head_);
-    fmt::print("A reader that has got beyond position {} must go back to there.\n",
-               head_->end.value);
+    fmt::print("{}\n", real::resume_text(*head_, config.cluster));
     return 0;
   }
 

@@ -156,8 +156,8 @@ bool removes_most(const Call& call, const RetentionReport& report) {
   if (!first || first->entries.empty() || first->entries.front().time_ms != 0) return false;
   const auto status = client.status(*member, call.patience);
   if (!status || !status->learned) return false;
-  const std::uint64_t going = report.keep_from.value - report.begin.value;
-  return report.keep_from.value + going > status->learned->next().value;
+  return status->gaps.count(report.begin, report.keep_from) >
+         status->gaps.count(report.keep_from, status->learned->next());
 }
 
 // Asks for confirmation at a terminal.  A script gets only a warning.
@@ -223,18 +223,17 @@ int set(const RetentionArguments& arguments, const Call& call) {
 }
 
 int hold(const RetentionArguments& arguments, const Call& call) {
-  if (Position{arguments.from} > Position::max())
-    return complain("--from: not a valid position", ExitCode::kUsage);
+  const Position from{arguments.from};
+  if (from > Position::max()) return complain("--from: not a valid position", ExitCode::kUsage);
   return ask(arguments, call, [&](real::Client& client) {
-    auto report = client.set_hold({arguments.name, Position{arguments.from}}, call.patience);
-    if (const auto member =
-            report ? real::choose_voter(client, kFirstAnswerTime).value_or(NodeId{}) : NodeId{};
-        member != NodeId{})
-      warn_if_beyond_end(
-          Position{arguments.from},
-          client,
-          client.options().members[real::place_of(client.options(), member)].address);
-    return report;
+    const auto member = real::choose_voter(client, kFirstAnswerTime);
+    const auto checked = member.and_then([&](NodeId id) {
+      const real::ClientOptions& options = client.options();
+      return check_start(from, client, options.members[real::place_of(options, id)].address);
+    });
+    if (!checked && checked.error().kind == real::ErrorKind::kPastEnd)
+      return real::ClientResult<RetentionReport>(tl::unexpect, checked.error());
+    return client.set_hold({arguments.name, from}, call.patience);
   });
 }
 

@@ -235,6 +235,10 @@ std::string summary_of(const Survey& found, const std::string& cluster) {
                        found.begin.value,
                        found.next.value - 1);
   }
+  for (const Interval& gap : found.gaps.list()) {
+    if (gap.last < found.begin) continue;
+    text += fmt::format("A restore has left out {} to {}. ", gap.first.value, gap.last.value);
+  }
   text += snapshot_text(found);
   if (const std::size_t count = found.listeners.size(); count > 0) {
     text += fmt::format("{}{} {} the log; see `holdfast listeners`.",

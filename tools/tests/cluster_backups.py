@@ -44,7 +44,7 @@ def backup(cluster):
     refused = new.call("restore", "--input", file, config=new.config(1))
     check(refused.returncode == FOREIGN and "write id = " in refused.stderr, "another id is refused", result=refused)
     number = re.search(r"write id = (\d+)", refused.stderr).group(1)
-    check(int(number) == said["restored_cluster"], "check-backup says that id as well", result=checked)
+    check(int(number) != said["restored_cluster"], "each restore gets another id", result=checked)
     for path in (*map(new.config, ALL), new.client_config):
         path.write_text(re.sub(r"^id = \d{3,}", f"id = {number}", path.read_text(), flags=re.M))
     damaged = cluster.folder / "damaged"

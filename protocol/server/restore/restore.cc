@@ -1,6 +1,7 @@
 #include "protocol/server/restore/restore.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/env/lowered_limits.h"
 
@@ -15,27 +16,27 @@ constexpr Ballot kRestoredBallot{1};
 constexpr std::size_t kRestoredBatchBytes = 1 << 20;
 constexpr std::size_t kRestoredBatchRecords = 4096;
 
-// A backup with access data (clients' roles, or who changed a setting) needs format 3 even if it
-// names an older one, because the upgrade may have been finished while the backup read the
-// settings.
-std::uint32_t format_of(const BackupRange& backup) {
-  if (!backup.access.revoked.empty()) return std::max(backup.format, kFormat4);
-  return backup.access == Access() ? backup.format : std::max(backup.format, kFormat3);
+RestoreGaps gaps_after_restore(const BackupRange& backup, Position resume) {
+  RestoreGaps gaps = backup.gaps.within(backup.begin, backup.end);
+  gaps.add({backup.end.next(), resume.previous()});
+  return gaps;
 }
 
 // Returns the restored log's first member list, which also stores the retention settings.  It has
 // no addresses, so that all members compute the same list whatever their configurations say.  Its
 // version is 2, as after two changes: finishing an upgrade, and setting the retention.
-MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
+MemberListPtr first_list(const BackupRange& backup,
+                         const RestoreGaps& gaps,
+                         const NodeOptions& member) {
   MemberList list = Members(member.membership).describe();
   list.retention = retention_after_restore(backup);
-  list.format = format_of(backup);
+  list.format = kNewestFormat;
+  list.gaps = gaps;
   list.access = backup.access;
   // A restore adds a hold, a claim that prevents truncation.  That hold gets an owner, so that no
   // reader can release it and let the age limit empty the log.
   if (!list.access.roles.empty() && std::ranges::count(list.retention.holds, restored_hold()) != 0)
     list.access.owners.try_emplace(restored_hold().name, "(the restore)");
-  if (list.retention == Retention() && list.format == kFormat2) return {};
   list.version = 2;
   list.retention_changes = 1;
   return MemberListPtr(std::move(list));
@@ -45,8 +46,8 @@ MemberListPtr first_list(const BackupRange& backup, const NodeOptions& member) {
 
 Retention retention_after_restore(const BackupRange& backup) {
   Retention retention = backup.retention.value_or(Retention());
-  // No hold (a reader's claim against truncation) may start beyond the backup's end, because the
-  // new cluster gives those positions to other entries.
+  // No hold (a reader's claim against truncation) may start among the lost positions.  Its reader
+  // has seen none of the new entries, so the hold keeps them all.
   for (Retention::Hold& hold : retention.holds)
     hold.from = std::min(hold.from, backup.end.next());
   const Retention::Hold guard = restored_hold();
@@ -58,41 +59,60 @@ Retention retention_after_restore(const BackupRange& backup) {
   return retention;
 }
 
+Position resume_position(Position end, std::uint64_t taken_seconds, std::uint64_t ticks) {
+  constexpr std::uint64_t kSecondsMax = std::uint64_t{1} << 33;
+  constexpr std::uint64_t kMargin = std::uint64_t{1} << 40;
+  const std::uint64_t taken = std::min(taken_seconds, kSecondsMax) * kRestoreTicksPerSecond;
+  const std::uint64_t by_clock =
+      std::max(std::max(ticks, taken) * kPositionsPerRestoreTick, 2 * RestoreGaps::kSlotMin.value);
+  if (end.next().value < by_clock) return {by_clock};
+  // A clock was wrong, at this restore or at an earlier one.  The age of the backup is added, so
+  // that a second restore of it still lies above the first.
+  const std::uint64_t age = ticks - std::min(ticks, taken);
+  return {(end.value / kPositionsPerRestoreTick + age) * kPositionsPerRestoreTick + kMargin};
+}
+
+BackupRestorer::BackupRestorer(ReplicaStore& store, BackupRange backup, Position resume)
+    : store_(store),
+      backup_(std::move(backup)),
+      gaps_(gaps_after_restore(backup_, resume)),
+      first_(gaps_.slot_of(backup_.begin)),
+      next_(first_) {}
+
 StoreResult<void> BackupRestorer::add(const ReadEntry& entry) {
-  if (auto filled = fill_below(entry.position); !filled) return filled;
+  const Position slot = gaps_.slot_of(entry.position);
+  if (auto filled = fill_below(slot); !filled) return filled;
   Value value = Value::append(entry.bytes, entry.key);
-  const bool is_unsure = entry.is_time_unsure && format_of(backup_) >= kFormat3;
   if (stamp_ || entry.time_ms != 0)
-    stamp_ = stamp_.next(entry.time_ms, value.size(), is_unsure ? entry.position : Position{});
+    stamp_ = stamp_.next(entry.time_ms, value.size(), entry.is_time_unsure ? slot : Position{});
   value.stamp = stamp_;
-  return put(entry.position, std::move(value));
+  return put(slot, std::move(value));
 }
 
 StoreResult<void> BackupRestorer::finish(const NodeOptions& member, std::uint32_t random) {
-  if (auto filled = fill_below(backup_.end.next()); !filled) return filled;
+  if (auto filled = fill_below(gaps_.slot_of(backup_.end).next()); !filled) return filled;
   if (auto flushed = flush(); !flushed) return flushed;
-  WriteBatch initial = initial_batch(member, backup_.begin);
+  WriteBatch initial = initial_batch(member, first_);
   initial.metadata->promised = kRestoredBallot;
-  initial.metadata->list = first_list(backup_, member);
-  if (format_of(backup_) >= kFormat3)
-    initial.metadata->founding = {member.self, random, member.membership.founders().quorum()};
+  initial.metadata->list = first_list(backup_, gaps_, member);
+  initial.metadata->founding = {member.self, random, member.membership.founders().quorum()};
   return store_.write(initial);
 }
 
-StoreResult<void> BackupRestorer::fill_below(Position position) {
-  while (next_ < position)
+StoreResult<void> BackupRestorer::fill_below(Position slot) {
+  while (next_ < slot)
     if (auto done = put(next_, Value::nop()); !done) return done;
   return {};
 }
 
-StoreResult<void> BackupRestorer::put(Position position, Value value) {
+StoreResult<void> BackupRestorer::put(Position slot, Value value) {
   bytes_ += value.size();
-  batch_.actions.push_back({.position = position,
+  batch_.actions.push_back({.position = slot,
                             .promised = kRestoredBallot,
                             .performed = kRestoredBallot,
                             .learned = true,
                             .value = std::move(value)});
-  next_ = position.next();
+  next_ = slot.next();
   if (bytes_ < lowered(Limit::kRestoredBytes, kRestoredBatchBytes) &&
       batch_.actions.size() < lowered(Limit::kRestoredRecords, kRestoredBatchRecords))
     return {};
@@ -102,11 +122,10 @@ StoreResult<void> BackupRestorer::put(Position position, Value value) {
 StoreResult<void> BackupRestorer::flush() {
   if (batch_.empty()) return {};
   bytes_ = 0;
-  // If the backup needs log format 3, the first batch records that format, so that the store packs
-  // consecutive entries into one record.  This metadata does not make the member vote; finish()
-  // does.
-  if (batch_.actions.front().position == backup_.begin && format_of(backup_) >= kFormat3)
-    batch_.metadata.emplace().confirmed_format = format_of(backup_);
+  // The first batch records the format, so that the store packs consecutive entries into one
+  // record.  This metadata does not make the member vote; finish() does.
+  if (batch_.actions.front().position == first_)
+    batch_.metadata.emplace().confirmed_format = kNewestFormat;
   return store_.write(std::exchange(batch_, {}));
 }
 

@@ -4,7 +4,7 @@
 // from a backup.  The caller reads the file.
 
 #include <cstddef>
-#include <utility>
+#include <cstdint>
 
 #include "protocol/client/backup.h"
 #include "protocol/model/replica_store.h"
@@ -18,16 +18,26 @@ namespace holdfast::protocol_service {
 // dropped instead.
 Retention retention_after_restore(const BackupRange& backup);
 
+// The moment of a restore is counted in 64ths of a second since 1970.
+inline constexpr std::uint64_t kRestoreTicksPerSecond = 64;
+// Every result of resume_position() is a multiple of this number.
+inline constexpr std::uint64_t kPositionsPerRestoreTick = 1 << 14;
+
+// Returns the position at which a log goes on that is restored at the moment `ticks`, from a backup
+// that ends at `end` and was taken at the Unix time `taken_seconds`.  It is above all positions of
+// every earlier cluster (docs/internals/adr/0014-restored-clusters.md).  Requires: `end` is below
+// 2^63, and `ticks` below 2^39.
+Position resume_position(Position end, std::uint64_t taken_seconds, std::uint64_t ticks);
+
 // Writes the entries of a backup as if they had been chosen at the lowest ballot.  The calls block.
 class BackupRestorer {
  public:
-  // `store` must be open and empty, and must outlive this object.
-  BackupRestorer(ReplicaStore& store, BackupRange backup)
-      : store_(store),
-        backup_(std::move(backup)),
-        next_(backup_.begin) {}
+  // `store` must be open and empty, and must outlive this object.  `resume` is a result of
+  // resume_position().  The new log has the newest format, whatever the backup says.
+  BackupRestorer(ReplicaStore& store, BackupRange backup, Position resume);
 
-  // Requires: the entries come in ascending order, and lie in the range of the backup.
+  // Requires: the entries come in ascending order, and lie in the range of the backup, outside
+  // its gaps.
   StoreResult<void> add(const ReadEntry& entry);
 
   // Writes the metadata last, which makes the directory that of the voting member `member`.
@@ -35,12 +45,15 @@ class BackupRestorer {
   StoreResult<void> finish(const NodeOptions& member, std::uint32_t random);
 
  private:
-  StoreResult<void> fill_below(Position position);
-  StoreResult<void> put(Position position, Value value);
+  StoreResult<void> fill_below(Position slot);
+  StoreResult<void> put(Position slot, Value value);
   StoreResult<void> flush();
 
   ReplicaStore& store_;
   const BackupRange backup_;
+  const RestoreGaps gaps_;
+  // The slots of the first position of the backup, and of the next one to write.
+  const Position first_;
   Position next_;
   Stamp stamp_;
   WriteBatch batch_;

@@ -42,6 +42,7 @@ void RpcCall::end(const RpcEnd& how) {
 void RpcCall::fail(const Failed& failed) {
   if (ended_) return;
   if (failed.kind != ErrorKind::kTruncated) return end({failed});
+  if (failed.gap) return end({failed, failed.gap->last.next()});
   ask(StatusRequest{}, [this, failed](const Response& response) {
     const auto* const status = std::get_if<MemberStatus>(&response.body);
     if (status == nullptr) return end({std::get<Failed>(response.body)});

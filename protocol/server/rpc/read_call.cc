@@ -35,8 +35,9 @@ void RpcReadCall::await_first() {
       [this, again](const Response& response) {
         const auto* failed = std::get_if<Failed>(&response.body);
         // It is no error if the awaited position is truncated.  The read fails later if its range
-        // is truncated too.
-        if (failed == nullptr || failed->kind == ErrorKind::kTruncated) return catch_up_first();
+        // is truncated too.  But an entry that a restore has lost is in no read.
+        if (failed == nullptr || (failed->kind == ErrorKind::kTruncated && !failed->gap))
+          return catch_up_first();
         if (again && failed->kind == ErrorKind::kNotCaughtUp) return await_first();
         fail(*failed);
       });
@@ -76,11 +77,12 @@ void RpcReadCall::take_range(const MemberStatus& status) {
   next_ = reading_.from.value_or(reading_.follow ? after : status.begin);
   if (reading_.to) {
     last_ = *reading_.to;
-  } else if (after > next_) {
+  } else if (status.gaps.count(next_, after) > 0) {
     last_ = after.previous();
-  } else if (reading_.follow) {
-    // No new entry exists yet, so the call waits for the next position.
-    last_ = next_;
+  } else if (reading_.follow || status.gaps.around_start(next_)) {
+    // No new entry exists yet, so the call waits for the next position.  Or a restore has lost the
+    // position, and the read fails.
+    last_ = status.gaps.skip(next_);
   } else {
     return end({});
   }

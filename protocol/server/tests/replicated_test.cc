@@ -56,19 +56,17 @@ TEST(ServiceRecords, OfFormat4HaveTheStoredFormat) {
   EXPECT_EQ(*encode_service_record(
                 {Kind::kCommand, "x", {1, 2}, Position{2}, {}, 0, 0, 0, 0, 0, 0, 0, "op"}),
             "\x89hfs\x0a\x01\x02\x03\x02opx");
-  const Payload mark = encode_service_record({Kind::kMark});
-  EntryMover mover(Position{0}, Position{100});
-  const Payload first = mover.move(Position{4}, mark);
-  EXPECT_EQ(*first, "\x89hfs\x0c\x04\x03");
-  EXPECT_EQ(*mover.move(Position{5}, mark), "\x89hfs\x0b\x05\x03");
-  EXPECT_EQ(*EntryMover(Position{100}, Position{200}).move(Position{104}, first), *first);
+  EXPECT_EQ(*encode_service_record({.kind = Kind::kMark, .origin = Position{4}, .is_first = true}),
+            "\x89hfs\x0c\x04\x03");
+  EXPECT_EQ(*encode_service_record({.kind = Kind::kMark, .origin = Position{5}}),
+            "\x89hfs\x0b\x05\x03");
 }
 
-RC_GTEST_PROP(ServiceRecords, StayWithinTheirOverheadWhenMoved, (std::uint64_t a)) {
+RC_GTEST_PROP(ServiceRecords, StayWithinTheirOverhead, (std::uint64_t a)) {
   const std::uint64_t large = a | std::uint64_t{1} << 63;
   const Payload entry =
       encode_service_record({Kind::kCommand, "", {large, large}, Position::max()});
-  RC_ASSERT(EntryMover({}, {}).move(Position::max(), entry)->size() <= kRecordOverheadBytes);
+  RC_ASSERT(entry->size() <= kRecordOverheadBytes);
 }
 
 RC_GTEST_PROP(ServiceReports,

@@ -2,16 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
-#include <ctime>
 #include <map>
-#include <random>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "protocol/service/records.h"
 #include "protocol/text/terminal_text.h"
 
 #include "real/backup/backup_copy.h"
@@ -151,8 +148,7 @@ std::string restore_steps(const ClusterFolder& folder,
       "{0}\nEach of these commands stops a machine, moves its data into a folder old.N, restores "
       "it,\n"
       "and starts it. It can be repeated, and `holdfast restore {3}` runs all of them.\n\n{1}{2}\n"
-      "Every client needs its new file from {3}. Use that folder from now on.\n"
-      "A gRPC client notices the restore only if it sends the metadata holdfast-cluster.\n",
+      "Every client needs its new file from {3}. Use that folder from now on.\n",
       said,
       members,
       listeners,
@@ -240,12 +236,6 @@ class Preparation {
           folder_.path.string(),
           folder_.other_cluster_at->text());
     }
-    if (backup_.is_of_service && !arguments_.raises_positions) {
-      notes_ +=
-          "Warning: the service will give out positions again that the old cluster has used. If "
-          "they "
-          "are\nfencing tokens or ids, remove the new folder, and add --raise-positions.\n";
-    }
     if (folder_.access) {
       notes_ +=
           "Warning: the old cluster still works. Stop its writers now: all that it has "
@@ -254,30 +244,15 @@ class Preparation {
     }
   }
 
-  SetupResult<Position> raised_begin() const {
-    if (!backup_.is_of_service)
-      return bad_usage("--raise-positions: " + arguments_.input + " is the backup of a plain log");
-    const auto now = static_cast<std::uint64_t>(std::time(nullptr));
-    const Position begin = protocol_service::raised_begin(now + 1);
-    if (now + 60 >= backup_.head.taken && begin > backup_.head.end) return begin;
-    return bad_usage(
-        "--raise-positions: the backup is younger than this machine's time; set its clock");
-  }
-
   // Chooses the given backup, or writes a changed copy of it into `draft`.
   SetupResult<void> choose_backup(const fs::path& draft) {
     real::BackupChanges changes{.end = arguments_.end};
-    if (arguments_.raises_positions) {
-      const auto begin = raised_begin();
-      if (!begin) return tl::unexpected(begin.error());
-      changes.begin = *begin;
-    }
     if (Access access = restored_access();
         folder_.model().config.tls || access != backup_.head.access)
       changes.access = std::move(access);
     std::error_code ignored;
     path_ = fs::absolute(arguments_.input, ignored);
-    if (!changes.end && !changes.begin && !changes.access) return {};
+    if (!changes.end && !changes.access) return {};
     path_ = kCopyFile;
     const auto copy = real::copy_backup(arguments_.input, draft / path_, changes).and_then([&] {
       return real::survey_backup(draft / path_);
@@ -290,7 +265,7 @@ class Preparation {
   SetupResult<std::vector<File>> files() const {
     // Each restore gets a new id.  With the id of an earlier restore, its machines and clients
     // would mix two logs.
-    const std::uint64_t new_id = backup_.other_cluster(std::random_device()());
+    const std::uint64_t new_id = backup_.restored_cluster;
     const std::uint64_t replaced = folder_.model().config.cluster;
     std::vector<File> files{{kRestorePlanFile, fmt::format("{}\n{}", replaced, path_.string())}};
     auto copied = copy_credentials(folder_, "authorities", files);

@@ -16,8 +16,6 @@ struct RestoredArguments {
   std::string output;
   // The folders of the machines that become the members; empty: the present members.
   std::vector<std::string> members;
-  // For a service: the new cluster is made from a copy of the backup with higher positions.
-  bool raises_positions = false;
   // The last position to keep, if that is not the end of the backup.
   std::optional<Position> end;
   // The backup may be of another cluster, and its roles are dropped if the folder has no TLS.

@@ -45,8 +45,8 @@ constexpr std::string_view kTokensRise = "tokens_rise";
 constexpr Duration kLook = Duration::milliseconds(50);
 // A time without a coordinator counts as an outage if it exceeds the setting by this much.
 constexpr std::uint64_t kOutageMarginMs = 60;
-// The Unix time of a restore.  The simulator's positions end before those of the present time.
-constexpr std::uint64_t kRestoredAtSeconds = 900'000'000;
+// Where a log begins that release 0.4.0 has restored with --raise-positions.
+constexpr std::uint64_t kRaisedBegin = 900'000'000'000'000;
 // The operator repeats a repair after this time.
 constexpr Duration kRepairPause = Duration::seconds(3);
 // Once the faults have ended, the run fails if a request or the log's compaction takes longer than
@@ -70,6 +70,23 @@ bool has_state(const scenarios::Backup& backup) {
     if (record.is_first || (record.kind == Kind::kEnd && marks.contains(record.mark))) return true;
   }
   return backup.range.begin == Position{} || backup.entries.empty();
+}
+
+// Moves the entries as release 0.4.0 could, because such logs and their backups must stay readable.
+void raise_positions(scenarios::Backup& backup) {
+  const std::uint64_t distance = kRaisedBegin - backup.range.begin.value;
+  bool is_first = backup.range.begin == Position{};
+  for (protocol_client::ReadEntry& entry : backup.entries) {
+    auto record = protocol_service::decode_service_record(*entry.bytes);
+    if (record.kind < protocol_service::ServiceRecord::Kind::kForeign) {
+      record.origin = entry.position;
+      record.is_first = std::exchange(is_first, false);
+      entry.bytes = encode_service_record(record);
+    }
+    entry.position = entry.position + distance;
+  }
+  backup.range.begin = backup.range.begin + distance;
+  backup.range.end = backup.range.end + distance;
 }
 
 // What is left of the cluster from whose backup a run is restored.
@@ -550,7 +567,7 @@ std::string ServiceRun::lack_of_compaction() const {
   const Retention kept = node.members().describe().retention;
   const Position wanted =
       std::min(status.snapshot, kept.holds.empty() ? Position::max() : kept.lowest_hold()->from);
-  if (plain_ || node.image().begin().position >= wanted) return "";
+  if (plain_ || node.image().begin().position >= node.members().gaps().slot_of(wanted)) return "";
   return fmt::format("the log is not truncated to position {}", wanted.value);
 }
 
@@ -580,22 +597,14 @@ void ServiceRun::finish() {
   }
 }
 
-// Does to the backup what `prepare-restore --raise-positions` does.
 std::optional<FormerCluster> ServiceRun::remains() const {
   if (!backup_) return std::nullopt;
   FormerCluster former{
       *backup_, records_->commands, records_->commands.back().position, records_->clients};
-  protocol_client::BackupRange& range = former.backup.range;
+  const protocol_client::BackupRange& range = former.backup.range;
   std::erase_if(former.commands,
                 [&](const AppliedCommand& command) { return command.position > range.end.value; });
-  protocol_service::EntryMover mover(range.begin,
-                                     protocol_service::raised_begin(kRestoredAtSeconds));
-  for (protocol_client::ReadEntry& entry : former.backup.entries) {
-    entry.bytes = mover.move(entry.position, entry.bytes);
-    entry.position = mover.moved(entry.position);
-  }
-  range.begin = mover.moved(range.begin);
-  range.end = mover.moved(range.end);
+  if (former.backup.entries.size() % 4 == 0) raise_positions(former.backup);
   return former;
 }
 

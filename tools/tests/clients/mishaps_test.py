@@ -296,7 +296,7 @@ def other_cluster(cluster):
 def restored_cluster(cluster):
     begin(cluster)
     backup = cluster.folder / "backup"
-    cluster.run("append", "kept", *LONG)
+    kept = int(cluster.run("append", "kept", *LONG))
     cluster.run("backup", "--output", backup, *LONG)
     lost = int(cluster.run("append", "lost", *LONG))
     for machine in cluster.machines:
@@ -309,13 +309,22 @@ def restored_cluster(cluster):
     for member in cluster.members:
         said = cluster.run("restore", "--input", backup, "--never-started",
                            config=cluster.config(member))
-    advice = re.search(rf"metadata `(\S+): ({old})`", said)
-    check(advice, f"the restore says what gRPC clients have to send: {said}")
+    resume = int(re.search(r"the log goes on at position (\d+)", said)[1])
     for member in cluster.members:
         cluster.start(member)
-    follow = functools.partial(cluster.stub(cluster.coordinator()).Tail, metadata=[advice.groups()])
+    stub = cluster.stub(cluster.coordinator())
     request = grpc_test.api.TailRequest(**{"from": lost + 1})
+    follow = functools.partial(stub.Tail, metadata=[("holdfast-cluster", old)])
     refused(follow, request, Code.FAILED_PRECONDITION, "refused")
+    failure = refused(stub.Tail, request, Code.OUT_OF_RANGE, "truncated")
+    check(failure.begin == resume, f"a reader of a lost entry is told where to go on: {failure}")
+    request = grpc_test.api.ReadRequest(**{"from": lost + 1})
+    refused(stub.Read, request, Code.OUT_OF_RANGE, "truncated")
+    pages = stub.Tail(grpc_test.api.TailRequest(**{"from": kept + 1}), timeout=60)
+    new = int(cluster.run("append", "new", *LONG))
+    first = next(entry for page in pages for entry in page.entries)
+    pages.cancel()
+    check(first.position == new >= resume, f"a reader of exactly the backup goes on: {first}")
 
 
 def main():

@@ -136,16 +136,13 @@ def test_copy_of_the_folder_and_a_lost_disk(local):
     local.has_all()
 
 
-def test_readers_beyond_the_end_are_warned(local):
+def test_a_position_beyond_the_end_is_refused(local):
     local.running()
     end = int(local.log.split()[0])
-    for command in ("read", "read --local", "retention hold x"):
-        assert "beyond the end" in local.must(f"holdfast {command} --from 1000")
-    assert "beyond" not in local.must(f"holdfast read --from {end + 1}")
-    local.must("holdfast tail --from 1000 2>far &")
+    for command in ("read", "read --local", "tail", "retention hold x"):
+        local.fails(f"holdfast {command} --from 1000", 6, "beyond the end of the log")
+    assert "x holds" not in local.must("holdfast retention show")
+    local.must(f"holdfast read --from {end + 1}", "")
     local.must(f"holdfast tail --from {end + 1} >next 2>&1 &")
-    local.until("grep 'is beyond the end of the log' far")
-    local.must("holdfast status --readers", "...1000 beyond the end...")
     local.append()
     local.until("grep entry next")
-    local.must("! grep beyond next")

@@ -193,29 +193,37 @@ def test_the_wrong_program_stops(new, log_format):
     assert warden.run("query", "k", *warden.at(3)) == "a"
 
 
-def test_tokens_rise_after_a_restore(new):
-    warden = new().found()
-    tokens = [int(warden.run("submit", "put k a"))]
+def test_tokens_rise_after_a_restore(new, programs):
+    queue = new()
+    queue.program = programs.parent / "test/test_queue"
+    queue.found()
+
+    def claim(job):
+        claimed = queue.run("submit", "claim 3600000").split()
+        assert claimed[0] == job
+        return claimed[1]
+
+    tokens = []
     for restored in ("second", "third"):
-        warden.run("backup", "--output", f"{restored}.input")
-        tokens.append(int(warden.run("submit", "put k lost")))
-        warden.wipe()
-        prepare = ("prepare-restore", warden.name, "--input", f"{restored}.input",
-                   "--deadline=0.1s")
-        assert "--raise-positions" in warden.offline(*prepare, "--output", f"{restored}.plain")
-        steps = warden.offline(*prepare, "--output", restored, "--raise-positions")
-        assert "--program holdfastd" in steps and "Warning" not in steps
-        warden.offline(*prepare, "--output", restored, "--raise-positions", code=4)
-        warden.name = restored
+        job = queue.run("submit", "add paint")
+        queue.run("backup", "--output", f"{restored}.input")
+        for _ in range(4):
+            queue.run("submit", "add lost")
+        tokens.append(claim(job))
+        queue.wipe()
+        queue.offline("prepare-restore", queue.name, "--input", f"{restored}.input",
+                      "--deadline=0.1s", "--output", restored)
+        queue.name = restored
         for member in MEMBERS:
-            warden.offline("restore", "--never-started", "--config", warden.config(member),
-                           "--input", f"{restored}/restored.backup")
-            warden.launch(member)
-        assert warden.run("query", "k") == "a"
-        tokens.append(int(warden.run("submit", "put j b")))
-        warden.run("service", "snapshot")
-        time.sleep(1)
-    assert tokens == sorted(set(tokens))
+            queue.offline("restore", "--never-started", "--config", queue.config(member),
+                          "--input", f"{restored}.input")
+            queue.launch(member)
+        assert queue.run("query", "") == "1 waiting, 0 leased"
+        tokens.append(claim(job))
+        assert queue.run("submit", f"finish {job} {tokens[-2]}") == "lost"
+        assert queue.run("submit", f"finish {job} {tokens[-1]}") == "ok"
+        queue.run("service", "snapshot")
+    assert list(map(int, tokens)) == sorted(set(map(int, tokens)))
 
 
 def test_restore_stops_before_a_bad_command(new):
@@ -231,7 +239,7 @@ def test_restore_stops_before_a_bad_command(new):
     prepare = ("prepare-restore", warden.name, "--input", "input", "--deadline=0.1s", "--output=r")
     mark = warden.offline(*prepare, "--to", early, code=2).split("at position ")[1].split(",")[0]
     assert "the first snapshot" in warden.offline(*prepare, "--to", mark, code=2)
-    warden.offline(*prepare, "--to", good, "--raise-positions")
+    warden.offline(*prepare, "--to", good)
     warden.name = "r"
     for member in MEMBERS:
         warden.offline("restore", "--replace", "--never-started", "--config", warden.config(member),

@@ -1,0 +1,119 @@
+"""A restored log goes on above all old positions, and tells the readers of lost entries."""
+
+import json
+import re
+
+import pytest
+
+from files_test import WAIT
+from test_repeated_steps import Operator
+
+REFUSED = 6
+
+
+@pytest.fixture
+def local(shell):
+    site = Operator(shell, "127.0.0.1")
+    site.running()
+    return site
+
+
+def last(site):
+    return int(site.log.splitlines()[-1].split()[0])
+
+
+def back_up(site, file):
+    """Returns the end of the backup, and what it holds."""
+    return json.loads(site.must(f"holdfast backup --json --output {file} {WAIT}"))["end"], site.log
+
+
+def restore(site, folder, file, output, flags=""):
+    """Returns the end of the backup and the position at which the log goes on, as printed."""
+    site.stop("t-1", "t-2", "t-3")
+    site.must(f"holdfast prepare-restore {folder} --input {file} --output {output} "
+              f"--deadline 0.1s {flags}")
+    said = site.must(f"holdfast restore {output} && export HOLDFAST_CONFIG={output}/client")
+    told = re.search(r"ends at position (\d+), and the log goes on at position (\d+)", said)
+    return int(told[1]), int(told[2])
+
+
+def is_lost(site, position, end, resume):
+    text = f"the backup ended at position {end}, and the log goes on at position {resume}"
+    for command in ("read --from", "read --local --from", "tail --from", "retention hold x --from",
+                    "truncate --to"):
+        site.fails(f"holdfast {command} {position}", REFUSED, text)
+
+
+def test_a_reader_of_lost_entries_is_told_and_others_go_on(local):
+    local.must(f"holdfast append --key 7:1 keyed {WAIT} >keyed")
+    local.log += local.must("cat keyed").strip() + "\tkeyed\n"
+    end, kept = back_up(local, "b")
+    for _ in range(3):
+        local.append()
+    saved = last(local) + 1
+    told, resume = restore(local, "t", "b", "r")
+    assert told == end and saved < resume < 2**53
+    local.log = kept
+    local.must(f"holdfast tail --from {end + 1} >tailed 2>&1 &")
+    local.must(f"holdfast read --from {end + 1} && holdfast read --from {resume}", "")
+    for _ in range(5):
+        local.append()
+    local.has_all()
+    new = local.log[len(kept):]
+    assert int(new.split()[0]) >= resume
+    is_lost(local, saved, end, resume)
+    local.fails(f"holdfast read --to {saved}", REFUSED, f"the backup ended at position {end}")
+    local.must(f"holdfast read --from {end + 1}", new)
+    local.must("holdfast read --since 1h", local.log)
+    local.until(f"grep -q ^{last(local)} tailed")
+    local.must("cat tailed", new)
+    local.must("holdfast append --key 7:1 keyed 2>/dev/null | cmp - keyed")
+    assert f"left out {end + 1} to {resume - 1}." in " ".join(local.must("holdfast status").split())
+
+    local.must(f"holdfast retention hold exact --from {end + 1} && holdfast truncate --to {resume}")
+    local.must(f"holdfast read --from {end + 1}", new)
+
+
+def test_positions_rise_through_every_kind_of_restore(local):
+    first_end, first_log = back_up(local, "b1")
+    local.append()
+    _, first = restore(local, "t", "b1", "r1")
+    local.log = first_log
+    local.append()
+    middle, middle_log = last(local), local.log
+    local.append()
+    saved = last(local) + 1
+
+    # A rescue of the restored log, cut before its last entry.
+    local.has_all()
+    local.stop("t-1", "t-2", "t-3")
+    local.must("holdfast dump t-1", f"...{first_log.split()[0]} ...")
+    local.must("holdfast rescue read t-1 --output left && holdfast rescue merge left --output b2",
+               "...entries of positions 0 to ...")
+    local.must("holdfast prepare-restore r1 --input b2 --output r2 --deadline 0.1s "
+               f"--to {middle} && holdfast restore r2 && export HOLDFAST_CONFIG=r2/client")
+    local.log = middle_log
+    local.has_all()
+    assert last(local) > saved
+    local.fails(f"holdfast read --from {saved}", REFUSED, f"ended at position {middle},")
+    is_lost(local, first_end + 2, first_end, first)
+
+    # The first backup for a second time.
+    highest = last(local)
+    _, resume = restore(local, "r2", "b1", "r3", "--yes")
+    local.log = first_log
+    local.has_all()
+    assert last(local) >= resume > highest
+    is_lost(local, highest, first_end, resume)
+
+
+def test_a_long_log_is_read_and_copied_across_the_gap(local):
+    local.must(f"seq 6000 | holdfast append {WAIT} >/dev/null && holdfast read >before")
+    back_up(local, "b")
+    restore(local, "t", "b", "r")
+    local.must(f"seq 6000 | holdfast append {WAIT} >/dev/null && holdfast read >after")
+    local.must("head -n 6001 after | cmp - before && wc -l <after", "12001\n")
+    local.stop("t-2")
+    local.must("rm -r t-2 && holdfastd --config r/member2 </dev/null &>2.log &")
+    local.until("holdfast read --member 2 | cmp - after")
+    local.must(f"holdfast backup --output again {WAIT}", "12001 entries of positions 0 to ...")
