@@ -11,6 +11,8 @@ PROTO = (ROOT / "real/endpoints/grpc/holdfast.proto").read_text()
 # Runs after the page's code: the member that `news` follows dies.
 FAILOVER = """
 import os, sys
+# The page has truncated the log beyond its `after`.
+after = log.Status(api.StatusRequest(), timeout=10).learned
 os.kill(int(sys.argv[1]), 9)
 other = LogStub(grpc.secure_channel("127.0.0.1:7302", credentials))
 while True:
