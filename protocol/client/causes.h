@@ -57,10 +57,6 @@ inline bool is_other_cluster(const Failed& failed) {
   return failed.text.find(verdict_text(Verdict::kCluster)) != std::string::npos;
 }
 
-// Part of the text of kNotAllowed from a machine that refuses every client.  Clients recognise the
-// cause by these words, also in the answers of release 0.3.0.
-inline constexpr std::string_view kClientsUnknownText = "cannot tell its clients apart";
-
 inline constexpr std::string_view kClusterHasChanged =
     "If it was restored from a backup, the cluster has changed: use its new file, and note that "
     "positions after the backup's end now have other entries.";

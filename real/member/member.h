@@ -40,12 +40,12 @@ struct Security {
 // is set.
 Certificates::Source certificate_source(const Config& config);
 
-// Reads the files of the [tls] section; the error names the file that failed.
+// Reads the files of the [tls] section; the error names the file that failed.  Without that
+// section, it fails if the machine would listen beyond loopback, unless Config::accepts_clear_text.
 tl::expected<Security, std::string> load_security(const Config& config);
 
 // These two log warnings for the operator to `journal`.  The first logs settings that are probably
-// mistakes.  The second logs certificates that have expired or expire soon, and a certificate
-// authority that is listed for both members and clients (real/wire/certificates.h).
+// mistakes.  The second logs certificates that have expired or expire soon.
 void say_warnings(const Config& config, Journal& journal);
 void say_warnings(const Certificates& certificates, Journal& journal);
 

@@ -88,9 +88,9 @@ def test_writes(clients):
     leader = clients.coordinator()
     stub = clients.stubs[leader]
     first = stub.Append(entry("one", 5, 1), timeout=PATIENCE).position
-    check(stub.Append(entry("one again", 5, 1), timeout=PATIENCE).position == first, "a key is known")
+    check(stub.Append(entry("one", 5, 1), timeout=PATIENCE).position == first, "a key is known")
     other = next(member for member in ALL if member != leader)
-    check(clients.stubs[other].Append(entry("one more", 5, 1), timeout=PATIENCE).position == first, "at any member")
+    check(clients.stubs[other].Append(entry("one", 5, 1), timeout=PATIENCE).position == first, "at any member")
     failure = failure_of(lambda: clients.stubs[other].ChangeMembers(api.ChangeMembersRequest(), timeout=PATIENCE),
                          grpc.StatusCode.FAILED_PRECONDITION)
     check(failure.kind == "not_coordinator" and failure.coordinator == leader

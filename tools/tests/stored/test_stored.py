@@ -129,8 +129,8 @@ def restored_cluster(programs, backup):
     if needs_tls(backup.parent):
         add_certificates(cluster.folder)
     for member in ALL:
-        offline(programs, "restore", "--config", cluster.config(member), "--input", backup,
-                "--never-started")
+        cluster.told = offline(programs, "restore", "--config", cluster.config(member), "--input",
+                               backup, "--never-started")
     return cluster
 
 
@@ -200,6 +200,9 @@ def check_restore(programs, backup, entries):
     cluster = restored_cluster(programs, backup)
     with running(cluster, ALL):
         check_everywhere(cluster, ALL, entries)
+        # A restore prints the backup's roles, and the operator confirms them.
+        for role, names in re.findall(r"^The backup gives (\w+) to: (.+)", cluster.told, re.M):
+            call(cluster, "roles set", role, *names.split(", "))
         check_access(cluster, backup.parent)
         append(cluster, entries, "after a restore")
 
