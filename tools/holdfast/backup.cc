@@ -177,8 +177,7 @@ class BackupOutput {
     }
     if (arguments_.format == 1 && !range.access.roles.empty()) {
       out_ = tl::unexpected<std::string>(
-          "--format 1: that format cannot hold the roles of the log; leave out the flag, or move "
-          "the roles to the members' files and run `holdfast roles off`");
+          "--format 1: that format cannot hold the roles of the log; leave out the flag");
       return false;
     }
     out_ = arguments_.to_pipe() ? BackupWriter::create(stdout, head_)
