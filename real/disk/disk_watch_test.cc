@@ -30,6 +30,11 @@ TEST(DiskWatch, IsLowBelowTheReserveAndWellAgainWithAMargin) {
   EXPECT_EQ(journal.count("disk_well"), 1u);
 }
 
+TEST(DiskWatch, AFileSystemWithoutASizeIsNotFull) {
+  // Like a ramfs, /proc reports 0 blocks in all.
+  EXPECT_EQ(DiskWatch::free_bytes_of("/proc")(), std::nullopt);
+}
+
 TEST(DiskWatch, WithoutAReserveOrAnAnswerItIsNeverLow) {
   EventLoop loop;
   CapturingJournal journal;

@@ -141,7 +141,7 @@ TEST_F(DataDirectoryTest, OneOfTheVersionBeforeBecomesOneOfThis) {
               HasSubstr("\"member 1\", but the configuration says \"member 2\""));
   EXPECT_EQ(read_bytes(path() + "/identity"), before);
   EXPECT_TRUE(DataDirectory::take(config()).has_value());
-  EXPECT_EQ(read_bytes(path() + "/identity"), own);
+  EXPECT_EQ(read_bytes(path() + "/identity"), "holdfast 2" + own.substr(own.find('\n')));
 }
 
 // In a directory without `identity`, such as one imported from Mesos, the log names its owner.
