@@ -18,7 +18,9 @@ def member(number):
                for kind in ("address", "client_address", "http_address", "grpc_address")}}
 
 
-LIST = {"version": 9, "founders": 41, "format": 3, "member": [member(1), member(2)],
+# With this gap, the positions from 0 on are stored under the numbers from SHIFT on.
+GAP, SHIFT = [100, 109], 10
+LIST = {"version": 9, "founders": 41, "format": 3, "gaps": GAP, "member": [member(1), member(2)],
         "goal": [member(3)], "known": [{"member": 2, "incarnation": 43, "voted": 42}],
         "retention": {"changes": 4, "age_ms": 44, "bytes": 45,
                       "hold": [{"name": b"billing", "from": 46}]},
@@ -32,22 +34,23 @@ METADATA = {
     "boots": [{"nonce": 64, "opened_at": 5}], "founding": b"\x02\x01\xab\xcd\xef",
     "marks": [{"member": 2, "life": 65, "boot": 66, "count": 67}], "lost": [68, 69]}
 VALUES = [
-    {"type": "NOP", "nop": {"tombstone": True, "begin_at": 3}},
+    {"type": "NOP", "nop": {"tombstone": True, "begin_at": SHIFT + 3}},
     {"type": "NOP", "nop": {"list": LIST}},
     # The checksum is XXH3-64 of no bytes.
     {"type": "APPEND", "append": {"bytes": b"", "checksum": 0x2D06800538D394C2, "client": 71,
                                   "sequence": 72, "time_ms": 73, "total_bytes": 74,
-                                  "unsure_from": 1}},
-    {"type": "TRUNCATE", "truncate": {"to": 1}}]
+                                  "unsure_from": SHIFT + 1}},
+    {"type": "TRUNCATE", "truncate": {"to": SHIFT + 1}}]
 ACTIONS = [{"position": position, "promised": 51, "performed": 50, "learned": True, **value}
-           for position, value in enumerate(VALUES)]
+           for position, value in enumerate(VALUES, SHIFT)]
 NEVER_WRITTEN = {"append.cksum"}
 # What the dump shows in another form than the stored one.
 SHOWN_AS = {
     "access": {"roles": [{"role": "read", "names": ["shop"]}],
                "owners": [{"hold": "billing", "name": "bank"}],
                "authors": [{"setting": "roles", "name": "root", "time_ms": 47}]},
-    "founding": "0201abcdef", "name": "billing", "checksum": True,
+    "founding": "0201abcdef", "name": "billing", "checksum": True, "to": 1,
+    "gaps": [{"first": GAP[0], "last": GAP[1]}],
     "lost": [{"first": 68, "last": 69}]}
 
 
@@ -83,7 +86,7 @@ def dump(record_type, programs, tmp_path):
                *({"type": "ACTION", "action": action} for action in ACTIONS)]
     mesos_directory.store(tmp_path / "log", [
         (b"%010d" % key, record_type(**record).SerializeToString())
-        for key, record in enumerate(records)])
+        for key, record in zip([0, *range(SHIFT + 1, SHIFT + len(records))], records)])
     return lambda *flags: subprocess.run([programs / "holdfast", "dump", tmp_path / "log", *flags],
                                          text=True, capture_output=True, check=True).stdout
 
@@ -103,6 +106,7 @@ def test_json_has_the_actions(dump):
     records = json.loads(dump("--json"))["records"]
     assert len(records) == len(ACTIONS)
     for record, action in zip(records, shown(ACTIONS)):
+        action["position"] -= SHIFT
         value = action.pop(action["type"].lower())
         assert {**record, **record["value"]}.items() >= {**action, **value}.items()
 
