@@ -238,8 +238,9 @@ StoreResult<bool> check_identity(const std::string& path,
     return fail(StoreError::Kind::kForeign,
                 path + "/identity: its first line is \"" + found.substr(0, found.find('\n')) +
                     "\", this release expects \"" +
-                    std::string(kVersion.substr(0, kVersion.size() - 1)) +
-                    "\" to \"holdfast 4\"; start the release that created this directory or, if "
+                    std::string(kVersion.substr(0, kVersion.size() - 1)) + "\" to \"holdfast " +
+                    std::to_string(kLatestVersion) +
+                    "\"; start the release that created this directory or, if "
                     "the file is damaged, "
                     "start the member with an empty directory");
   }

@@ -310,7 +310,7 @@ int check_backup(const CheckArguments& arguments) {
   }
   std::puts(fmt::format("{}: intact, {} entries of positions {} to {} of cluster {} (id {}, log "
                         "{}), taken {}; retention: {}; without prepare-restore, a cluster restored "
-                        "from it now gets the id {}",
+                        "from it now has the id {}",
                         arguments.file,
                         survey->entries,
                         head.begin.value,
