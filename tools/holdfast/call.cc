@@ -22,6 +22,18 @@ using real::ErrorKind;
 using real::ExitCode;
 using real::Failed;
 
+namespace {
+
+// Returns false for a script that redirects standard input, output or error, or that runs in the
+// background, because a question would get no answer.
+bool has_person_at_terminal() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 &&
+         ::isatty(STDERR_FILENO) == 1 && (foreground < 0 || foreground == ::getpgrp());
+}
+
+}  // namespace
+
 int complain(const std::string& text, ExitCode code) {
   std::fprintf(stderr, "holdfast: %s\n", real::terminal_text(text).c_str());
   return static_cast<int>(code);
@@ -34,12 +46,6 @@ std::string argument_name(std::string name) {
 
 void warn(const std::string& text) {
   complain("warning: " + text, ExitCode::kDone);
-}
-
-bool has_person_at_terminal() {
-  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
-  return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 &&
-         ::isatty(STDERR_FILENO) == 1 && (foreground < 0 || foreground == ::getpgrp());
 }
 
 bool is_confirmed(const std::string& consequence) {

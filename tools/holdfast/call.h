@@ -44,7 +44,6 @@ void warn(const std::string& text);
 
 // For a command without --yes.  Shows `consequence`, and asks a person at a terminal whether to go
 // on; a script is refused.  After false, the command should exit with kUsage.
-bool has_person_at_terminal();
 bool is_confirmed(const std::string& consequence);
 
 // The first function parses --deadline, and the second also loads the configuration.  On failure

@@ -47,14 +47,14 @@ struct TimeArguments {
 };
 
 constexpr const char* kReadFooter =
-    "On a terminal, control characters in entries are escaped; pipes and files get the bytes.\n"
+    "Control characters, and bytes that are not UTF-8, are escaped unless you give --raw.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no member answered in time,\n"
     "11 the disk of standard output is full, 141 broken pipe on standard output.";
 
 constexpr const char* kTailFooter =
     "Prints each entry once and in order, even if it has to switch to another member.  If it\n"
     "finds no machine in touch with the coordinator, it warns and waits; with --deadline it ends.\n"
-    "On a terminal, control characters in entries are escaped; pipes and files get the bytes.\n"
+    "Control characters, and bytes that are not UTF-8, are escaped unless you give --raw.\n"
     "Exit codes: 0 ended by Ctrl-C or SIGTERM, 2 bad usage or configuration, 6 refused (the\n"
     "next entry was truncated), 7 no member answered in time, 11 the disk of standard output is\n"
     "full, 141 broken pipe on standard output.";
@@ -104,12 +104,7 @@ struct Printer {
     ::fputc_unlocked('\t', stdout);
     if (with_times)
       std::printf("%s\t", entry.time_ms == 0 ? "-" : time_text(entry.time_ms).c_str());
-    if (output.is_terminal()) {
-      std::fputs(real::terminal_text(*entry.bytes).c_str(), stdout);
-    } else {
-      ::fwrite_unlocked(entry.bytes->data(), 1, entry.bytes->size(), stdout);
-    }
-    ::fputc_unlocked('\n', stdout);
+    output.print_line(*entry.bytes);
   }
 };
 

@@ -160,17 +160,12 @@ bool removes_most(const Call& call, const RetentionReport& report) {
          status->gaps.count(report.keep_from, status->learned->next());
 }
 
-// Asks for confirmation at a terminal.  A script gets only a warning.
-bool may_remove_most(const RetentionArguments& arguments, const RetentionReport& report) {
-  const std::string loss = fmt::format("keeping {} removes most of the log, the positions {} to {}",
-                                       limits_text(report.retention),
-                                       report.begin.value,
-                                       report.keep_from.value - 1);
-  if (arguments.json || !has_person_at_terminal()) {
-    warn(loss + "; --yes omits this warning");
-    return true;
-  }
-  return is_confirmed(loss + ", which cannot be undone");
+bool may_remove_most(const RetentionReport& report) {
+  return is_confirmed(
+      fmt::format("keeping {} removes most of the log for good, the positions {} to {}",
+                  limits_text(report.retention),
+                  report.begin.value,
+                  report.keep_from.value - 1));
 }
 
 // Parses a limit.  In the request, 0 means no limit, but "0s" reads like "keep nothing", so the
@@ -181,10 +176,6 @@ bool read_limit(const char* flag,
                 const Parse& parse,
                 std::optional<std::uint64_t>& limit) {
   if (text == "none") limit = 0;
-  if (text == "") {
-    warn(fmt::format("{} is empty, so that limit stays as it is", flag));
-    return true;
-  }
   if (!text || limit) return true;
   const tl::expected<std::uint64_t, std::string> number = parse(*text);
   if (number && *number > 0) {
@@ -199,7 +190,7 @@ bool read_limit(const char* flag,
 }
 
 int set(const RetentionArguments& arguments, const Call& call) {
-  if (arguments.age.value_or("").empty() && arguments.size.value_or("").empty())
+  if (!arguments.age && !arguments.size)
     return complain("give --age, --size or both", ExitCode::kUsage);
   const auto parse_ms = [](const std::string& text) {
     return real::parse_duration(text).map(
@@ -213,7 +204,7 @@ int set(const RetentionArguments& arguments, const Call& call) {
   if (!arguments.dry_run && !arguments.yes) {
     const auto report = preview(call, limits);
     if (!report) return complain(report.error());
-    if (*report && removes_most(call, **report) && !may_remove_most(arguments, **report))
+    if (*report && removes_most(call, **report) && !may_remove_most(**report))
       return static_cast<int>(ExitCode::kUsage);
   }
   return ask(arguments, call, [&](real::Client& client) {
@@ -291,8 +282,7 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
       "--size",
       [=](const std::string& size) { arguments->size = size; },
       "How many bytes of entries are kept, like 50GiB; or none");
-  setting->add_flag(
-      "--yes", arguments->yes, "Do not ask or warn when most of the log would be deleted");
+  setting->add_flag("--yes", arguments->yes, "Go on although most of the log would be deleted");
   setting->add_flag("--dry-run", arguments->dry_run, "Only show what would be deleted");
   CLI::App* const holding =
       add("hold", "Keep what a reader still needs, whatever the limits are", hold);

@@ -144,7 +144,7 @@ def removed_while_away(cluster):
     begin(cluster)
     cluster.stop(3)
     cluster.run("member", "replace", 3, cluster.address(cluster.listener, "address"), *LONG)
-    cluster.run("member", "remove", 1, 2, *LONG)
+    cluster.run("member", "remove", 1, 2, "--yes", *LONG)
     cluster.start(3)
     await_text(cluster, cluster.log(3), "event=removed")
     cluster.run("append", "news", *LONG)
@@ -261,7 +261,7 @@ def slow_backup(cluster):
                               stdout=subprocess.PIPE)
     readers.append(backup)
     head = backup.stdout.read(100_000)
-    cluster.run("retention", "set", "--size", "1MiB", *LONG)
+    cluster.run("retention", "set", "--size", "1MiB", "--yes", *LONG)
     coordinator = cluster.coordinator()
     # The coordinator reports the size at the check at which it would also truncate.
     wait_until(lambda: cluster.metric(coordinator, "holdfast_log_bytes"), "it checks", cluster)

@@ -81,7 +81,9 @@ def test_limits_that_leave_nothing(local):
     local.fails(f"{prepare} --until nonsense", 2, "--until: ")
     local.fails("holdfast backup --to 1 --output c", 2, "--input")
     local.must("test ! -e r && test ! -e .r.part && test ! -e c")
-    local.must(f"{prepare} --to 99", "...nothing is left out...")
+    local.fails(f"{prepare} --to 99999999999", 2, "nothing would be left out")
+    local.fails(f"{prepare} --until 2999-01-01", 2, "nothing would be left out")
+    local.must(prepare)
     local.fails(prepare, 4, "go on with `holdfast restore r`")
     local.fails("holdfast restore t", 2, "is not from `holdfast prepare-restore`")
     local.fails("holdfast restore r/client", 2, "is not the folder of a machine")
@@ -116,11 +118,12 @@ def test_restore_that_a_later_one_has_overtaken(remote):
 def test_edits_on_a_machine_survive(remote):
     remote.running()
     remote.must(r"""printf '[tunables]\nscrub_interval = "2d"\n' >>etc/t-1.toml""")
-    remote.must("sed -i s/repair/stop/ etc/t-1.toml")
     remote.prepare_restore()
-    said = remote.must("holdfast restore r")
-    assert "keeps tunables.scrub_interval" in said and "values of store.on_damage replace" in said
-    remote.must("grep -q 2d etc/t-1.toml && grep -q stop etc/t-1.toml.~1~")
+    remote.must(r"""printf '[tunables]\nscrub_interval = "3d"\n' >>r/member1/t-1.toml""")
+    remote.fails("holdfast restore r", 6, "differs from r/member1/t-1.toml in tunables.scrub_")
+    remote.must("sed -i /3d/d r/member1/t-1.toml")
+    remote.must("holdfast restore r", "...keeps tunables.scrub_interval...")
+    remote.must("grep -q 2d etc/t-1.toml")
     remote.must("holdfast doctor r", "0 problems, 0 warnings...")
 
 

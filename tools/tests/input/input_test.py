@@ -142,6 +142,7 @@ def retention(folder):
 
         begin = fill()
         shrink = ("retention", "set", "--size", "1MiB")
+        run(*shrink, code=USAGE, says="removes most of the log.*add --yes")
         for typed in (b"\n", b"n\n", b"\x04"):
             code, shown = on_terminal(*shrink, typed=typed)
             check(code == USAGE and "most of the log" in shown, f"it asks: {shown}")
@@ -152,7 +153,6 @@ def retention(folder):
             lambda: on_terminal(*shrink, typed=b"y\n")[0] == DONE,
             lambda: on_terminal(*shrink, "--yes")[0] == DONE,
             lambda: run(*shrink, "--yes", says=""),
-            lambda: run(*shrink, says="warning: .* removes most of the log"),
         ):
             fill()
             check(confirmed(), "the limit is set")
@@ -194,7 +194,8 @@ def lines(folder):
             once = rf"\A[^\n]*{warning}[^\n]*\n\Z" if warning else ""
             for way in (("--lines", folder / "lines"), ("--in-flight", 4)):
                 positions = run("append", *way, stdin=content, says=once).split()
-                stored = b"".join(run("read", "--from", int(p), "--to", int(p)) for p in positions)
+                stored = b"".join(run("read", "--raw", "--from", int(p), "--to", int(p))
+                                  for p in positions)
                 wanted = zip(positions, content.removesuffix(b"\n").split(b"\n"), strict=True)
                 check(stored == b"".join(b"%s\t%s\n" % each for each in wanted), f"{stored}")
 
@@ -227,7 +228,7 @@ def terminal(folder):
     with cluster_in(folder) as cluster:
         (folder / "entry").write_bytes(entry)
         at = int(run("append", "--file", folder / "entry"))
-        check(run("read") == b"%d\t%s\n" % (at, entry), "a pipe gets the bytes")
+        check(run("read", "--raw") == b"%d\t%s\n" % (at, entry), "--raw gives the bytes")
         shown = on_terminal("read")[1]
         check(shown == f"{at}\t" + r"ok\n99\tforged\x1b[2J\xc2\x9b\x7f é" + "\n", repr(shown))
         shown = on_terminal("read", "--json")[1]

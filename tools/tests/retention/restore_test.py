@@ -16,7 +16,7 @@ def fill(cluster):
     """Three times the limit, all of it held."""
     cluster.begin()
     cluster.run("retention", "hold", "billing", "--from", 1)
-    cluster.run("retention", "set", "--size", "1MiB")
+    cluster.run("retention", "set", "--size", "1MiB", "--yes")
     cluster.run("append", "--in-flight", 16, stdin=("x" * 32768 + "\n") * 96)
 
 
@@ -72,7 +72,7 @@ def holds(cluster):
     check(cluster.machines() == {1, 3, 4}, "the members change", cluster)
 
     cluster.finish()
-    cluster.run("retention", "set", "--size", "1MiB")
+    cluster.run("retention", "set", "--size", "1MiB", "--yes")
     expect_held(cluster)
     cluster.run("retention", "release", "billing")
     wait_until(lambda: cluster.retention()["bytes"] == MIB, "the limit applies", cluster)
@@ -81,7 +81,7 @@ def holds(cluster):
 def age(cluster):
     cluster.begin()
     cluster.run("retention", "hold", "all", "--from", 1)
-    cluster.run("retention", "set", "--age", "1s")
+    cluster.run("retention", "set", "--age", "1s", "--yes")
     cluster.run("append", "old")
     cluster.run("backup", "--output", cluster.folder / "backup")
     said = restore(cluster, cluster.folder / "backup")
@@ -107,7 +107,7 @@ def rescue(cluster):
     check(said["retention"] == wanted, f"the merge names them: {said}")
     restore(cluster, backup)
     cluster.finish()
-    cluster.run("retention", "set", "--size", "1MiB")
+    cluster.run("retention", "set", "--size", "1MiB", "--yes")
     expect_held(cluster)
 
 
