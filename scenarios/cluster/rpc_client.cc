@@ -125,6 +125,7 @@ std::string RpcClient::choose_start(RpcReading& reading, std::uint32_t back) {
   if (way == 0) return "";
   if (way == 1 && seen_.time_ms != 0) {
     reading.since_ms = seen_.time_ms;
+    reading.accepts_gap = calls_.below(2) == 0;
     return " since a time";
   }
   reading.from = calls_.first_of_last(back - 1);
@@ -179,6 +180,7 @@ bool RpcClient::read(const std::string& method,
                      const RpcReading& reading,
                      std::optional<Position> must_include) {
   const Position since = seen_.position;
+  const bool is_sure = !seen_.is_time_unsure;
   const auto exchange = call(method, at, {.request = reading});
   const Position truncated =
       calls_.host().notebook.gaps().position_of(calls_.host().judges.facts().chosen().truncated());
@@ -201,6 +203,9 @@ bool RpcClient::read(const std::string& method,
     // The read is recorded from the latest position at which it was allowed to start, so that the
     // invariant checker `no_holes` notices if the first page has skipped entries.
     if (!next && !page.entries.empty() && (reading.since_ms || !reading.follow)) {
+      if (reading.since_ms && !reading.accepts_gap && page.entries.front().position > since &&
+          is_sure)
+        wrong("hides that entries since its time are truncated");
       const Position latest_start = reading.since_ms ? std::max(since, truncated) : truncated;
       next = std::min(latest_start, page.entries.front().position);
     }

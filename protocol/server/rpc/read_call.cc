@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/client/causes.h"
+
 namespace holdfast::protocol_service {
 namespace {
 
@@ -60,6 +62,17 @@ void RpcReadCall::find_first(const MemberStatus& status) {
   ask(FindRequest{*reading_.since_ms}, [this, status](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
     reading_.from = std::get<Found>(response.body).position;
+    check_gap(status);
+  });
+}
+
+// This needs another status, because the log may have been truncated before the search.
+void RpcReadCall::check_gap(const MemberStatus& status) {
+  ask(StatusRequest{}, [this, status](const Response& response) {
+    if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
+    const auto gap =
+        gap_since(*reading_.since_ms, *reading_.from, std::get<MemberStatus>(response.body));
+    if (gap && !reading_.accepts_gap) return fail(*gap);
     if (reading_.to && *reading_.to < *reading_.from) return end({});
     take_range(status);
   });

@@ -17,6 +17,8 @@ struct RpcReading {
   std::optional<Position> await;
   // If set, the stream starts at the entries appended at this Unix time, instead of at `from`.
   std::optional<std::uint64_t> since_ms = std::nullopt;
+  // With `since_ms`: the call does not fail if entries since that time may be truncated.
+  bool accepts_gap = false;
   bool linearizable = false;
   // If true, the stream does not stop at the end of the log but waits for new entries.
   bool follow = false;
@@ -40,6 +42,7 @@ class RpcReadCall : public RpcCall {
   void catch_up_first();
   void choose_range();
   void find_first(const MemberStatus& status);
+  void check_gap(const MemberStatus& status);
   void take_range(const MemberStatus& status);
   void read_on();
   void wait_for_memory(const Entries& page);

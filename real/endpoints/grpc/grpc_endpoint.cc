@@ -68,6 +68,7 @@ template <typename In>
 void take_start(const In& in, RpcReading& reading) {
   reading.from = position_of(in.has_from(), in.from(), reading);
   if (in.has_since_ms()) reading.since_ms = in.since_ms();
+  reading.accepts_gap = in.accept_gap();
   if (reading.from && reading.since_ms) {
     reading.wrong = Failed{.kind = ErrorKind::kBadRequest, .text = "set either from or since_ms"};
   }

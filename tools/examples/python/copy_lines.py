@@ -64,9 +64,13 @@ class Log:
         """Appends keyed requests.  What has no position is sent again under its key, and is in the log once."""
         end = time.monotonic() + PATIENCE
         while True:
-            # Results come before the call's time is up, also for entries that failed.
-            request = api.AppendStreamRequest(entries=entries, patience_ms=1000 * (ATTEMPT - 1))
             try:
+                if not entries[0].HasField("after"):
+                    after = self.stub.Status(api.StatusRequest(), timeout=ATTEMPT).learned
+                    for entry in entries:
+                        entry.after = after
+                # Results come before the call's time is up, also for entries that failed.
+                request = api.AppendStreamRequest(entries=entries, patience_ms=1000 * (ATTEMPT - 1))
                 (response,) = self.stub.AppendStream(iter([request]), timeout=ATTEMPT)
             except grpc.RpcError as error:
                 self.turn(failure_of(error), error.details(), end)
@@ -101,7 +105,7 @@ class Log:
 
 
 def batches(lines):
-    """Keyed requests.  One batch at a time is under way, so the members still know the keys that are sent again."""
+    """Keyed requests."""
     client = random.SystemRandom().randrange(1, 1 << 63)
     batch, size = [], 0
     for number, line in enumerate(lines, start=1):
