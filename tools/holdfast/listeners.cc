@@ -75,6 +75,7 @@ class Forest {
     if (machine.branch->votes) {
       const auto status = client_.status(*at, kFirstAnswerTime);
       machine.coordinates = status && status->role == real::MemberRole::kCoordinator;
+      if (status) gaps_ = status->gaps;
     }
     if (machine.branch->learned) {
       learned_ = std::max(learned_, machine.branch->learned->next().value);
@@ -85,7 +86,7 @@ class Forest {
   }
 
   std::uint64_t lag_of(const Branch& branch) const {
-    return learned_ - (branch.learned ? branch.learned->next().value : 0);
+    return gaps_.count(branch.learned ? branch.learned->next() : Position{}, {learned_});
   }
 
  private:
@@ -93,6 +94,7 @@ class Forest {
   std::set<std::string> seen_;
   // This is the first position that none of the answering machines has learned.
   std::uint64_t learned_ = 0;
+  RestoreGaps gaps_;
 };
 
 std::string machine_text(const Machine& machine, const Forest& forest) {
