@@ -334,12 +334,6 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
   for (const auto& [id, status, is_starting, trouble] : members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
-    if (!is_of_service && status->service) {
-      return {Level::kRefused,
-              "Appends do not work now: " + named({id}) +
-                  " coordinates, and runs a service that most members do not run.",
-              "Run `holdfast hand-over --to MEMBER` for a member without a service."};
-    }
     if (!is_of_service || (status->service && status->service->is_ready)) continue;
     if (status->service && status->service->is_suspended) {
       return {Level::kRefused,

@@ -71,21 +71,51 @@ void note_lags(const Survey& found, Notices& notices) {
   }
 }
 
-Notice notice_of_difference(const Survey::Row& row) {
+// Returns the member with the latest program among those whose service answers clients, or null.
+const Survey::Row* serving_member(const Survey& found) {
+  const Survey::Row* best = nullptr;
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status || !row.status->service || !row.status->service->is_ready) continue;
+    if (best == nullptr || row.status->service->newest > best->status->service->newest) best = &row;
+  }
+  return best;
+}
+
+Notice notice_of_suspension(const Survey& found, const Survey::Row& row) {
   const ServiceStatus& service = *row.status->service;
+  const std::string member = "Member " + id_of(row);
   if (!service.differs) {
     return {"service",
-            "Member " + id_of(row) + " has skipped a command, and is suspended.",
+            member + " has skipped a command, and is suspended.",
             "Start every member that has stopped with the same --skip; a snapshot then follows. If "
             "a member has applied the command, or is gone, choose whose state holds with `holdfast "
             "service snapshot --accept MEMBER`."};
   }
+  const std::string differs = member + " differs in its answers or its state, and is suspended.";
+  const Survey::Row* const serving = serving_member(found);
+  if (serving == nullptr) {
+    return {"service",
+            differs,
+            "No member has the state that clients have seen. Start one member with the program "
+            "that has answered them, and run `holdfast status` again."};
+  }
+  const std::string accept = "run `holdfast service snapshot --accept " + id_of(*serving) + "`.";
+  const std::uint32_t newest = serving->status->service->newest;
+  if (service.newest < newest) {
+    return {"service",
+            differs + " It runs an earlier program than the one that has answered clients.",
+            "To keep those answers, " + accept};
+  }
+  if (service.newest > newest) {
+    return {"service",
+            differs + " It runs a later program than the one that has answered clients.",
+            "Stop the roll, and start the earlier program there again."};
+  }
   return {"service",
-          "Member " + id_of(row) + " differs in its answers or its state" +
-              (service.is_suspended ? ", and is suspended." : "."),
-          "If its program is new, go back to the earlier one. Otherwise keep its file "
-          "log/state/answers.txt, and run `holdfast service snapshot`; if no quorum agrees, add "
-          "--accept MEMBER."};
+          differs,
+          "If you have changed its program by mistake, start the other one again. Otherwise keep "
+          "its file log/state/answers.txt, and " +
+              accept};
 }
 
 void note_names(const Survey& found, Notices& notices) {
@@ -105,23 +135,32 @@ void note_names(const Survey& found, Notices& notices) {
 
 void note_services(const Survey& found, Notices& notices) {
   const bool is_of_service = is_log_of_service(found.rows);
+  const bool has_suspended = std::ranges::any_of(found.rows, [](const Survey::Row& row) {
+    return row.status && row.status->service && row.status->service->is_suspended;
+  });
   note_names(found, notices);
   for (const Survey::Row& row : found.rows) {
     if (!row.status || (!is_of_service && !row.status->service)) continue;
     const std::uint64_t unapplied = unapplied_of(*row.status);
     if (!is_of_service) {
       notices.push_back({"service",
-                         "Member " + id_of(row) + " runs a service that most members do not run.",
+                         "Member " + id_of(row) +
+                             " runs a service that most members do not run, so they refuse it.",
                          "If this is a plain log, stop that member, remove the file `service` from "
-                         "its data directory, and start holdfastd there. As the coordinator it "
-                         "refuses appends."});
+                         "its data directory, and start holdfastd there."});
     } else if (!row.status->service) {
-      notices.push_back({"service",
-                         "Member " + id_of(row) + " does not run the service that others run.",
-                         "Start it with the service's program. As the coordinator it would refuse "
-                         "commands, and let clients delete the service's state."});
-    } else if (row.status->service->differs || row.status->service->is_suspended) {
-      notices.push_back(notice_of_difference(row));
+      notices.push_back(
+          {"service",
+           "Member " + id_of(row) + " does not run the service, so the others refuse it.",
+           "Start it with the service's program."});
+    } else if (row.status->service->is_suspended) {
+      notices.push_back(notice_of_suspension(found, row));
+    } else if (row.status->service->differs && !has_suspended) {
+      notices.push_back(
+          {"service",
+           "Member " + id_of(row) + " finds no quorum with its answers or its state.",
+           "Compare the members' files log/state/answers.txt, correct the program, and "
+           "choose a state with `holdfast service snapshot --accept MEMBER`."});
     } else if (!row.status->service->is_ready) {
       notices.push_back({"service",
                          "The service of member " + id_of(row) + " is not ready, at position " +

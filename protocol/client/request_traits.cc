@@ -239,11 +239,11 @@ RequestTraits traits_of_kind(const WatchRequest&) {
   return traits;
 }
 
-RequestTraits traits_of_kind(const ServiceRequest&) {
+RequestTraits traits_of_kind(const ServiceRequest& request) {
   return {.name = "service",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = kLinksVersion,
+          .since = request.discards_from ? kGapsVersion : kLinksVersion,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kListenerRedirects,

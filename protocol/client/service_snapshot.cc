@@ -10,7 +10,8 @@ namespace holdfast::protocol_client {
 
 ClientResult<MemberStatus> write_service_snapshot(ClusterClient& client,
                                                   std::optional<NodeId> accepted,
-                                                  Duration timeout) {
+                                                  Duration timeout,
+                                                  std::optional<Position> discards_from) {
   // A member checks this often whether it is fit to coordinate.
   constexpr Duration kTimeToBecomeFit = Duration::milliseconds(250);
   Dialer& dialer = client.dialer();
@@ -27,9 +28,10 @@ ClientResult<MemberStatus> write_service_snapshot(ClusterClient& client,
   if (!accepted) return client.administer({ServiceRequest::Purpose::kSnapshot, after}, left());
   // The member is asked first, because a suspended one would otherwise pass its new role on at
   // once.
+  const ServiceRequest request{
+      .purpose = ServiceRequest::Purpose::kAccept, .after = after, .discards_from = discards_from};
   while (true) {
-    auto done = client.administer(
-        at, {ServiceRequest::Purpose::kAccept, after}, std::min(left(), client.options().silence));
+    auto done = client.administer(at, request, std::min(left(), client.options().silence));
     if (done || !is_temporary_error(done.error().kind) || dialer.now() + kTimeToBecomeFit >= end)
       return done;
     dialer.sleep_until(dialer.now() + kTimeToBecomeFit);

@@ -10,9 +10,11 @@
 namespace holdfast::protocol_service {
 namespace {
 
-Failed lacks_service(const NodeOptions& options) {
-  return {.kind = ErrorKind::kBadRequest,
-          .text = "nothing was done: the machine at " + options.client_address +
+// A machine that knows no coordinator may be the only one without the service, which the others
+// refuse.  Its error is temporary, so that the client goes on to them.
+Failed lacks_service(const Node& node) {
+  return {.kind = node.coordinator() ? ErrorKind::kBadRequest : ErrorKind::kNotReady,
+          .text = "nothing was done: the machine at " + node.options().client_address +
                   " runs no service; start it with the service's own program, or use `holdfast "
                   "append` and `holdfast read` for a plain log"};
 }
@@ -77,7 +79,7 @@ std::optional<Failed> RequestHandler::refusal_by_program(const Request& request)
 
 RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
                                               const StartingRequest& starting) {
-  if (service_ == nullptr) return lacks_service(node_.options());
+  if (service_ == nullptr) return lacks_service(node_);
   const std::size_t bytes_max = node_.options().entry_bytes_max;
   const std::string_view caller = service_->wants_caller() && starting.request.client
                                       ? *starting.request.client
@@ -114,7 +116,7 @@ RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
 }
 
 RequestHandler::Answer RequestHandler::answer(const QueryRequest& request, Instant deadline) {
-  if (service_ == nullptr) return lacks_service(node_.options());
+  if (service_ == nullptr) return lacks_service(node_);
   auto answered = service_->query(request, deadline);
   if (!answered) return std::move(answered.error());
   const std::size_t bytes_max = node_.options().entry_bytes_max;
@@ -126,12 +128,12 @@ RequestHandler::Answer RequestHandler::answer(const QueryRequest& request, Insta
 
 // Dispatcher gives a watch to WaitingQueries if this machine has a service.
 RequestHandler::Answer RequestHandler::answer(const WatchRequest&, Instant) {
-  return lacks_service(node_.options());
+  return lacks_service(node_);
 }
 
 RequestHandler::Answer RequestHandler::answer(const ServiceRequest& request,
                                               const StartingRequest& starting) {
-  if (service_ == nullptr) return lacks_service(node_.options());
+  if (service_ == nullptr) return lacks_service(node_);
   if (request.purpose != ServiceRequest::Purpose::kAccept) {
     if (auto failed = leadership_.lead(starting.deadline)) return std::move(*failed);
   }

@@ -43,7 +43,6 @@ Replicator::Replicator(Host& host,
       has_report_(type.has_report),
       info_(type.info),
       has_info_(type.has_info),
-      compares_(type.has_info || settings.compares),
       worker_({std::move(type), settings.sessions}, settings.spool_memory_bytes, queue),
       follower_(host.node()),
       advanced_(host.scheduler()),
@@ -110,10 +109,10 @@ void Replicator::note_plain_entry(Position position) {
     say(Level::kWarning,
         "service_skips_entry",
         {{"position", std::to_string(position.value)},
-         {"why", "a client appended it through a member that does not run the service"},
+         {"why", "a client appended it before the log had this service"},
          {"next",
-          "run the same program on every member; the service keeps the log from here on, until "
-          "`holdfast truncate` deletes the plain entries"}});
+          "the service keeps the log from here on, until `holdfast truncate` deletes the plain "
+          "entries"}});
   }
   const Interval known = plain_entries().value_or(Interval{position, position});
   plain_ = Interval{std::min(known.first, position), std::max(known.last, position)};
@@ -204,7 +203,7 @@ bool Replicator::take_end(const ServiceRecord& end) {
       end.answers == own.answers && (end.state == own.state || end.state == 0 || own.state == 0);
   if (has_same_commands && !is_same)
     note_difference(answers_.unagreed_upto(own.at.previous()), "a snapshot in the log");
-  if (!has_same_commands || (!is_same && compares_)) {
+  if (!has_same_commands || !is_same) {
     begin_search(unfinished_->mark);
     return false;
   }
@@ -459,7 +458,7 @@ ServiceStatus Replicator::status() const {
           .oldest = info_.oldest,
           .newest = info_.newest,
           .version = context_.version,
-          .compares = compares_,
+          .compares = true,
           .differs = differs_ || is_split_ || (failed_.lacks_votes && !skipped_),
           .is_suspended = is_suspended()};
 }

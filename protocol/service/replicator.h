@@ -61,9 +61,6 @@ struct ReplicatorSettings {
   Duration stuck_after = Duration::seconds(10);
   // If false, only calls of compact() and tick() start that work.
   bool is_automatic = true;
-  // The key service.compare.  With it, or with `info` in the class, a machine that differs is
-  // suspended, and another name is refused.  Otherwise both only cause warnings.
-  bool compares = false;
   std::vector<CommandSkip> skips = {};
   // The shortest time between two checks.
   Duration compare_interval = Duration::seconds(1);
@@ -196,9 +193,11 @@ class Replicator final : public StateMachine {
   // An operator's request for a snapshot whose mark lies above `after`.
   struct WantedSnapshot {
     Position after;
-    // If true, it needs no votes.
+    // If true, it needs no votes of suspended members.
     bool is_accepted = false;
     Instant until;
+    // If this is first_unagreed(), an accepted snapshot needs no votes at all.
+    std::optional<Position> discards_from = {};
   };
 
   // The commands that one job applies.
@@ -299,10 +298,9 @@ class Replicator final : public StateMachine {
   void report_metrics();
 
   // replicator_votes.cc
-  bool is_suspended() const { return skipped_ || (differs_ && compares_); }
+  bool is_suspended() const { return skipped_ || differs_; }
 
-  // Queries wait while save() runs, so a machine that only warns of differences does not call it.
-  bool hashes_state() const { return skipped_ || (has_identity() && compares_); }
+  bool hashes_state() const { return skipped_ || has_identity(); }
 
   ServiceReports::Voters voters() const;
   ServiceReport own_report() const;
@@ -314,7 +312,7 @@ class Replicator final : public StateMachine {
   void note_dispute(const ServiceReport& report);
   void write_trail();
   std::optional<std::string> name_of_others() const;
-  void refuse_name(std::string_view name, std::string_view whose);
+  [[noreturn]] void refuse_name(std::string_view name, std::string_view whose);
   bool awaits_identity() const;
   void append_identity();
   void append_check();
@@ -329,9 +327,11 @@ class Replicator final : public StateMachine {
   bool may_lead() const;
   bool is_wanted() const;
   bool is_accepted() const;
+  Position first_unagreed() const;
+  std::string refusal_of_accepting() const;
   bool is_snapshot_due() const;
   bool write_snapshot();
-  std::optional<Setback> await_votes(Snapshot& snapshot);
+  std::optional<Setback> await_votes(const Snapshot& snapshot);
   std::optional<Setback> lack_of_room_at_quorum(std::uint64_t bytes) const;
   std::optional<Setback> append_pieces(Log::Writer& writer, const Saved& saved);
   ServiceRecord end_of(const Snapshot& snapshot) const;
@@ -362,7 +362,6 @@ class Replicator final : public StateMachine {
   const bool has_report_;
   const ServiceInfo info_;
   const bool has_info_;
-  const bool compares_;
   Surroundings surroundings_;
   ServiceWorker worker_;
   Follower follower_;
@@ -421,7 +420,6 @@ class Replicator final : public StateMachine {
   bool is_split_ = false;
   // The answers that wait to be written to answers.txt.
   std::string unwritten_trail_;
-  bool has_warned_of_name_ = false;
   Instant next_check_;
   // The time of the log at which the service last worked, and the number of outages before that
   // time for which this member has yet to append a resume.

@@ -77,10 +77,23 @@ bool Replicator::is_accepted() const {
   return is_wanted() && wanted_->is_accepted;
 }
 
+// Returns the position from which on other members may have given other answers than this one.
+Position Replicator::first_unagreed() const {
+  return differs_ ? differs_->first : skipped_.value_or(answers_.unagreed_upto(applied_).first);
+}
+
+std::string Replicator::refusal_of_accepting() const {
+  const std::string from = std::to_string(first_unagreed().value);
+  return "this member's state may contradict answers that clients have got from position " + from +
+         " on. To keep them, accept the member that has given them; if all are suspended, first "
+         "start one with the program that has. To give them up, add --discard-from " +
+         from;
+}
+
 bool Replicator::is_snapshot_due() const {
   if (awaits_identity() || context_.version < info_.oldest) return false;
   if (is_accepted()) return true;
-  if (differs_ && compares_) return false;
+  if (differs_) return false;
   if (skipped_) {
     const auto has_skipped = [](const ServiceReport& report) {
       return report.standing == ServiceReport::Standing::kSkipped;
@@ -93,7 +106,7 @@ bool Replicator::is_snapshot_due() const {
   // the start of the latest snapshot.  The service's state then exists only in memory, so a new
   // snapshot is due at once.
   if (host_.log().reader().beginning() > needs_from()) return true;
-  if (is_split_ && compares_) return false;
+  if (is_split_) return false;
   return raised_at_ > snapshot_.mark ||
          command_bytes_ - snapshot_.command_bytes >=
              std::max(settings_.options.snapshot_after_bytes, snapshot_.sum.size);
@@ -111,7 +124,12 @@ std::optional<Failed> Replicator::administer(const ServiceRequest& request, Inst
     return refuse(ErrorKind::kNotReady, "this member is behind; retry");
   if (is_done()) return std::nullopt;
   if (!accepts && is_suspended()) return refuse(ErrorKind::kChangeRefused, trouble());
-  wanted_ = {request.after, accepts || is_accepted(), deadline + settings_.retry_interval};
+  if (is_suspended() && request.discards_from != first_unagreed())
+    return refuse(ErrorKind::kChangeRefused, refusal_of_accepting());
+  const Instant until = deadline + settings_.retry_interval;
+  wanted_ = accepts || !is_accepted()
+                ? WantedSnapshot{request.after, accepts, until, request.discards_from}
+                : WantedSnapshot{request.after, true, until, wanted_->discards_from};
   const auto has_ended = [&] { return is_done() || !wanted_ || !host_.node().coordinating(); };
   if (!advanced_.await_until(deadline, has_ended))
     return refuse(ErrorKind::kDeadline, "it is being written, or waits for the members' votes");
@@ -185,7 +203,7 @@ bool Replicator::write_snapshot() {
   // `saved_` holds the service's saved state.  This attempt at a snapshot fails if that state is
   // missing, or belongs to an earlier attempt that was cancelled while the state was being saved.
   if (!saved_ || saved_->snapshot.mark != *mark) return false;
-  Saved saved = *saved_;
+  const Saved saved = *saved_;
   std::optional<Setback> setback = saved.setback ? saved.setback : await_votes(saved.snapshot);
   if (!setback) setback = lack_of_room_at_quorum(saved.snapshot.sum.size);
   if (!setback) setback = append_pieces(writer, saved);
@@ -204,14 +222,14 @@ bool Replicator::write_snapshot() {
   return true;
 }
 
-// Waits until a quorum has the same answers and state at the mark.  A class without `info` may
-// change save() during an upgrade, so its state is left out if only the states differ.
-std::optional<Replicator::Setback> Replicator::await_votes(Snapshot& snapshot) {
+// Waits until a quorum has the same answers and state at the mark.  An accepted member needs less:
+// that only suspended members contradict it, because those answer no client.
+std::optional<Replicator::Setback> Replicator::await_votes(const Snapshot& snapshot) {
   using Result = ServiceReports::Result;
   const bool is_lost = host_.log().reader().beginning() > needs_from();
-  if (!skipped_ && (!compares_ || !snapshot.context || is_lost)) return std::nullopt;
+  if (!is_suspended() && (!snapshot.context || is_lost)) return std::nullopt;
   for (; may_lead(); host_.scheduler().sleep_for(settings_.check_interval / 4)) {
-    if (is_accepted()) return std::nullopt;
+    if (is_accepted() && wanted_->discards_from == first_unagreed()) return std::nullopt;
     if (differs_) break;
     ServiceReport own = own_report();
     own.mark = snapshot.vote;
@@ -220,19 +238,19 @@ std::optional<Replicator::Setback> Replicator::await_votes(Snapshot& snapshot) {
     if (votes == Result::kOpen) continue;
     if (votes == Result::kOutvoted)
       note_difference(answers_.unagreed_upto(own.mark.at.previous()), "a quorum");
-    if (votes == Result::kOutvoted || has_info_ || std::exchange(snapshot.vote.state, 0) == 0)
-      break;
-    say(Level::kWarning,
-        "service_states_differ",
-        {{"position", std::to_string(snapshot.mark.value)},
-         {"next", "unless save() is being changed, make it write equal values for equal states"}});
+    if (is_accepted() && !is_suspended() && reports_.is_unopposed(voters(), own.mark))
+      return std::nullopt;
+    break;
   }
   if (!may_lead()) return Setback{"this member no longer coordinates"};
-  return Setback{.why = "the members' answers or states differ at position " +
-                        std::to_string(snapshot.mark.value) +
-                        "; choose a member with `holdfast service snapshot --accept MEMBER`",
-                 .lacks_votes = true,
-                 .is_lasting = true};
+  return Setback{
+      .why = is_accepted()
+                 ? refusal_of_accepting()
+                 : "the members' answers or states differ at position " +
+                       std::to_string(snapshot.mark.value) +
+                       "; choose a member with `holdfast service snapshot --accept MEMBER`",
+      .lacks_votes = true,
+      .is_lasting = true};
 }
 
 ServiceRecord Replicator::end_of(const Snapshot& snapshot) const {

@@ -87,15 +87,12 @@ void Replicator::refuse_name(std::string_view name, std::string_view whose) {
       "start the right program; if the class was only renamed, give it `static constexpr "
       "holdfast::ServiceInfo info{.name = " +
       quoted_bytes(name) + "};`";
-  if (compares_) fail(why, next);
-  if (!std::exchange(has_warned_of_name_, true))
-    say(Level::kWarning, "service_name_differs", {{"why", why}, {"next", next}});
+  fail(why, next);
 }
 
 // A new log takes no commands before its identity, so that all have the version that it names.
 bool Replicator::awaits_identity() const {
-  return compares_ && settings_.is_automatic && is_new_log() &&
-         host_.node().members().format() >= kFormat4;
+  return settings_.is_automatic && is_new_log() && host_.node().members().format() >= kFormat4;
 }
 
 // A log with commands goes on at their version, because raising it ends the way back.
@@ -108,8 +105,7 @@ void Replicator::append_identity() {
     shared = std::min(shared, report.newest);
     return true;
   });
-  if (compares_ && !all.members.quorum().reached(all.members.members.size() - others.size()))
-    return;
+  if (!all.members.quorum().reached(all.members.members.size() - others.size())) return;
   append_and_apply({.kind = ServiceRecord::Kind::kIdentity,
                     .bytes = info_.name,
                     .version = is_new_log() ? shared : context_.version});
@@ -147,9 +143,9 @@ std::optional<Failed> Replicator::raise_version(std::uint32_t version, Instant d
 void Replicator::note_difference(Interval positions, std::string_view from) {
   if (differs_) return;
   differs_ = positions;
-  if (compares_) results_.clear();
+  results_.clear();
   host_.note("differs from " + std::string(from));
-  say(compares_ ? Level::kError : Level::kWarning,
+  say(Level::kError,
       "service_diverged",
       {{"from", std::to_string(positions.first.value)},
        {"to", std::to_string(positions.last.value)},

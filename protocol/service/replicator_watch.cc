@@ -113,8 +113,7 @@ std::string Replicator::trouble_with_answers() const {
   const std::string where = " between positions " + std::to_string(positions.first.value) +
                             " and " + std::to_string(positions.last.value);
   if (!differs_) return "no quorum of members has given the same answers" + where;
-  return "its service has given other answers than the log records" + where +
-         (compares_ ? ", and is suspended" : "");
+  return "its service has given other answers than the log records" + where + ", and is suspended";
 }
 
 std::string Replicator::trouble_with_skips() const {

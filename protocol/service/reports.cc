@@ -89,4 +89,15 @@ ServiceReports::Result ServiceReports::count(const Voters& voters,
   return has_dissent && !is_awaited ? Result::kSplit : Result::kOpen;
 }
 
+bool ServiceReports::is_unopposed(const Voters& voters, const ServiceVote& own) const {
+  std::size_t present = 1;
+  for (const NodeId id : voters.members.members) {
+    const ServiceReport* const report = id == voters.self ? nullptr : of(id, voters.now);
+    if (report == nullptr) continue;
+    if (report->standing == ServiceReport::Standing::kAgrees && report->mark != own) return false;
+    ++present;
+  }
+  return voters.members.quorum().reached(present);
+}
+
 }  // namespace holdfast::protocol_service

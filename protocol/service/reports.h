@@ -77,6 +77,10 @@ class ServiceReports {
                const ServiceReport& own,
                ServiceVote ServiceReport::*which) const;
 
+  // True if a quorum is there, with this member, and all others whose mark is not `own` are
+  // suspended.
+  bool is_unopposed(const Voters& voters, const ServiceVote& own) const;
+
  private:
   struct Heard {
     ServiceReport report;

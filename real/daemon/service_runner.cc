@@ -37,8 +37,7 @@ ServiceRunner::~ServiceRunner() {
   thread_.join();
 }
 
-void ServiceRunner::configure(const Config&, std::vector<protocol_service::CommandSkip> skips) {
-  settings_.compares = true;
+void ServiceRunner::skip(std::vector<protocol_service::CommandSkip> skips) {
   settings_.skips = std::move(skips);
 }
 

@@ -35,8 +35,8 @@ class ServiceRunner final : private Disk {
 
   const ServiceType& type() const { return type_; }
 
-  // Sets what the configuration and the command line say.  Call it before attach().
-  void configure(const Config& config, std::vector<protocol_service::CommandSkip> skips);
+  // Sets the commands that the flag --skip names.  Call it before attach().
+  void skip(std::vector<protocol_service::CommandSkip> skips);
 
   // Returns the host of a new instance of the service, which gets the commands and queries of
   // `server`.  Temporary files go into `folder`.

@@ -222,10 +222,12 @@ tl::expected<void, std::string> Member::trace_to(const std::string& file) {
 MachineOptions Member::machine_options(ClockRate clock_rate) {
   MachineOptions options;
   options.clock_rate = clock_rate;
-  options.network.hello = {.cluster = config_.cluster,
-                           .log = config_.log,
-                           .config = config_.node.membership.digest(),
-                           .sender = config_.self->id};
+  options.network.hello = {
+      .cluster = config_.cluster,
+      .log = config_.log,
+      .config = config_.node.membership.digest(),
+      .sender = config_.self->id,
+      .program = runs_service_ ? protocol_link::Program::kService : protocol_link::Program::kPlain};
   for (const Config::Member& member : config_.members)
     options.network.members.push_back({member.id, member.address});
   if (config_.node.newcomer) {

@@ -384,6 +384,10 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
     ports.tell_sent(std::bind_front(&LinkWatch::on_sent, &*link_watch_, id));
     delivered = std::bind_front(&LinkWatch::on_delivered, &*link_watch_, id);
   }
+  lacks_service_.erase(id);
+  lacks_service_.insert(to_lack_service_.extract(id));
+  using protocol_link::Program;
+  const bool runs_service = host_.options.clients.has_class != 0 && !lacks_service(id);
   return std::make_unique<SimServer>(
       ports,
       node,
@@ -400,7 +404,8 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node)),
                       .tuning = tuning(),
                       .delivered = std::move(delivered),
-                      .is_mute = [this, id] { return is_mute(id); }});
+                      .is_mute = [this, id] { return is_mute(id); },
+                      .program = runs_service ? Program::kService : Program::kPlain});
 }
 
 SimServer::Host::Answered ClusterClients::observe(const Node& node,

@@ -86,6 +86,12 @@ class ClusterClients {
   // Creates the server for a member's `node`.  `boot` counts that member's boots, from 1.
   std::unique_ptr<SimServer> make_server(SimServerPorts& ports, Node& node, std::uint64_t boot);
 
+  // In a run with a service: the machine's next process says that it runs none.
+  void start_without_service(NodeId id) { to_lack_service_.insert(id); }
+
+  // True if the machine's latest process was started in that way.
+  bool lacks_service(NodeId id) const { return lacks_service_.contains(id); }
+
   // Performs an operation on the clients, or on a member's server.  Does nothing if the machine in
   // question is down or paused.
   void perform(const Operation& operation);
@@ -158,6 +164,8 @@ class ClusterClients {
   Access access_;
   std::map<Position, std::uint64_t> access_versions_;
   std::map<NodeId, Instant> mute_until_;
+  std::set<NodeId> to_lack_service_;
+  std::set<NodeId> lacks_service_;
   // The ids and addresses of the newest list, its version, and when they have last changed.
   std::vector<ListedMember> listed_;
   std::uint64_t version_ = 0;

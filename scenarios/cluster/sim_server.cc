@@ -185,6 +185,7 @@ protocol_link::Dial SimServer::dial() {
 // settle after a fault.  The defaults in production are such fractions of a client's deadline.
 protocol_link::NetworkOptions SimServer::network_options() const {
   protocol_link::NetworkOptions options = mesh_options(node_.options());
+  options.hello.program = host_.program;
   for (const NodeId id : host_.later_members)
     options.members.push_back({id, {}});
   for (protocol_link::MemberAddress& member : options.members)

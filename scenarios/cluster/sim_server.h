@@ -126,6 +126,7 @@ class SimServer final : private protocol_link::Journal,
     std::function<void(const Frame&)> delivered = {};
     // Returns true while new connections of other machines must get no answer.
     std::function<bool()> is_mute = [] { return false; };
+    protocol_link::Program program = protocol_link::Program::kUnstated;
   };
 
   // The references must outlive the server.  The server's destructor ends the node's fibers.

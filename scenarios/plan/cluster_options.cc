@@ -107,8 +107,7 @@ void visit_clients(Options& o, Visit& visit) {
   of_service("class.backlog_max",
              "positions that may wait to be applied; 0: as in production",
              o.backlog_max);
-  visit(count("class.compares", 0, 1, "1: the members' files have service.compare = true"),
-        o.compares);
+  visit(count("class.compares", 0, 1, "has no effect; services always compare"), o.compares);
   of_service(
       "class.check_ms", "time between two checks of the answers; 0: as in production", o.check_ms);
   of_service(

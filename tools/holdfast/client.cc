@@ -356,21 +356,6 @@ bool has_fit_member(Client& client, Instant end) {
   });
 }
 
-void warn_if_without_service(Client& client, NodeId to, Instant end) {
-  const auto look = [&](NodeId member) {
-    return client.status(member, std::min((end - client.dialer().now()) / 8, kFirstAnswerTime));
-  };
-  const auto target = look(to);
-  if (!target || target->service || !target->coordinator) return;
-  const auto& members = client.options().members;
-  if (std::ranges::count(members, *target->coordinator, &real::ClientOptions::Member::id) == 0)
-    return;
-  if (const auto present = look(*target->coordinator); !present || !present->service) return;
-  warn("member " + std::to_string(int{to.value}) +
-       " does not run the service, so commands fail while it coordinates; run `holdfast "
-       "hand-over` to undo this");
-}
-
 int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
   auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
@@ -391,7 +376,6 @@ int hand_over(const HandOverArguments& arguments, const CLI::App& command) {
                         "; name another member, or omit --to",
                     ExitCode::kRefused);
   }
-  warn_if_without_service(client, *to, end);
   const Duration left = end - client.dialer().now();
   if (left <= Duration()) {
     return complain(

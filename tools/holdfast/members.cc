@@ -158,24 +158,10 @@ int run_visibly(const Call& call, const Change& change) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-void warn_of_missing_service(const Call& call) {
-  Client client(call.client);
-  const real::Survey found = real::survey(client, optional_answer_time(call));
-  for (const real::Survey::Row& row : found.rows) {
-    if (!row.status || row.status->service || !real::is_log_of_service(found.rows)) continue;
-    warn(
-        fmt::format("member {} does not run the service, so commands fail if it coordinates; start "
-                    "the service's program there",
-                    row.member.id.value));
-  }
-}
-
 int run_change(const Call& call, const ChangeMembersRequest& request) {
-  const int code = run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
+  return run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
     return real::change_and_wait(client, request, std::move(seen), control);
   });
-  if (code == 0 && !request.add.empty()) warn_of_missing_service(call);
-  return code;
 }
 
 std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) {
@@ -586,7 +572,7 @@ bool tell_obstacles(const UpgradePlan& plan) {
   for (const std::string& line : plan.obstacles)
     warn(fmt::format("format {} has to wait for {}", kNewestFormat, line));
   if (!plan.service.other_names.empty()) warn(plan.service.other_names);
-  return !plan.service.other_names.empty() && plan.service.compares;
+  return !plan.service.other_names.empty();
 }
 
 int check_upgrade(const Call& call) {
@@ -643,8 +629,7 @@ int upgrade(const MemberArguments& arguments) {
                     ExitCode::kRefused);
   if (reached && !plan.is_only_for_service()) say_finished(*reached);
   if (code != 0) return code;
-  if (!plan.service.other_names.empty() && plan.service.compares)
-    return static_cast<int>(ExitCode::kRefused);
+  if (!plan.service.other_names.empty()) return static_cast<int>(ExitCode::kRefused);
   if (reached < kFormat4 && plan.service.possible > plan.service.present)
     return complain("the service's next version needs format 4", ExitCode::kRefused);
   return raise_service_version(*call, plan.service);

@@ -129,6 +129,8 @@ void add_new_machine_command(CLI::App& app,
   add_port("--client-port", machine->client_port, "The port for clients");
   add_port("--http-port", machine->http_port, "The port for the status page");
   add_port("--grpc-port", machine->grpc_port, "The port for gRPC clients");
+  command->add_option(
+      "--program", machine->program, "For a service: the path of its program on HOST");
 }
 
 void add_renewal_command(CLI::App& app, const std::function<void(int)>& done) {

@@ -17,11 +17,12 @@ using real::ServiceRequest;
 
 struct SnapshotArguments : CommonArguments {
   unsigned accepted = 0;
+  std::uint64_t discards_from = 0;
 };
 
 constexpr const char* kSnapshotFooter =
-    "Suspended machines restore the snapshot, and serve again.  With --accept, answers that only\n"
-    "other members have given are lost; make a backup first.  Exit codes: 0 done, 2 bad usage or\n"
+    "Suspended machines restore the snapshot, and serve again.  --accept is refused if the member\n"
+    "may contradict answers that clients have got.  Exit codes: 0 done, 2 bad usage or\n"
     "configuration, 6 refused, 7 not done in time, 8 outcome unknown.  It can be repeated.";
 
 int write_snapshot(const SnapshotArguments& arguments, const CLI::App& command) {
@@ -34,7 +35,9 @@ int write_snapshot(const SnapshotArguments& arguments, const CLI::App& command) 
   // Each member gets a third of this time for its first answer.
   options.silence = kFirstAnswerTime * 3;
   real::Client client(options);
-  const auto done = real::write_service_snapshot(client, member, call->patience);
+  std::optional<Position> discards_from;
+  if (command.count("--discard-from") != 0) discards_from = Position{arguments.discards_from};
+  const auto done = real::write_service_snapshot(client, member, call->patience, discards_from);
   if (!done) return complain(done.error());
   const real::ServiceStatus service = done->service.value_or(real::ServiceStatus());
   fmt::print("member {} has written a snapshot of {} at position {}\n",
@@ -53,9 +56,17 @@ void add_service_commands(CLI::App& app, const std::function<void(int exit_code)
   arguments->deadline = "60s";
   CLI::App* const command =
       add_command(*service, "snapshot", "Write a snapshot of the service now", *arguments);
-  command->add_option("--accept",
-                      arguments->accepted,
-                      "Make this member coordinate and write its state, even if the others differ");
+  CLI::Option* const accept = command->add_option(
+      "--accept",
+      arguments->accepted,
+      "Make this member coordinate and write its state, even if others are suspended");
+  command
+      ->add_option(
+          "--discard-from",
+          arguments->discards_from,
+          "The position that a refused --accept has named: give up the answers from there on")
+      ->check(CLI::Range(std::uint64_t{0}, Position::max().value))
+      ->needs(accept);
   command->footer(kSnapshotFooter);
   command->callback([=] { done(write_snapshot(*arguments, *command)); });
 }
@@ -77,7 +88,6 @@ ServiceUpgrade plan_service_upgrade(real::Client& client, const real::Survey& fo
   for (const auto& [machine, service] : machines) {
     if (!service) continue;
     plan.present = std::max(plan.present, service->version);
-    plan.compares |= service->compares;
     highest = std::max(highest, service->newest);
     if (!service->name.empty()) names.insert(real::terminal_text(service->name));
   }

@@ -25,10 +25,8 @@ struct ServiceUpgrade {
   std::uint32_t possible = 0;
   // A line for each machine that keeps the log from a version which another machine supports.
   std::vector<std::string> obstacles = {};
-  // A line about members that run different services, or "".  If they compare, that blocks a
-  // finish.
+  // A line about members that run different services, which blocks a finish, or "".
   std::string other_names = {};
-  bool compares = false;
 };
 
 ServiceUpgrade plan_service_upgrade(real::Client& client, const real::Survey& found);

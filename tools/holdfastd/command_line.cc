@@ -297,7 +297,7 @@ int daemon_main(int argc, char** argv, const std::string& name, real::ServiceRun
   if (!config || (repairs && refuses_repair(name, *config))) return exit_with(ExitCode::kUsage);
   config->verifies_at_start = verifies;
   config->repairs_at_start = repairs;
-  if (service != nullptr) service->configure(*config, std::move(flags.skips));
+  if (service != nullptr) service->skip(std::move(flags.skips));
   return only_check ? check(name, real::with_given_id(*config), options.extras)
                     : run(*config, std::move(options));
 }

@@ -53,12 +53,15 @@ inline void print(const ServiceRequest& in, client::Request& out) {
   service.set_purpose(static_cast<std::uint32_t>(in.purpose));
   service.set_after(in.after.value);
   service.set_version(in.version);
+  if (in.discards_from) service.set_discards_from(in.discards_from->value);
 }
 
 inline bool parse(const client::ServiceRequest& in, Request& out) {
   using Purpose = ServiceRequest::Purpose;
-  out.body = ServiceRequest{static_cast<Purpose>(in.purpose()), Position{in.after()}, in.version()};
-  return whole(in) && is_position(in.after()) &&
+  ServiceRequest request{static_cast<Purpose>(in.purpose()), Position{in.after()}, in.version()};
+  if (in.has_discards_from()) request.discards_from = Position{in.discards_from()};
+  out.body = request;
+  return whole(in) && is_position(in.after()) && is_position(in.discards_from()) &&
          in.purpose() <= static_cast<std::uint32_t>(Purpose::kRaiseVersion);
 }
 

@@ -58,7 +58,6 @@ TEST(HealthSummary, BlamesTheMemberWithTheWrongProgram) {
     const char* notice;
   } cases[] = {
       {"CVV", "ppS", "Appends work.", "Member 3 runs a service that"},
-      {"VVC", "ppS", "Appends do not work now: member 3", "Member 3 runs a service that"},
       {"C-V", "ppS", "Appends work; one more", "Member 3 runs a service that"},
       {"CVV", "SSp", "Commands work.", "Member 3 does not run the service"},
       {"C-V", "SSp", "Commands work; one more", "Member 3 does not run the service"},

@@ -153,7 +153,7 @@ void put_body(const protocol_client::ServiceRequest& body, ServiceMessage& out) 
   out.text = body.purpose == Purpose::kRaiseVersion
                  ? fmt::format("raise the service's version to {}", body.version)
                  : fmt::format("write a snapshot after position {}", body.after.value);
-  if (body.purpose == Purpose::kAccept) out.details = ", without votes";
+  if (body.purpose == Purpose::kAccept) out.details = ", with its own state";
 }
 
 void put_body(const protocol_client::Answered& body, ServiceMessage& out) {

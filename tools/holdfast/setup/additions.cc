@@ -137,6 +137,22 @@ std::string source_of_members(const ClusterFolder& folder) {
                      folder.model().config.file);
 }
 
+std::string problem_of_program(const NewMachineArguments& arguments, const ClusterFolder& folder) {
+  const std::string& program = arguments.program;
+  if (program.empty()) {
+    return folder.runs_service ? "this cluster runs a service, so the new machine needs its "
+                                 "program; add --program with its path on that machine"
+                               : "";
+  }
+  // The path goes into a unit of systemd, which has its own rules for special characters.
+  if (is_this_machine(arguments.host) ||
+      (program.starts_with('/') && for_shell(program) == program &&
+       program.find('%') == std::string::npos))
+    return "";
+  return "--program: for another machine, give an absolute path without spaces or special "
+         "characters";
+}
+
 std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
   const real::Config& model = folder.model().config;
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
@@ -206,6 +222,8 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
                     host,
                     model.self->reached.address.host));
   }
+  if (const std::string problem = problem_of_program(arguments, folder); !problem.empty())
+    return bad_usage(problem);
   const auto addresses = addresses_for(arguments, folder);
   if (!addresses) return tl::unexpected(addresses.error());
   const std::string number = std::to_string(next_number(folder, kind));
@@ -228,15 +246,14 @@ SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
 
   const MachineSteps steps(
       own / (stem + ".toml"), model.cluster, self, model.tls ? stem + ".key" : "");
-  const std::string said =
-      fmt::format("The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
-                  kind,
-                  own.string(),
-                  note_of_twin(folder, arguments) + source_of_members(folder) +
-                      (folder.runs_service ? kRunTheService : ""),
-                  is_this_machine(host) ? "" : ", with the package installed on " + host,
-                  steps.copy_folder(),
-                  steps.start());
+  const std::string said = fmt::format(
+      "The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
+      kind,
+      own.string(),
+      note_of_twin(folder, arguments) + source_of_members(folder),
+      is_this_machine(host) ? "" : ", with the package installed on " + host,
+      steps.copy_folder(),
+      arguments.program.empty() ? steps.start() : steps.start_service(arguments.program));
   if (kind != "member")
     return said + "It then learns the log, and serves clients at " +
            addresses->client_address.text() + ".\n";

@@ -18,6 +18,8 @@ struct NewMachineArguments {
   unsigned client_port = 0;
   unsigned http_port = 0;
   unsigned grpc_port = 0;
+  // The path of the service's program on that machine, or empty for a plain log.
+  std::string program = {};
 };
 
 SetupResult<std::string> write_new_machine(const ClusterFolder& folder,

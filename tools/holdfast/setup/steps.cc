@@ -91,6 +91,18 @@ std::string MachineSteps::start() const {
   return "  " + start_command() + "\n";
 }
 
+std::string MachineSteps::start_service(const std::string& program) const {
+  if (is_local_) return "  " + start_quietly(program) + "\n";
+  const std::string command = fmt::format(
+      "d=/etc/systemd/system/{0}.service.d && mkdir -p $d &&\n"
+      "    printf \"[Service]\\nExecStart=\\nExecStart={1} --config /etc/holdfast/%%i.toml\\n\" "
+      ">$d/program.conf &&\n"
+      "    systemctl daemon-reload && systemctl enable --now {0}",
+      unit_,
+      program);
+  return "  " + by_ssh(command) + "\n";
+}
+
 std::string MachineSteps::reload() const {
   if (!is_local_) return "  " + by_ssh("systemctl reload " + unit_) + "\n";
   return fmt::format("  fuser -s -k -HUP {}/lock\n", data_);

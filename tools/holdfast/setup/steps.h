@@ -52,6 +52,8 @@ class MachineSteps {
   std::string copy_certificates() const;
 
   std::string start() const;
+  // Starts a service's `program` in the place of holdfastd, also after each reboot.
+  std::string start_service(const std::string& program) const;
   std::string reload() const;
 
   // Copies the folder, and runs `init`.  That prepares the machine.

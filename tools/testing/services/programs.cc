@@ -14,6 +14,8 @@ using Release = CheckedService::Release;
 
 constexpr std::string_view kPoisonText = "the test's own command stops the machine";
 constexpr std::string_view kStrangerName = "another service";
+constexpr std::string_view kPlainText = "the operator stops holdfastd";
+constexpr Duration kPlainLife = Duration::milliseconds(600);
 
 // The bits of Tagged::second in answers.  The number of stirs follows them.
 constexpr std::uint64_t kIsFlawed = 1;
@@ -21,8 +23,7 @@ constexpr std::uint64_t kHasPoison = 2;
 constexpr std::uint64_t kOneStir = 4;
 
 protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings& drawn) {
-  protocol_service::ReplicatorSettings settings{.retry_interval = Duration::seconds(1),
-                                                .compares = drawn.compares != 0};
+  protocol_service::ReplicatorSettings settings{.retry_interval = Duration::seconds(1)};
   const auto take = [](std::int64_t value, auto& setting) {
     if (value != 0) setting = static_cast<std::uint64_t>(value);
   };
@@ -39,6 +40,28 @@ protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings
 bool needs_format_4(const ServiceRecord& record) {
   return record.kind > ServiceRecord::Kind::kEnd || record.version != 0 || !record.caller.empty();
 }
+
+// Stands for holdfastd on a machine of the service, until the operator notices the mistake.
+class NoService final : public StateMachine {
+ public:
+  NoService(Host& host, std::function<void(std::string)> object)
+      : host_(host),
+        object_(std::move(object)) {}
+
+  void run() override {
+    const auto learned = [this] { return host_.node().image().first_missing(Position{}); };
+    const Position at_start = learned();
+    host_.scheduler().sleep_for(kPlainLife);
+    if (learned() > at_start) object_("a machine without the service learns the service's log");
+    host_.stop(std::string(kPlainText));
+  }
+
+  void lead() override { object_("a machine without the service coordinates"); }
+
+ private:
+  Host& host_;
+  const std::function<void(std::string)> object_;
+};
 
 }  // namespace
 
@@ -155,6 +178,11 @@ std::unique_ptr<StateMachine> Programs::make(NodeId id, Host& host) {
   return std::make_unique<protocol_service::Replicator>(host, type, settings, &host.files());
 }
 
+std::unique_ptr<StateMachine> Programs::make_plain(NodeId id, Host& host) {
+  machines_.try_emplace(id);
+  return std::make_unique<NoService>(host, std::bind_front(object_, kRightProgram, id));
+}
+
 // Reads each entry once, at the machine that learns it first.
 void Programs::read_log(NodeId id, Host& host) {
   for (Follower follower(host.node(), read_upto_);; follower.seek(read_upto_)) {
@@ -193,7 +221,7 @@ bool Programs::close_way_back(int machines) {
 }
 
 bool Programs::begin(Mishap mishap) {
-  const bool compares = options_.first_format >= kFormat4 && options_.clients.compares != 0;
+  const bool compares = options_.first_format >= kFormat4;
   if (mishap_ != Mishap::kNone || (mishap != Mishap::kPoison && (has_removal_ || !compares)))
     return false;
   mishap_ = mishap;
@@ -214,6 +242,10 @@ bool Programs::install_stranger(NodeId id) {
   return begin(Mishap::kStranger) && (machines_[id].starts_as_stranger = true);
 }
 
+bool Programs::allow_plain() {
+  return options_.clients.has_class != 0 && begin(Mishap::kStranger);
+}
+
 bool Programs::plant_flaw(NodeId id, Flaw flaw, std::uint64_t number) {
   if (!begin(Mishap::kFlaw)) return false;
   flawed_ = id;
@@ -232,12 +264,8 @@ bool Programs::plant_poison(NodeId survivor) {
 bool Programs::expects_stop(NodeId id, std::string_view reason) const {
   const Machine& machine = machines_.at(id);
   const auto says = [&](std::string_view text) { return reason.find(text) != reason.npos; };
-  return says(kPoisonText) || (machine.is_stranger && says(kStrangerName)) ||
+  return says(kPoisonText) || says(kPlainText) || (machine.is_stranger && says(kStrangerName)) ||
          (machine.running == Release::kEarlier && is_way_back_closed_ && says("versions up to"));
-}
-
-bool Programs::may_accept(NodeId id) const {
-  return mishap_ == Mishap::kPoison ? id == survivor_ : mishap_ == Mishap::kNone && has_removal_;
 }
 
 void Programs::judge_status(NodeId id, const protocol_client::ServiceStatus& status) const {

@@ -5,7 +5,7 @@
 //
 //   a flaw      one machine gets another state than the rest, and perhaps other answers;
 //   a poison    a command stops all machines, or all but one, until they get the flag --skip;
-//   a stranger  one machine starts with the program of another service.
+//   a stranger  one machine starts with the program of another service, or without a service.
 //
 // Mishaps never reach the user's class.  They show only in Tagged::second of the answers.
 
@@ -52,12 +52,15 @@ class Programs {
 
   // Creates the service of a machine that boots.
   std::unique_ptr<StateMachine> make(NodeId id, Host& host);
+  // Creates what runs instead on a machine that has been started without the service.
+  std::unique_ptr<StateMachine> make_plain(NodeId id, Host& host);
 
   // --- The operator's actions, which take effect at the machine's next start.  Each returns false,
   // and does nothing, if it does not suit the run so far.
 
   bool install(NodeId id, CheckedService::Release release);
   bool install_stranger(NodeId id);
+  bool allow_plain();
   // Returns false unless all `machines` have the later release.  There is no way back afterwards.
   bool close_way_back(int machines);
   // A mishap needs a quorum of other members, so it excludes some changes of the members.
@@ -75,8 +78,7 @@ class Programs {
   // Returns true if the machine's program must stop for this reason.
   bool expects_stop(NodeId id, std::string_view reason) const;
 
-  // Returns true if `id` may write its state without votes.
-  bool may_accept(NodeId id) const;
+  NodeId flawed() const { return flawed_; }
 
   NodeId survivor() const { return survivor_; }
 

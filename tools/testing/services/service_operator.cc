@@ -52,7 +52,7 @@ void ServiceOperator::perform(const Operation& operation) {
   } else if (call == kFinishCall) {
     start([this](ClientSession& session) { finish(session.calls()); });
   } else if (call == kSnapshotNowCall) {
-    start([id, accepts = programs.may_accept(id), this](ClientSession& session) {
+    start([id, accepts = operation.arg % 2 == 0, this](ClientSession& session) {
       snapshot(session.calls(), accepts ? std::optional(id) : std::nullopt);
     });
   } else if (call == kFlawCall) {
@@ -61,6 +61,11 @@ void ServiceOperator::perform(const Operation& operation) {
     const bool is_founder = id.value <= run_.records.cluster.members() - run_.options.newcomers;
     if (!programs.plant_poison(is_founder && operation.arg % 2 == 0 ? id : NodeId{})) return;
     start([](ClientSession& session) { session.submit_poison(); });
+  } else if (call == kPlainCall) {
+    if (!programs.allow_plain()) return;
+    run_.records.count("wrong program", Outcome::kOk);
+    run_.records.cluster.clients()->start_without_service(id);
+    restart(id, "without the service");
   } else if (call == kStrangerCall) {
     if (!programs.install_stranger(id)) return;
     run_.records.count("wrong program", Outcome::kOk);
@@ -124,6 +129,12 @@ ClientResult<MemberStatus> ServiceOperator::snapshot(ClientCalls& calls,
 }
 
 void ServiceOperator::repair() {
+  // The first attempt is a mistake, which the members must refuse.
+  if (const NodeId flawed = run_.programs.flawed();
+      flawed != NodeId{} && !std::exchange(has_erred_, true)) {
+    return run_.start({.at = {}, .node = NodeId{1}},
+                      [=, this](ClientSession& session) { snapshot(session.calls(), flawed); });
+  }
   const NodeId survivor = run_.programs.survivor();
   const auto accepted = survivor == NodeId{} ? std::nullopt : std::optional(survivor);
   run_.start({.at = {}, .node = NodeId{1}},

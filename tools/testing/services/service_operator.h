@@ -23,14 +23,15 @@ inline constexpr std::string_view kKeepsReserve = "snapshot_keeps_reserve";
 // Installs the later or the earlier release at the operation's node, and restarts it.
 inline constexpr std::string_view kUpgradeCall = "holdfast_upgrade";
 inline constexpr std::string_view kGoBackCall = "holdfast_go_back";
-// `holdfast upgrade --finish`, and `holdfast service snapshot`, which accepts the node if that is
-// safe.
+// `holdfast upgrade --finish`, and `holdfast service snapshot`, which accepts the node if `arg` is
+// even.
 inline constexpr std::string_view kFinishCall = "holdfast_finish";
 inline constexpr std::string_view kSnapshotNowCall = "holdfast_snapshot";
 // The mishaps.  `arg` picks the variant.
 inline constexpr std::string_view kFlawCall = "holdfast_flaw";
 inline constexpr std::string_view kPoisonCall = "holdfast_poison";
 inline constexpr std::string_view kStrangerCall = "holdfast_stranger";
+inline constexpr std::string_view kPlainCall = "holdfast_plain";
 // A client watches the number of commands for a while.
 inline constexpr std::string_view kWatchCall = "holdfast_watch";
 // These three are experiments, which wait until the faults have ended.
@@ -45,6 +46,7 @@ inline constexpr std::array kOperatorCalls{kUpgradeCall,
                                            kFlawCall,
                                            kPoisonCall,
                                            kStrangerCall,
+                                           kPlainCall,
                                            kWatchCall,
                                            kLastWatchCall,
                                            kSlowQueryCall,
@@ -87,6 +89,7 @@ class ServiceOperator {
 
   const Run run_;
   std::vector<scenarios::Operation> experiments_;
+  bool has_erred_ = false;
 };
 
 }  // namespace holdfast::testing

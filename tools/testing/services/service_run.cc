@@ -106,9 +106,7 @@ class ServiceRun final : public HostedRun {
              std::span<const properties::PropertyInfo> properties,
              std::unique_ptr<DeterminismGuard> guard,
              const FormerCluster* former)
-      : HostedRun([this](Host& host) { return programs_.make(id_of(host), host); },
-                  properties,
-                  std::move(guard)),
+      : HostedRun([this](Host& host) { return make_program(host); }, properties, std::move(guard)),
         service_(service),
         options_(options),
         former_(former),
@@ -125,7 +123,7 @@ class ServiceRun final : public HostedRun {
   }
 
   void connect(Host& host, protocol_service::Server& server) override {
-    server.serve(static_cast<Replicator&>(*host.machine()));
+    if (auto* const service = dynamic_cast<Replicator*>(host.machine())) server.serve(*service);
   }
 
   const scenarios::Backup* restored_from() const override {
@@ -165,7 +163,13 @@ class ServiceRun final : public HostedRun {
       cluster_->node(id)->scheduler().sleep_for(options_.clients.bound / 2);
   }
 
-  Replicator* service_at(NodeId id) const { return static_cast<Replicator*>(machine_of(id)); }
+  std::unique_ptr<StateMachine> make_program(Host& host) {
+    const NodeId id = id_of(host);
+    const bool is_plain = cluster_->clients()->lacks_service(id);
+    return is_plain ? programs_.make_plain(id, host) : programs_.make(id, host);
+  }
+
+  Replicator* service_at(NodeId id) const { return dynamic_cast<Replicator*>(machine_of(id)); }
 
   void on_call(std::uint64_t client, const std::string& call) {
     served_client_ = client;
@@ -264,7 +268,7 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
 NodeId ServiceRun::coordinator() const {
   NodeId found;
   for_each_node(sim::NodeSet::first(cluster_->members()), [&](NodeId id) {
-    if (machine_of(id) != nullptr && cluster_->node(id)->coordinating()) found = id;
+    if (service_at(id) != nullptr && cluster_->node(id)->coordinating()) found = id;
   });
   return found;
 }
@@ -305,7 +309,7 @@ void ServiceRun::check_new(const AppliedCommand& command) {
            fmt::format("the command at position {} {}", command.position, text),
            Site::here());
   };
-  const bool has_identity = options_.first_format >= kFormat4 && options_.clients.compares != 0;
+  const bool has_identity = options_.first_format >= kFormat4;
   const bool needs_caller = service_.type.info.wants_caller && has_identity &&
                             (!service_.earlier || options_.clients.upgrades == 0);
   const std::string sender =
@@ -412,7 +416,7 @@ void ServiceRun::start_client(const std::string& kind,
 void ServiceRun::check_spool() {
   const NodeId id = coordinator();
   if (id == NodeId{} || disk_errors(id) != 0) return;
-  const std::string trouble = static_cast<Replicator*>(machine_of(id))->trouble();
+  const std::string trouble = service_at(id)->trouble();
   if (trouble.find("temporary file") != std::string::npos)
     object(kCompacts, id, "its disk has reported no error, but " + trouble, Site::here());
 }
@@ -421,7 +425,7 @@ void ServiceRun::compact() {
   const NodeId id = coordinator();
   if (id == NodeId{}) return;
   cluster_->with_application(id, [&](scenarios::Application&) {
-    auto* const replicator = static_cast<Replicator*>(machine_of(id));
+    auto* const replicator = service_at(id);
     story_.add(cluster_->world().now(), fmt::format("member {} begins a snapshot", id.value));
     cluster_->node(id)->scheduler().spawn([replicator] { replicator->compact(); });
   });
@@ -556,7 +560,7 @@ std::string ServiceRun::lack_of_compaction() const {
   const NodeId id = coordinator();
   if (id == NodeId{}) return "no member coordinates";
   const Node& node = *cluster_->node(id);
-  const protocol_client::ServiceStatus status = static_cast<Replicator*>(machine_of(id))->status();
+  const protocol_client::ServiceStatus status = service_at(id)->status();
   const auto drawn = static_cast<std::uint64_t>(options_.clients.snapshot_after_bytes);
   const std::uint64_t due_bytes = drawn != 0 ? drawn : ServiceOptions().snapshot_after_bytes;
   std::uint64_t bytes = 0;
@@ -654,7 +658,8 @@ constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
      "no answer lacks a command that a member has applied, although others skip it",
      "an acknowledged command is lost"},
     {kRightProgram,
-     "the program of another service never applies, answers or saves",
+     "the program of another service never applies, answers or saves, and one without a service "
+     "never takes part",
      "the wrong program destroys the state"},
     {kWatches,
      "a watch sees a lasting change, and never an older state",

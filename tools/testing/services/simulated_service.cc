@@ -59,6 +59,7 @@ constexpr std::pair<std::string_view, std::int64_t> kSingleCalls[] = {{kSnapshot
                                                                       {kFlawCall, 25},
                                                                       {kPoisonCall, 15},
                                                                       {kStrangerCall, 10},
+                                                                      {kPlainCall, 15},
                                                                       {kWatchCall, 30},
                                                                       {kLastWatchCall, 10},
                                                                       {kSlowQueryCall, 4},
@@ -179,7 +180,6 @@ scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
   settings.spool_memory_bytes = sometimes("spool", 60, 1, 2048);
   settings.sessions = sometimes("sessions", 30, 1, 8);
   settings.backlog_max = sometimes("backlog", 20, 2, 32);
-  settings.compares = sometimes("compares", 80, 1, 1);
   settings.check_ms = sometimes("checks", 85, 20, 400);
   settings.outage_ms = sometimes("outages", 50, 250, 600);
   const ServiceDefinition& service = *definition().service;

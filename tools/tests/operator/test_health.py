@@ -207,33 +207,3 @@ def test_the_addresses_lead_to_two_clusters(new_cluster, proxies):
     cluster.start_all()
     copy.start_all()
     await_verdict(cluster, REFUSED, "members 1 and 2 lead to two clusters with the same id")
-
-
-def test_the_coordinator_lacks_the_service(new_cluster, programs):
-    cluster = new_cluster(tables=lambda _: STEADY)
-    for member in (1, 3):
-        with cluster.log(member).open("ab") as log:
-            cluster.processes[member] = subprocess.Popen(
-                [programs.parent / "test/test_ledger", "--config", cluster.config(member)],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    cluster.start(2)
-    for member in ALL:
-        wait_until(lambda: page(cluster, member, "/readyz"), f"member {member} is ready", cluster)
-
-    # Only the client prefers member 2, so the role stays where it is put.
-    cluster.client_config.write_text(
-        cluster.client_config.read_text().replace("[cluster]", "[cluster]\npreference = [2]"))
-
-    def picks_the_service():
-        lead(cluster, 1)
-        return cluster.call("hand-over").stdout == "3\n"
-
-    wait_until(picks_the_service, "hand-over passes over member 2", cluster)
-
-    def is_warned():
-        lead(cluster, 1)
-        return "member 2 does not run the service" in cluster.call("hand-over", "--to", 2).stderr
-
-    wait_until(is_warned, "hand-over warns", cluster)
-    lead(cluster, 2)
-    await_verdict(cluster, REFUSED, "member 2 coordinates")

@@ -4,6 +4,7 @@
 import json
 import os
 import pty
+import shutil
 import subprocess
 
 import grpc
@@ -221,29 +222,21 @@ def plain_member(cluster):
         done = subprocess.run([cluster.programs / "holdfastd", "--config", cluster.config(3),
                                *flags], capture_output=True, text=True, timeout=PATIENCE)
         check(done.returncode == 4 and "log of a service" in done.stderr, "refused", cluster, done)
-    (cluster.data(3) / "service").unlink()
+    shutil.rmtree(cluster.data(3))
     cluster.start(3)
-    cluster.await_ready(3)
-    cluster.fails(REFUSED, "runs no service", "query", "size", *cluster.at(3), *WAIT)
+    wait_until(lambda: "runs a service, and the other does not" in cluster.log(3).read_text(),
+               "the others refuse it", cluster)
     findings = cluster.attempt("doctor", "--json", *WAIT).stdout
     check(b"Member 3 does not run the service" in findings, f"doctor says so: {findings}")
-    said = cluster.attempt("member", "add", f"127.0.0.1:{cluster.ports_of(3)[0]}", *WAIT).stderr
-    check(b"member 3 does not run the service" in said, f"so does `member add`: {said}")
-
-    def appends():
-        cluster.attempt("hand-over", "--to", 3, *WAIT)
-        status = cluster.attempt("status", *WAIT)
-        return (b"Commands do not work now" in status.stdout and status.returncode == REFUSED
-                and cluster.attempt("append", "entry", *cluster.at(3), *WAIT).returncode == DONE)
-
-    wait_until(appends, "as the coordinator it appends, and status warns", cluster)
-    cluster.await_event(1, "service_skips_entry")
-    cluster.await_event(2, "service_skips_entry")
-    cluster.run("truncate", "--to", cluster.own_status(3)["learned"], *WAIT)
+    for command in (("hand-over", "--to", 3), ("truncate", "--to", 1, *cluster.at(3))):
+        done = cluster.attempt(*command, "--deadline", "1s")
+        check(done.returncode != DONE, f"{command} fails", cluster, done)
+    for _ in range(6):
+        check(cluster.submit("echo yes") == "yes", "the service goes on", cluster)
+    check(cluster.own_status(3)["status"] == "EMPTY", "it has not recovered", cluster)
     cluster.stop(3)
-    check(cluster.submit("echo yes") == "yes", "the service goes on", cluster)
     cluster.up(3)
-    check(cluster.numbers("transfers", 3) == {"first": 1}, "a new snapshot has the state", cluster)
+    check(cluster.numbers("transfers", 3) == {"first": 1}, "the service recovers", cluster)
     done = cluster.attempt("submit", "echo", "--key", "9:1", "--after", 99999, *WAIT)
     check(b"beyond the end" in done.stderr and b"same command" not in done.stderr,
           "a repeat that cannot work is not advised", cluster, done)

@@ -41,6 +41,61 @@ def write_history(warden):
     warden.await_check()
 
 
+def discard(warden, member):
+    """Accepts a state that contradicts answers.  That takes the position which the refusal names."""
+    accept = ("service", "snapshot", "--accept", member)
+    position = int(re.search(r"--discard-from (\d+)", warden.run(*accept, code=REFUSED))[1])
+    warden.run(*accept, "--discard-from", position + 1, code=REFUSED)
+    return warden.run(*accept, "--discard-from", position)
+
+
+def test_going_back_keeps_the_answers_of_the_later_program(new):
+    warden = new().found("release=1")
+    warden.roll("release=2", "mistake=fix")
+    write_history(warden)
+    for member in MEMBERS:
+        warden.restart(member, "release=1")
+        warden.await_service(member, "suspended")
+        said = words_of(warden.run("status", code=None))
+        assert ("No member has the state" if member == 3 else "runs an earlier program") in said
+        assert "--discard-from" in warden.run("service", "snapshot", "--accept", 1, code=REFUSED)
+    warden.restart(3, "release=2", "mistake=fix")
+    warden.await_ready(3)
+    assert "`holdfast service snapshot --accept 3`" in words_of(warden.run("status", code=None))
+    warden.run("service", "snapshot", "--accept", 3)
+    warden.await_ready(*MEMBERS)
+    warden.roll("release=1")
+    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"a"}
+
+
+def test_no_member_is_accepted_unawares_while_no_quorum_agrees(new):
+    warden = new().found()
+    for member in MEMBERS:
+        warden.restart(member, f"mistake={member}")
+        warden.await_ready(member)
+    warden.run("submit", "mistake")
+    assert "member 2 has written" in discard(warden, 2)
+    warden.await_ready(*MEMBERS)
+
+
+def test_a_new_machine_needs_the_program(new):
+    warden = new().found()
+    warden.run("submit", "put k a")
+    for kind in ("member", "listener"):
+        assert "add --program" in warden.offline(f"new-{kind}", "w", "127.0.0.1", code=2)
+    steps = warden.offline("new-member", "w", "127.0.0.1", "--program", warden.program)
+    assert f"{warden.program} --config" in steps and "holdfastd" not in steps
+    address = re.search(r"member add (\S+)", steps)[1]
+
+    plain = [warden.program.parent.parent / "bin/holdfastd", "--config", warden.config(4)]
+    warden.processes[4] = subprocess.Popen(plain, stderr=subprocess.DEVNULL)
+    warden.wait(lambda: "runs a service, and the other does not" in warden.run(
+        "member", "add", address, code=REFUSED, deadline="2s"), "holdfastd is refused")
+    warden.restart(4)
+    warden.await_ready(4)
+    warden.run("member", "add", address)
+
+
 def test_a_fix_in_apply_is_named_before_it_answers(new):
     warden = new().found()
     write_history(warden)
@@ -76,7 +131,7 @@ def test_a_fix_can_be_accepted(new):
     write_history(warden)
     warden.restart(2, "mistake=fix")
     warden.await_service(2, "suspended")
-    assert "member 2 has written" in warden.run("service", "snapshot", "--accept", 2)
+    assert "member 2 has written" in discard(warden, 2)
     warden.await_ready(*MEMBERS)
     assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"a"}
 
@@ -91,7 +146,7 @@ def test_a_new_command_before_the_end_of_the_roll(new):
     warden.wait(lambda: (warden.data(2) / "log/state/answers.txt").exists(), "2 keeps its answers")
     assert '"clear" -> "nothing"' in (warden.data(2) / "log/state/answers.txt").read_text()
     assert warden.run("query", "k") == "a"
-    warden.run("service", "snapshot", "--accept", 1)
+    discard(warden, 1)
     warden.await_ready(*MEMBERS)
     assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"none"}
 
@@ -106,19 +161,6 @@ def test_the_real_clock_in_apply(new):
     warden.run("query", "k", *warden.at(3), code=NO_ANSWER)
     warden.run("service", "snapshot")
     warden.await_ready(3)
-
-
-def test_a_class_and_files_of_the_earlier_release_are_only_warned(new):
-    warden = new()
-    for member in MEMBERS:
-        warden.config(member).write_text(
-            re.sub(r"\[service\]\n.*\n", "", warden.config(member).read_text()))
-    write_history(warden.found())
-    warden.restart(1, "mistake=fix", "release=other")
-    assert "info{.name = " in warden.event(1, "service_name_differs")
-    warden.event(1, "service_diverged")
-    assert warden.run("query", "k", *warden.at(1)) == "a"
-    assert "different services: Tickets at 1; Warden at 2 3" in words_of(warden.run("status"))
 
 
 @pytest.mark.parametrize("command", ["throw", "abort", "deep", "exit"])
@@ -161,6 +203,7 @@ def test_a_skip_does_not_lose_a_command_that_a_member_has_answered(new):
         warden.launch(member, "--skip", re.search(r"--skip (\d+:\w+)", warden.log(member))[1])
         warden.await_service(member, "suspended")
     assert "--accept MEMBER" in words_of(warden.run("status", code=None))
+    assert "--discard-from" in warden.run("service", "snapshot", "--accept", 2, code=REFUSED)
     warden.run("service", "snapshot", "--accept", 1)
     warden.await_ready(*MEMBERS)
     assert {warden.run("query", "throw", *warden.at(member)) for member in MEMBERS} == {"applied"}
@@ -178,12 +221,8 @@ def test_an_outage_ends_no_lease(new):
     assert warden.run("submit", "renew") == "no session"
 
 
-@pytest.mark.parametrize("log_format", [3, 4])
-def test_the_wrong_program_stops(new, log_format):
+def test_the_wrong_program_stops(new):
     warden = new()
-    for member in MEMBERS:
-        warden.config(member).write_text(
-            warden.config(member).read_text().replace("format = 4", f"format = {log_format}"))
     warden.found().run("submit", "put k a")
     warden.restart(3, "release=other")
     assert warden.exit_code(3) == SERVICE_FAILED

@@ -51,10 +51,9 @@ def test_plain_entries_stay_until_the_operator_deletes_them(service):
     service.run("append", "precious", *WAIT)
 
     service.stop(3)
-    service.up(3)
+    service.launch(3)
 
     def blames_member_3():
-        service.attempt("hand-over", "--to", 1, *WAIT)
         done = service.attempt("status", *WAIT)
         return (done.returncode == DONE and b"Appends work" in done.stdout
                 and b"Member 3 runs a service that" in done.stdout
@@ -65,6 +64,7 @@ def test_plain_entries_stay_until_the_operator_deletes_them(service):
     for member in (1, 2):
         service.stop(member)
         service.up(member)
+    service.await_ready(3)
     service.submit("transfer first bank client0 1")
     service.submit("echo " + "x" * 4096)
     to = await_trouble(service, r"`holdfast truncate --to (\d+)`")[1]
