@@ -100,7 +100,7 @@ Duration Server::commit_waits() const {
 }
 
 // Writes the [roles] of the file into the log, once in the life of that log.  Only the coordinator
-// succeeds.  A request for the settings that is dispatched afterwards sees the result.
+// succeeds.
 void Server::propose_first_roles() {
   const Members& members = node_.members();
   if (!first_roles_ || proposes_first_roles_ || !node_.is_ready() || members.format() < kFormat3 ||
@@ -121,6 +121,19 @@ void Server::propose_first_roles() {
         {{"why", "the log cannot take [roles]: " + failed->text},
          {"next", "correct the table, and restart; until then it applies to this member"}});
   });
+}
+
+// The proposal may have failed in an election that the request for the settings has then won.
+Server::Reply Server::with_first_roles(Reply reply) {
+  return [this, reply = std::move(reply)](Response response) {
+    const auto* const report = std::get_if<RetentionReport>(&response.body);
+    if (report != nullptr && proposes_first_roles_ && node_.coordinating() &&
+        !has_first_roles(report->access)) {
+      response.body =
+          Failed{.kind = ErrorKind::kNotReady, .text = "the first roles are being written; retry"};
+    }
+    reply(std::move(response));
+  };
 }
 
 void Server::on_term() {
@@ -184,7 +197,11 @@ void Server::handle(Request request, Reply reply) {
     if (attendance_.forget(kick->address)) return reply({request.id, dispatcher_.branch()});
   }
   // Otherwise a backup could lack the first roles, or `holdfast roles add` could replace them.
-  if (std::holds_alternative<RetentionRequest>(request.body)) propose_first_roles();
+  if (const auto* const asked = std::get_if<RetentionRequest>(&request.body)) {
+    propose_first_roles();
+    if (asked->purpose == RetentionRequest::Purpose::kShow)
+      reply = with_first_roles(std::move(reply));
+  }
   guard_.handle(std::move(request), std::move(reply));
 }
 

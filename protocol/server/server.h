@@ -155,6 +155,7 @@ class Server {
   Duration commit_waits() const;
   void on_disk_checked();
   void propose_first_roles();
+  Reply with_first_roles(Reply reply);
   void note_listeners();
   Reply with_details(ListenersRequest::Detail detail, Reply reply);
   Dispatcher::Limits completed(Dispatcher::Limits limits) const;
