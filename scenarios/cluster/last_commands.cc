@@ -78,6 +78,7 @@ LastFailure LastCommands::run(NodeId newcomer) {
                              {&LastCommands::hand_over},
                              {&LastCommands::ask_without_retries},
                              {&LastCommands::compare_status, kRepeats},
+                             {&LastCommands::ask_status_without_member, kRepeats},
                              {&LastCommands::compare_retention, kRepeats},
                              {&LastCommands::back_up_without_member, kRepeats},
                              {&LastCommands::contest_hold, kRepeats},
@@ -342,6 +343,27 @@ LastFailure LastCommands::compare_status() {
   }
   const bool must_tell = clocks_differ && settings.clock_error >= kNoticedClockError;
   return must_tell && !is_told ? wrong("the clocks, of which one is far off") : LastFailure{};
+}
+
+// A member that only this client cannot reach still votes, and `holdfast status` must count it.
+LastFailure LastCommands::ask_status_without_member() {
+  if (choice_ != 1) return {};
+  const NodeId first = any_of(calls_.host().listed());
+  SimClient client = calls_.connect(first, Certificate::kReader);
+  const Survey before = survey(client, calls_.timeout());
+  const auto hidden = std::ranges::find_if(before.rows, [&](const Survey::Row& row) {
+    return row.member.id != first && row.status &&
+           row.status->role != protocol_client::MemberRole::kCoordinator;
+  });
+  if (hidden == before.rows.end()) return {};
+  AddressBook& addresses = calls_.machine().addresses;
+  addresses.cut_off(addresses.client_address(hidden->member.id));
+  client.keep_only({});
+  const std::string answer = survey(client, calls_.timeout()).health_summary.answer;
+  addresses.cut_off(std::nullopt);
+  if (answer.find("this client cannot talk to") != std::string::npos) return {};
+  return wrong_report("`holdfast status` is wrong about a member that only it cannot reach: " +
+                      answer);
 }
 
 // Checks the log's beginning, size and oldest timestamp in `holdfast retention show` against a

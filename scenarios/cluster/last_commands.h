@@ -45,6 +45,7 @@ class LastCommands {
   LastFailure hand_over();
   LastFailure ask_without_retries();
   LastFailure compare_status();
+  LastFailure ask_status_without_member();
   LastFailure compare_retention();
   LastFailure release_holds();
   LastFailure limit_size();
