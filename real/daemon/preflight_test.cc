@@ -23,6 +23,8 @@ class PreflightTest : public ::testing::Test {
     config_.cluster = 7;
     config_.members = {{NodeId{1}, {}, {}, {}}};
     config_.self = Config::Self{NodeId{1}, root_ + "/data"};
+    config_.self->reached.address = {"127.0.0.1", 0};
+    config_.self->reached.client_address = {"127.0.0.1", 0};
     config_.node.cluster = 7;
     config_.node.self = NodeId{1};
     config_.node.membership = Membership({NodeId{1}});

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -38,12 +39,20 @@ class Tally final : public sim::Observer {
     if (event.node != NodeId{4}) return;
     if (event.kind == EventKind::kTruncateReturned)
       ++truncations[static_cast<Outcome>(event.words.begin()[1])];
-    if (event.kind == EventKind::kAppendCalled) called_[event.words.begin()[0]] = event.at;
+    const std::uint64_t* const words = event.words.begin();
+    if (event.kind == EventKind::kAppendCalled) {
+      const IdempotencyKey key{words[2], words[3]};
+      called_[words[0]] = {event.at, key};
+      digests_[key].insert(words[1]);
+    }
     if (event.kind != EventKind::kAppendReturned) return;
     // An append by a client that lacks the permission to append is recorded as failed at the
     // instant of its call, and is not counted.  All other appends take a round trip.
-    if (called_.at(event.words.begin()[0]) == event.at) return;
-    ++appends[static_cast<Outcome>(event.words.begin()[1])];
+    const auto& [called_at, key] = called_.at(words[0]);
+    if (called_at == event.at) return;
+    // Nor is the refusal of a key that the clients have used for two entries on purpose.
+    const auto outcome = static_cast<Outcome>(words[1]);
+    if (outcome != Outcome::kFailed || digests_.at(key).size() == 1) ++appends[outcome];
   }
 
   void on_point(NodeId, Point) override {}
@@ -63,7 +72,8 @@ class Tally final : public sim::Observer {
   std::string answers;
 
  private:
-  std::map<std::uint64_t, Instant> called_;
+  std::map<std::uint64_t, std::pair<Instant, IdempotencyKey>> called_;
+  std::map<IdempotencyKey, std::set<std::uint64_t>> digests_;
   bool is_healed_ = false;
 };
 

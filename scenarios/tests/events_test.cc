@@ -19,8 +19,13 @@
 namespace holdfast::scenarios {
 namespace {
 
-// In a short run that starts at 0, all positions are below this number, and all ballots above it.
+// In a short run that starts at 0, all ballots are above this number.
 constexpr std::uint64_t kBallots = std::uint64_t{1} << Ballot::kRoundShift;
+
+// Positions are below the ballots, or far above them after the gap of a restore.
+bool is_position(std::uint64_t word) {
+  return word < kBallots || (word >> 48 != 0 && word >> 56 == 0);
+}
 
 template <typename Enum>
 bool is_between(std::uint64_t word, Enum first, Enum last) {
@@ -32,13 +37,13 @@ bool can_be(WordType type, std::uint64_t word) {
     case WordType::kYesOrNo:
       return word <= 1;
     case WordType::kPosition:
-      return word < kBallots;
+      return is_position(word);
     case WordType::kPositionOrNone:
-      return word < kBallots || word == kNoPosition;
+      return is_position(word) || word == kNoPosition;
     case WordType::kBallot:
       // A ballot from an election is at least kBallots.  The only lower ones are 0 (no ballot) and
       // 1, which restoring a backup writes.
-      return word >= kBallots || word <= 1;
+      return !is_position(word) || word <= 1;
     case WordType::kFlags:
       return word >> 8 <= static_cast<std::uint64_t>(ValueType::kTruncate) && (word & 0xf8) == 0;
     case WordType::kStatus:

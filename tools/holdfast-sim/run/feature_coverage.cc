@@ -44,8 +44,7 @@ constexpr GatedCall kGatedCalls[] = {
     {"Reader::catchup"},
     {"Reader::copy"},
     {"Follower"},
-    {"request append with a key", CalledAt::kBoth},
-    {"request append without a key"},
+    {"request append", CalledAt::kBoth},
     {"request append in a stream", CalledAt::kBoth},
     {"request append of several entries", CalledAt::kBoth},
     {"request append, forwarded"},
@@ -154,8 +153,7 @@ struct RequestVariants {
     if (is_forwarded) return {"request append, forwarded"};
     if (!body.more.empty())
       return {"request append of several entries", "request append in a stream"};
-    return {body.key == IdempotencyKey{} ? "request append without a key"
-                                         : "request append with a key"};
+    return {"request append"};
   }
 
   Names operator()(const protocol_client::TruncateRequest&) const {

@@ -19,8 +19,9 @@ def forgotten_hold(site):
     check("billing" not in site.must("holdfast status"), "a harmless hold is no news")
     site.must(f"holdfast retention set --size 1MiB --yes {WAIT}")
     page = f"curl -s --noproxy '*' http://{site.address(201)}/cluster.json"
-    for view in ("holdfast status --json", "holdfast doctor --json", page):
+    for view in ("holdfast status --json", "holdfast doctor --json"):
         site.until(f"{view} | grep 'The hold billing .* above its limit'")
+    site.until(f"{page} | grep 'A hold keeps .* above its limit'")
     site.must(f"holdfast retention set --size none {WAIT}")
     site.down(1, 2, 3)
     site.must(r"""sed -i '$a [store]\nreserve = "900000GiB"' t/member?/*.toml""")

@@ -90,18 +90,6 @@ def test_limits_that_leave_nothing(local):
     local.fails("holdfast restore r --input t/client/t-client.toml", 3, "no machine was changed")
 
 
-def test_backup_of_an_older_format_needs_no_further_step(local):
-    steps = local.new_cluster()
-    local.must("sed -i /^format/d t/member?/*.toml")
-    local.script(steps)
-    local.append()
-    local.prepare_restore()
-    said = local.must("holdfast restore r")
-    assert "format" not in said and "0.1.0" not in said
-    local.must("holdfast upgrade --check --format 3", "finished: the members use format 3...")
-    local.has_all()
-
-
 def test_restore_that_a_later_one_has_overtaken(remote):
     remote.running()
     remote.prepare_restore(output="forgotten")

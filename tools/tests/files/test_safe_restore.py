@@ -69,7 +69,7 @@ def new_member_file(site, flags):
     site.must(f"holdfast new-cluster --name u --port {site.port + 4} --data $PWD/d {flags} "
               "127.0.0.1 && mkdir d")
     said = site.fails("holdfast restore --config u/member1 --input b --yes", 4, "write id = ")
-    new_id = said.partition("write id = ")[2].partition(",")[0]
+    new_id = said.partition("write id = ")[2].split()[0]
     site.must(f"sed -i '0,/^id = .*/s//id = {new_id}/' u/*/*.toml")
 
 

@@ -179,7 +179,8 @@ def kill_coordinator(store, load):
     print(f"after the kill, a standby read in {reads:.0f} ms and wrote in {writes:.0f} ms")
     load.go_on(100)
     checked = run(store.programs / "holdfast", "check", store.data(coordinator) / "log")
-    check(checked.returncode == 0 and "state" not in checked.stdout,
+    check(checked.returncode == 0 and "log/state" not in checked.stdout
+          and "verdict    sound" in checked.stdout,
           f"the folder of the state is no damage: {checked}")
     store.serve(coordinator)
     load.first_served("get", time.monotonic_ns(), coordinator)

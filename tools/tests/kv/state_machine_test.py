@@ -46,7 +46,10 @@ def bugs(folder):
             12,
         )
         story = story_of(found.stdout)
-        check(1 < len(story) <= 10, f"{bug} has a short story", found)
+        # A repeat is written again only by a member that never had the first entry, which takes
+        # three faults.
+        check(1 < len(story) <= (12 if bug == "old_write_repeated" else 10),
+              f"{bug} has a short story", found)
         expect_exit(again := call("replay", shrunk_file(found), cwd=folder, env=with_bug(bug)), 12)
         check(
             "the failure that was recorded" in again.stdout and story_of(again.stdout) == story,

@@ -119,7 +119,7 @@ def roles(folder):
             ("retention", "release", "r"): {"reader", "both"},
             ("truncate", "--to", "1"): {"janitor"},
             ("truncate", "--at", other, "--to", "1"): {"janitor"},
-            ("retention", "set", "--age", "1s"): set(),
+            ("retention", "set", "--age", "1s", "--yes"): set(),
             ("hand-over",): set(),
             ("member", "remove", "3", "--two"): set(),
         }

@@ -49,7 +49,7 @@ def test_listener_that_has_gone(local):
 
 
 def test_a_removed_member_is_no_listener_that_has_gone(local):
-    local.must(f"holdfast member remove 3 --two {WAIT}")
+    local.must(f"holdfast member remove 3 --two --keep-key {WAIT}")
     local.until("holdfast status | grep '1 listener learns'")
     local.stop("t-3")
     local.until("! holdfast status | grep 'listener learns'")

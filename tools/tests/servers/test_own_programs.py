@@ -15,7 +15,7 @@ COMMANDS = ("holdfast new-cluster --name demo --tls --data /data node1 node2 nod
 # The files get the names of the simulated machines last, so that no command calls these names.
 PREPARATION = """
     holdfast new-cluster --name demo --output old --data /data 127.0.9.1 127.0.9.2 127.0.9.3 >steps
-    holdfast prepare-restore old --deadline 10ms --input backup --output new >steps
+    holdfast prepare-restore old --deadline 10ms --input backup --output new --yes >steps
     sed 's,/data/demo-1,plain,' new/member1/demo.toml >plain.toml
     holdfast restore --never-started --config plain.toml --input backup >steps
     holdfast dump plain | grep APPEND >entries

@@ -84,7 +84,8 @@ class Service(Serving):
               f"exit {code}, and it says: {says}", self, done)
 
     def submit(self, command: str, *flags: object) -> str:
-        return self.run("submit", "--raw", command, *flags, *WAIT).removesuffix("\n")
+        raw = () if "--json" in flags else ("--raw",)
+        return self.run("submit", *raw, command, *flags, *WAIT).removesuffix("\n")
 
     def at(self, machine: int) -> tuple[str, str]:
         return "--at", self.address(machine, "client_address")

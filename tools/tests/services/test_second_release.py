@@ -42,7 +42,7 @@ def write_history(warden):
 
 
 def discard(warden, member):
-    """Accepts a state that contradicts answers.  That takes the position which the refusal names."""
+    """Accepts a state that contradicts answers.  That takes the position from the refusal."""
     accept = ("service", "snapshot", "--accept", member)
     position = int(re.search(r"--discard-from (\d+)", warden.run(*accept, code=REFUSED))[1])
     warden.run(*accept, "--discard-from", position + 1, code=REFUSED)
@@ -323,7 +323,7 @@ def test_versions(new):
 
 def test_a_program_without_the_version_stops_under_load(new):
     warden = new().found("release=1")
-    load = subprocess.Popen(warden.line("bench", "--submit", "put k a", "--time", "60s",
+    load = subprocess.Popen(warden.line("bench", "--submit", "put k a", "--time", "60s", "--yes",
                                         "--config", "w/client"), cwd=warden.folder)
     try:
         warden.lead(2)

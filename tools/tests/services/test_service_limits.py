@@ -135,7 +135,7 @@ def test_slow_query_holds_up_one_member(service, tmp_path):
     assert 'call="query()"' in service.await_event(1, "service_slow")
     await_trouble(service, r"has waited for query\(\) for \d+ s")
     assert not service.page(1, "/readyz")
-    assert service.run("query", "transfers", *WAIT) == "first 1\n\n"
+    assert service.run("query", "--raw", "transfers", *WAIT) == "first 1\n\n"
 
     release.touch()
     service.await_ready(1)
