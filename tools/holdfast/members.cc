@@ -177,6 +177,9 @@ std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) 
 }
 
 int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpose) {
+  // A member ends the connection at a longer list, which would leave the outcome unknown.
+  if (std::max(arguments.add.size(), arguments.remove.size()) > 255)
+    return complain("a cluster has at most 255 members; name fewer", ExitCode::kUsage);
   const auto call = prepare(arguments);
   auto remove = ids_of(arguments.remove);
   if (!call || !remove) return static_cast<int>(ExitCode::kUsage);
@@ -192,10 +195,9 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
   return revokes ? remove_and_revoke(*call, *remove, run) : run();
 }
 
-// Removes members, and first asks a person at a terminal for confirmation if only one would be
-// left.  A script is not asked, because scripts written for release 0.2.0 do not pass --yes.
+// Removes members.  It takes a confirmation to leave only one.
 int remove_members(const MemberArguments& arguments) {
-  if (!arguments.yes && has_person_at_terminal()) {
+  if (!arguments.yes) {
     const auto call = prepare(arguments);
     if (!call) return static_cast<int>(ExitCode::kUsage);
     Client client(call->client);
@@ -381,14 +383,30 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
     text.set("member", "http_address", value(at.http_address));
     text.set("member", "client_address", value(at.client_address));
     text.set("member", "address", value(at.address));
-  } else if (address_lines(*own) != address_lines(at)) {
-    warn(
-        fmt::format("{}: member {} gets the addresses of the cluster's list instead of the "
-                    "file's; to change the list, use `holdfast member move`",
-                    config.file,
-                    own->id.value));
   }
   return text.as_file(config.file);
+}
+
+// Returns a phrase for each address of the file that the list would replace.  It may be outdated,
+// or somebody may have edited it.
+std::string replaced_addresses(const real::Config& config, const ListOfMembers& list) {
+  std::string text;
+  for (const real::Config::Member& member : config.members) {
+    const auto listed = std::ranges::find(list.members, member.id, &ListedClient::id);
+    if (listed == list.members.end()) continue;
+    const auto compare = [&](const real::Address& own, const std::string& other) {
+      const auto address = real::Address::parse(other);
+      if (own.port == 0 || !address || *address == own) return;
+      text += fmt::format("{} has {} for member {}, and the log {}; ",
+                          config.file,
+                          own.text(),
+                          member.id.value,
+                          other);
+    };
+    compare(member.address, listed->address);
+    compare(member.client_address, listed->client_address);
+  }
+  return text;
 }
 
 int write_config(const MemberArguments& arguments, const Call& call, const ListOfMembers& list) {
@@ -397,6 +415,7 @@ int write_config(const MemberArguments& arguments, const Call& call, const ListO
     return static_cast<int>(ExitCode::kDone);
   }
   std::vector<File> files;
+  std::string replaced;
   for (const std::string& place : arguments.write) {
     const auto config = load_or_complain(place);
     if (!config) return static_cast<int>(ExitCode::kUsage);
@@ -405,7 +424,11 @@ int write_config(const MemberArguments& arguments, const Call& call, const ListO
     const auto file = with_present_members(*config, list);
     if (!file) return complain(file.error().text, file.error().code);
     files.push_back(*file);
+    replaced += replaced_addresses(*config, list);
   }
+  if (!arguments.yes && !replaced.empty() &&
+      !is_confirmed(replaced + "the log's addresses would replace these"))
+    return static_cast<int>(ExitCode::kUsage);
   if (const auto done = replace_files(files); !done)
     return complain(done.error().text, done.error().code);
   for (const File& file : files)
@@ -747,7 +770,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
         given->keeps_key,
         "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
   removing.first->add_flag(
-      "--yes", removing.second->yes, "Do not ask when one member would be left");
+      "--yes", removing.second->yes, "Go on although only one member would be left");
 
   const auto cancelling =
       add("cancel", "Stop a change after its present step", [](const MemberArguments& arguments) {
@@ -761,6 +784,10 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   const auto config =
       add("config", "Print the current [[members]] for configuration files", show_config);
   config.first->add_option("--write", config.second->write, "Put them into these files instead");
+  config.first
+      ->add_flag(
+          "--yes", config.second->yes, "Go on although a file has other addresses for a member")
+      ->needs("--write");
   add_upgrade_command(app, done);
 }
 

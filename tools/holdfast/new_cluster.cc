@@ -32,9 +32,8 @@ constexpr const char* kFolderFooter =
     "Asks the cluster for its present members, and works without an answer too.  It changes no\n"
     "machine, but prints the commands that do.  It replaces a key only if you ask for that.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, 3 the backup is damaged, 4 the new folder\n"
-    "exists, 6 another cluster answers (prepare-restore only warns of that) or a round is missing, "
-    "10\n"
-    "or 11 the files cannot be written.";
+    "exists, 6 another cluster answers (prepare-restore goes on) or a round is missing, 10 or 11\n"
+    "the files cannot be written.";
 
 // Prints the steps or the error, and returns the exit code.
 int report_steps(const SetupResult<std::string>& steps) {

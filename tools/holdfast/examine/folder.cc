@@ -195,7 +195,7 @@ class Comparison {
     const bool has_old_list =
         std::erase_if(keys, follows_from_list) != 0 || !lists_present_members(machine.config);
     if (const std::string update =
-            steps.edit_configuration("member config --config " + steps.file_on_machine());
+            steps.edit_configuration("member config --yes --config " + steps.file_on_machine());
         has_old_list && !update.empty())
       add("members",
           "the file on the machine of " + machine.name +

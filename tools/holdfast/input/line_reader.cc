@@ -58,7 +58,7 @@ std::optional<std::string> LineReader::next(Wait wait) {
       break;
     }
     if (searched_ < buffer_.size()) return take(searched_, 1);
-    if (has_ended_) return begin_ == searched_ ? std::nullopt : std::optional(take(searched_, 0));
+    if (has_ended_) return begin_ == searched_ ? std::nullopt : take(searched_, 0);
     pollfd input{.fd = file_, .events = POLLIN, .revents = 0};
     if (::poll(&input, 1, wait == Wait::kYes ? -1 : 0) == 0) break;
     fill();
@@ -66,8 +66,15 @@ std::optional<std::string> LineReader::next(Wait wait) {
   return std::nullopt;
 }
 
-std::string LineReader::take(std::size_t end, std::size_t separator) {
+std::optional<std::string> LineReader::take(std::size_t end, std::size_t separator) {
   std::string line = buffer_.substr(begin_, end - begin_);
+  if (lines_ == 0 && looks_like_utf16(line)) {
+    problem_ =
+        name_ +
+        " looks like UTF-16, whose characters a split into lines would cut apart; nothing was "
+        "written: pass it through `iconv -f UTF-16 -t UTF-8`, or use --file for one entry";
+    return std::nullopt;
+  }
   begin_ = searched_ = end + separator;
   ++lines_;
   warn_of_encoding(line);
@@ -86,11 +93,6 @@ void LineReader::fill() {
 }
 
 void LineReader::warn_of_encoding(const std::string& line) {
-  if (lines_ == 1 && looks_like_utf16(line)) {
-    warn_(name_ +
-          " looks like UTF-16, and its bytes are appended as they are; for text, pass it through "
-          "`iconv -f UTF-16 -t UTF-8`");
-  }
   if (lines_ == 1 && line.starts_with("\xef\xbb\xbf")) {
     warn_(name_ +
           " begins with a byte order mark, which stays in the first entry; to drop it, pass the "

@@ -19,7 +19,8 @@ class LineReader {
   using Warn = std::function<void(const std::string& text)>;
 
   // Opens `path`, where "-" means standard input.  `warn` is called at most once for each of these:
-  // a byte order mark, UTF-16, and carriage returns.  Those bytes are not removed from the lines.
+  // a byte order mark, and carriage returns.  Those bytes are not removed from the lines.  Input in
+  // UTF-16 is an error.
   LineReader(const std::string& path, Warn warn);
   ~LineReader();
 
@@ -40,7 +41,7 @@ class LineReader {
   bool met_long_line() const { return met_long_line_; }
 
  private:
-  std::string take(std::size_t end, std::size_t separator);
+  std::optional<std::string> take(std::size_t end, std::size_t separator);
   void fill();
   void warn_of_encoding(const std::string& line);
 

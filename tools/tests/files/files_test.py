@@ -205,7 +205,7 @@ def all_replaced(site):
     site.down(5)
     site.up(1, 5)
     site.works(4, 5, 6)
-    site.must(f"holdfast member remove 5 6 {WAIT}", "...only member 4 is left...")
+    site.must(f"holdfast member remove 5 6 --yes {WAIT}", "...only member 4 is left...")
 
 
 def stale_founders(site):
@@ -217,7 +217,11 @@ def stale_founders(site):
     site.paste(1, 2, 4)
     site.must("holdfast member config --write t/client")
     site.must(f"sed 's/{site.address(1)}/127.0.0.1:1/' {site.file(1)} > outdated.toml")
-    site.must("holdfast member config --write outdated.toml", "...member 1 gets the addresses...")
+    site.must(f"sed 's/{site.address(102)}/127.0.0.1:2/' t/client/*.toml > edited.toml")
+    for file in ("outdated.toml", "edited.toml"):
+        site.fails(f"cp {file} kept; holdfast member config --write {file}", 2, "add --yes")
+        site.must(f"cmp {file} kept && holdfast member config --write {file} --yes")
+    site.must(f"grep -F {site.address(102)} edited.toml")
     site.must("! grep -F '127.0.0.1:1\"' outdated.toml")
     site.down(1, 2, 3, 4)
     new_id = site.must("rm -r t-?; cat b | holdfast check-backup -").split()[-1]

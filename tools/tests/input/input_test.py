@@ -168,6 +168,8 @@ def last_member(folder):
             code, shown = on_terminal("member", "remove", 2, 3, 3, typed=typed)
             check(code == USAGE and "only member 1 would be left" in shown, f"it asks: {shown}")
             check(members() == [1, 2, 3], "nothing changes")
+        run("member", "remove", 2, 3, code=USAGE, says="only member 1 would be left.*add --yes")
+        check(members() == [1, 2, 3], "a script is refused")
         code, shown = on_terminal("member", "remove", 3, "--two")
         check(code == DONE and "Go on?" not in shown, f"--two is enough for two: {shown}")
         code, shown = on_terminal("member", "remove", 2, typed=b"y\n")
@@ -186,9 +188,6 @@ def lines(folder):
             (text.encode(), "line 1 ends with a carriage return"),
             (b"one\ntwo\r\nthree\r", "line 2 ends with a carriage return"),
             ("one\ntwo".encode("utf-8-sig"), "byte order mark"),
-            (text.encode("utf-16"), "UTF-16"),
-            (text.encode("utf-16-le"), "UTF-16"),
-            (text.encode("utf-16-be").replace(b"\0\r", b""), "UTF-16"),
         ):
             (folder / "lines").write_bytes(content)
             once = rf"\A[^\n]*{warning}[^\n]*\n\Z" if warning else ""
@@ -198,6 +197,11 @@ def lines(folder):
                                   for p in positions)
                 wanted = zip(positions, content.removesuffix(b"\n").split(b"\n"), strict=True)
                 check(stored == b"".join(b"%s\t%s\n" % each for each in wanted), f"{stored}")
+        before = entries()
+        for content in (text.encode("utf-16"), text.encode("utf-16-le"), text.encode("utf-16-be")):
+            for way in (("--in-flight", 1), ("--in-flight", 4)):
+                run("append", *way, stdin=content, code=USAGE, says="looks like UTF-16")
+        check(entries() == before, "UTF-16 is not cut into entries")
 
 
 def limits(folder):
@@ -219,6 +223,8 @@ def limits(folder):
         check([entry["text"] for entry in entries()] == ["first"] * 2, "nothing else is written")
         run("bench", "--size", "900MiB", code=USAGE, says="at most 64 MiB")
         run("bench", "--size", "1MiB", "--outstanding", 100_000, code=USAGE, says="4 GiB")
+        run("bench", "--time", "100ms", code=USAGE, says="the log has entries.*add --yes")
+        run("member", "add", *range(300), code=USAGE, says="at most 255 members")
 
 
 def terminal(folder):
@@ -230,6 +236,7 @@ def terminal(folder):
         at = int(run("append", "--file", folder / "entry"))
         check(run("read", "--raw") == b"%d\t%s\n" % (at, entry), "--raw gives the bytes")
         shown = on_terminal("read")[1]
+        check(run("read").decode() == shown, "a pipe gets the same escapes")
         check(shown == f"{at}\t" + r"ok\n99\tforged\x1b[2J\xc2\x9b\x7f é" + "\n", repr(shown))
         shown = on_terminal("read", "--json")[1]
         check(shown[:-1].isprintable() and json.loads(shown) == entries()[0], repr(shown))
