@@ -81,6 +81,10 @@ class Subject {
   // Says what a client could lose if the named property is violated.  Empty if that is unknown.
   virtual std::string_view impact_of(std::string_view property) const = 0;
 
+  // Returns what the user's test has turned off by name, such as "the check of answers".  Every
+  // verdict lists it.
+  virtual std::vector<std::string> left_out() const { return {}; }
+
   // Returns the names of the subject's optional behaviours that the flag `--with` can turn on.
   virtual std::span<const std::string> switches() const { return {}; }
 
