@@ -48,7 +48,11 @@ std::optional<Violation> CallHistory::check(const Protocol& protocol,
       if (!objection) continue;
       if (!objection->is_undecided)
         return Violation{.judge = check.name, .text = objection->text, .calls = objection->calls};
-      undecided = fmt::format("the check {} could not decide; more `keys` may help", check.name);
+      // The objection of linearizable() advises the settings of a state machine's test.
+      undecided =
+          fmt::format("the check {} could not decide: {}",
+                      check.name,
+                      check.name == "linearizable" ? "more `keys` may help" : objection->text);
     } catch (const std::exception& error) {
       return Violation{.judge = std::string(kNoException),
                        .text = fmt::format("the check {} threw: {}", check.name, error.what())};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "sim/plan/keyed_random.h"
 #include "sim/plan/text.h"
@@ -147,7 +148,8 @@ void Callers::end(OpenCall& open, Outcome outcome) {
   world_.at(world_.now() + timeout_of(protocol_) * failures, [this] { next_last_call(); });
 }
 
-void Callers::make_last_calls(std::function<void()> done) {
+void Callers::make_last_calls(const Servers* servers, std::function<void()> done) {
+  if (servers != nullptr) servers_ = *servers;
   done_ = std::move(done);
   for (const ProtocolCall& kind : protocol_.calls)
     for (const std::string& key : protocol_.keys)
@@ -156,17 +158,43 @@ void Callers::make_last_calls(std::function<void()> done) {
     for (const ProtocolCall& kind : protocol_.calls)
       if ((kind.role == Role::kRead) == reads)
         last_calls_.push_back({&kind, protocol_.keys.front()});
+  for (int id = 1; id <= servers_.count && !servers_.calls.empty(); ++id)
+    last_calls_.push_back({.key = protocol_.keys.front(), .server = id});
   next_last_call();
 }
 
 void Callers::next_last_call() {
-  if (last_calls_.empty() && !unfinished()) return done_();
+  if (last_calls_.empty() && !unfinished()) {
+    // The requests that follow may stop the servers.
+    servers_ = {};
+    return done_();
+  }
   if (last_calls_.empty())
     return world_.at(world_.now() + timeout_of(protocol_), [this] { next_last_call(); });
   LastCall& next = last_calls_.front();
+  if (next.server != 0) {
+    const std::string& name = servers_.calls[next.tried.size() % servers_.calls.size()];
+    next.kind = &*std::ranges::find(protocol_.calls, name, &ProtocolCall::name);
+  }
   const std::vector<NodeId> nodes = nodes_of(protocol_, next.kind->nodes);
   const std::size_t turn = last_calls_.size() + next.tried.size();
-  next.tried.push_back(begin(*next.kind, next.key, turn, nodes[turn % nodes.size()]));
+  const std::uint64_t seed = static_cast<std::uint64_t>(next.server) << 32 | turn;
+  next.tried.push_back(begin(*next.kind, next.key, seed, nodes[turn % nodes.size()]));
+}
+
+std::string Callers::lack_of_servers() const {
+  const int asked = last_calls_.empty() ? 0 : last_calls_.front().server;
+  if (asked != 0) {
+    return fmt::format(
+        "node {} does not serve: the call '{}' fails there.\nIf only some nodes are meant to "
+        "answer, write after_faults = \"run\" in [nodes].",
+        asked,
+        fmt::join(servers_.calls, "' and the call '"));
+  }
+  for (int id = 1; id <= servers_.count && last_calls_.empty(); ++id)
+    if (!servers_.stays_up({static_cast<std::uint8_t>(id)}, world_.now()))
+      return fmt::format("the server of node {} does not stay up", id);
+  return "";
 }
 
 std::optional<Violation> Callers::unfinished() const {
@@ -175,6 +203,13 @@ std::optional<Violation> Callers::unfinished() const {
                                           sim::format_duration(settle_of(protocol_))),
                       .at = world_.now(),
                       .at_end = true};
+  if (const std::string lack = lack_of_servers(); !lack.empty()) {
+    violation.judge = kNodesServe;
+    violation.text += lack;
+    if (!last_calls_.empty() && !last_calls_.front().tried.empty())
+      violation.calls = {last_calls_.front().tried.front()};
+    return violation;
+  }
   if (last_calls_.empty()) {
     const auto hangs = std::ranges::find_if(
         open_, [](const auto& each) { return each.second.kind->patience == 0; });

@@ -18,6 +18,21 @@
 
 namespace holdfast::testing::user {
 
+inline constexpr std::string_view kNodesServe = "nodes_serve";
+
+// The nodes that run a server.  Each must work again after the faults, because a cluster that has
+// lost one for good still answers its clients.
+struct Servers {
+  // Returns the node that a last call must ask, or 0 if the call may choose.
+  static int asked_by(const Call& call) { return static_cast<int>(call.seed >> 32); }
+
+  // The servers are the nodes from 1 to this number.
+  int count = 0;
+  // The kinds of calls that obey asked_by().  Unless there are none, one must succeed at each node.
+  std::vector<std::string> calls = {};
+  std::function<bool(NodeId, Instant now)> stays_up = {};
+};
+
 class Callers {
  public:
   // Gives a call to the node Call::member, in a step of that node.  Returns false if its process
@@ -30,12 +45,12 @@ class Callers {
   // Schedules the operation if it is a call, and says whether it is.
   bool schedule(const scenarios::Operation& operation);
 
-  // Reads every key, makes each other kind of call, and reads again.  Each call is repeated until
-  // it succeeds, and `done` is called after the last one.
-  void make_last_calls(std::function<void()> done);
+  // Reads every key, makes each other kind of call, reads again, and asks each of `servers`, which
+  // may be null.  Each call is repeated until it succeeds, and `done` is called after the last one.
+  void make_last_calls(const Servers* servers, std::function<void()> done);
 
-  // Returns a violation if one of the last calls has not succeeded yet, or a call without a
-  // limit on its patience is open.
+  // Returns a violation if one of the last calls has not succeeded yet, a server does not stay up,
+  // or a call without a limit on its patience is open.
   std::optional<Violation> unfinished() const;
 
   void on_reply(NodeId node, const Call& call, std::optional<NodeId> elsewhere);
@@ -62,6 +77,8 @@ class Callers {
   struct LastCall {
     const ProtocolCall* kind = nullptr;
     std::string key;
+    // The node that must answer, or 0.
+    int server = 0;
     // The numbers of the calls that were made for it.
     std::vector<std::uint64_t> tried = {};
   };
@@ -77,6 +94,8 @@ class Callers {
   void retry(OpenCall& open, NodeId hint = {});
   void end(OpenCall& open, Outcome outcome);
   void next_last_call();
+  // Returns what a server still lacks, or an empty string.
+  std::string lack_of_servers() const;
   Duration latency(const OpenCall& open) const;
 
   const Protocol& protocol_;
@@ -86,6 +105,7 @@ class Callers {
   std::uint64_t begun_ = 0;
   std::map<std::uint64_t, OpenCall> open_;
   std::deque<LastCall> last_calls_;
+  Servers servers_;
   std::function<void()> done_;
 };
 

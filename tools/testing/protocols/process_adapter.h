@@ -51,6 +51,8 @@ struct Variant {
   // False if the processes never call save().  A boot then leaves the disk alone; the search for
   // saved state would sync directories, and so hide a missing sync.
   bool has_saves = true;
+  // Null unless the nodes run the servers of `holdfast-sim exec` (callers.h).
+  const struct Servers* servers = nullptr;
 };
 
 // Turns on the switch `name`.  Returns an error message if the protocol has no such switch,

@@ -243,7 +243,7 @@ class Run final : private sim::NodeFactory {
     world_.at(healed, [this] {
       world_.heal(sim::NodeSet::first(protocol_.nodes));
       if (protocol_.calls.empty()) return;
-      callers_.make_last_calls([this] {
+      callers_.make_last_calls(variant_.servers, [this] {
         const Duration timeout = timeout_of(protocol_);
         const Instant last = last_requests(world_.now(), timeout);
         world_.at(protocol_.requests.empty() ? last : last + timeout * 10, [this] { end(); });
