@@ -1,10 +1,15 @@
 #include "tools/holdfast-sim/base/failure.h"
 
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <string_view>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "properties/safety/no_abort.h"
+#include "tools/holdfast-sim/base/print.h"
 
 namespace holdfast::tools {
 namespace {
@@ -21,6 +26,53 @@ std::string check_in(std::string_view said) {
     said.remove_prefix(std::min(line.size() + 1, said.size()));
   }
   return "";
+}
+
+// The library's own judges have one rule each, and their wording follows the details of the run.
+bool is_of_library(const ViolationRecord& found) {
+  constexpr std::array kFolders{
+      "properties/", "scenarios/", "tools/testing/machines/", "tools/testing/services/"};
+  constexpr std::array kReadyMade{
+      "calls_succeed", "durable", "exactly_once", "linearizable", "nothing_lost", "time_passes"};
+  return std::ranges::count(kReadyMade, found.property) != 0 ||
+         std::ranges::any_of(kFolders, [&](const char* at) { return found.check.starts_with(at); });
+}
+
+bool is_in_word(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || (c & 0x80) != 0;
+}
+
+std::string without_quoted(std::string_view text) {
+  std::string rest;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    rest += c;
+    if (c != '"' && (c != '\'' || (at > 0 && is_in_word(text[at - 1])))) continue;
+    for (++at; at < text.size() && text[at] != c; ++at)
+      if (text[at] == '\\') ++at;
+  }
+  return rest;
+}
+
+// Words with a digit, and single letters such as keys, count as values.  The result is a set,
+// because a list in an objection gets shorter with the run.
+std::string words_of(std::string_view text) {
+  std::set<std::string_view> words;
+  while (!text.empty()) {
+    const std::string_view word(text.begin(), std::ranges::find_if_not(text, is_in_word));
+    if (word.size() > 1 && word.find_first_of("0123456789") == std::string_view::npos)
+      words.insert(word);
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+  }
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+// Only the first line counts.  The others are details, or further objections.
+std::string objection_of(const ViolationRecord& found) {
+  if (is_of_library(found)) return "";
+  const std::string line = printable_line(found.text.substr(0, found.text.find('\n')));
+  const std::string words = words_of(without_quoted(line));
+  return words.empty() ? words_of(line) : words;
 }
 
 }  // namespace
@@ -42,7 +94,10 @@ std::optional<FailureName> name_of(const SeedRecord& record) {
   }
   if (record.found.empty()) return std::nullopt;
   const ViolationRecord& first = record.found.front();
-  return FailureName{.kind = first.kind, .property = first.property, .check = first.check};
+  return FailureName{.kind = first.kind,
+                     .property = first.property,
+                     .check = first.check,
+                     .objection = objection_of(first)};
 }
 
 std::optional<SourceLine> source_line_of(std::string_view check) {

@@ -25,6 +25,9 @@ struct FailureName {
   // The source location of the check that failed, as FILE:LINE.  Empty if the process died without
   // naming a check.
   std::string check;
+  // One check of a user may have several rules.  This tells them apart by the words of the
+  // objection, without the numbers and quoted values, which differ from run to run.
+  std::string objection = {};
 
   auto operator<=>(const FailureName&) const = default;
 };

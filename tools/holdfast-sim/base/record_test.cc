@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/holdfast-sim/base/failure.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -49,6 +51,18 @@ TEST(SeedRecord, RefusesWhatWasCutOrExtended) {
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(load(std::string_view(bytes).substr(0, size)).has_value()) << size;
   EXPECT_FALSE(load(bytes + "x").has_value());
+}
+
+TEST(SeedRecord, ObjectionsOfAUsersCheckDifferByTheirWords) {
+  const auto name = [](const char* text, const char* property = "own") {
+    return name_of(SeedRecord{.found = {{.property = property, .text = text, .check = "a.cc:1"}}});
+  };
+  EXPECT_NE(name("overflow"), name("too few calls to judge"));
+  EXPECT_NE(name(R"({"rule": "overflow"})"), name(R"({"rule": "underflow"})"));
+  EXPECT_NE(name("it isn't there"), name("it isn't sorted"));
+  EXPECT_EQ(name("key a lacks a_1_, and a_22_, and a_3_"), name("key b lacks b_7_, and b_8_"));
+  EXPECT_EQ(name(R"(got "one \" two" for 'x y')"), name("got \"six\" for 'ten'\ndetails"));
+  EXPECT_EQ(name("call 3 failed", "linearizable"), name("call 4 began", "linearizable"));
 }
 
 TEST(SeedRecord, TheHeaviestFailureNamesIt) {

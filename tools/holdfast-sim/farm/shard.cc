@@ -63,6 +63,7 @@ Json failures_json(const Summary& totals) {
                     {"kind", what.name.kind},
                     {"event_kind", what.event_kind},
                     {"check", what.name.check},
+                    {"objection", what.name.objection},
                     {"exit_code", count.exit_code},
                     {"seeds", count.seeds},
                     {"examples", std::move(examples)}});
@@ -74,7 +75,8 @@ void read_failures(const Json& json, Summary& totals) {
   for (const Json& row : json) {
     const FailureClass what{.name = {.kind = row.at("kind").get<std::string>(),
                                      .property = row.at("property").get<std::string>(),
-                                     .check = row.at("check").get<std::string>()},
+                                     .check = row.at("check").get<std::string>(),
+                                     .objection = row.value("objection", "")},
                             .event_kind = row.at("event_kind").get<std::string>()};
     totals.classes[what] = {.exit_code = row.at("exit_code").get<int>(),
                             .seeds = row.at("seeds").get<std::uint64_t>()};
