@@ -1,13 +1,14 @@
 #include "tools/holdfast-sim/base/fresh.h"
 
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <optional>
 #include <string_view>
 
 #include <fcntl.h>
-#include <spawn.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -59,21 +60,17 @@ std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output
   for (const std::string& argument : arguments)
     argv.push_back(const_cast<char*>(argument.c_str()));
   argv.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  // The child gets its own process group, so that Ctrl-C reaches only the waiting parent.
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  pid_t pid = 0;
-  const int problem =
-      ::posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, argv.data(), ::environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&actions);
-  if (problem != 0) return std::nullopt;
-  return pid;
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::fork();
+  if (pid != 0) return pid > 0 ? std::optional(pid) : std::nullopt;
+  // The child gets its own process group, so that Ctrl-C reaches only the waiting parent, and it
+  // ends with that parent.
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  ::dup2(output, STDOUT_FILENO);
+  ::dup2(::open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+  if (::getppid() == parent) ::execv("/proc/self/exe", argv.data());
+  ::_exit(1);
 }
 
 // Runs this program in a new process, and returns its output.  The exit code is ignored, because
