@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/text/terminal_text.h"
+
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
@@ -45,7 +47,8 @@ std::string write_plan_file(const std::string& path,
     comment += (name ? to_string(*name) : "two runs of the same seed differed") + "\n";
   }
   comment += "written by " + program_line(digest) + "\n" + std::string(about);
-  return write_file(path, scenarios::save_plan_file(plan, recording, comment));
+  return write_file(
+      path, scenarios::save_plan_file(plan, recording, protocol_link::terminal_lines(comment)));
 }
 
 std::string compared_with(const scenarios::Recording& recorded, const SeedRecord& record) {

@@ -264,7 +264,7 @@ std::string to_markdown(const Report& report) {
   text += incidents_section(report) + stories_section(report);
   for (const Notes& notes : report.notes)
     text += list_section(notes.title, notes.lines);
-  return text + "\n";
+  return protocol_link::terminal_lines(text) + "\n";
 }
 
 std::string to_annotations(const Report& report) {
