@@ -272,13 +272,21 @@ TEST(CrashMatrix, DefaultLossesTakeNothingAcknowledged) {
   }
 }
 
-TEST(CrashMatrix, JournaledDirectoriesNeedNoAddedSyncs) {
+TEST(CrashMatrix, AJournaledDiskLosesNothing) {
   for (const PowerLoss& loss : default_losses()) {
-    const Tally tally = crash_everywhere(
-        {.directories = DirectoryModel::kJournaled, .syncs = DirectorySyncs::kStock, .loss = loss},
-        3);
+    const Tally tally =
+        crash_everywhere({.directories = DirectoryModel::kJournaled, .loss = loss}, 3);
     EXPECT_EQ(tally.lost + tally.unopened, 0) << describe(loss) << ": " << print(tally);
   }
+}
+
+// A recycled log is renamed and then overwritten, and a sync of such a write commits no name.
+TEST(CrashMatrix, AJournaledDiskNeedsTheAddedSyncsToo) {
+  const Tally tally = crash_everywhere(
+      {.directories = DirectoryModel::kJournaled,
+       .syncs = DirectorySyncs::kStock,
+       .loss = PowerLoss{.data = UnsyncedData::kLost, .entries = UnsyncedEntries::kLost}});
+  EXPECT_GT(tally.lost, 0) << print(tally);
 }
 
 TEST(CrashMatrix, AKilledProcessLosesNothing) {

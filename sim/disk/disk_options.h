@@ -29,18 +29,21 @@ inline constexpr std::size_t kSectorBytes = 512;
 enum class DirectoryModel : std::uint8_t {
   // Changes are durable once that directory is synced.  Any subset of unsynced changes may survive.
   kStrictPosix,
-  // As on ext4: syncing any file or directory makes all earlier changes durable.  Unsynced changes
-  // survive only as a prefix, in the order in which they were made.
+  // As on ext4: changes become durable in the order in which they were made.  A sync commits them
+  // up to the last change of the synced file or directory (see FileSystem::sync()).  Such a disk
+  // also never cuts a write within a sector.
   kJournaled,
 };
 
 // Says what a power loss does to the bytes written since a file's last sync.  The random details
 // are chosen separately for each file.
 enum class UnsyncedData : std::uint8_t {
-  kLost,     // All unsynced bytes are lost.
-  kPrefix,   // A prefix survives, ending at any byte.
-  kTorn,     // A prefix survives, ending at a sector boundary.
-  kSectors,  // Any subset of the sectors is lost.  A lost sector inside the file reads as zeros.
+  kLost,    // All unsynced bytes are lost.
+  kPrefix,  // A prefix survives, ending at any byte.  DirectoryModel::kJournaled makes it kTorn.
+  kTorn,    // A prefix survives, ending at a sector boundary or at the end of a write.
+  // Each sector, and the size, is as it was at some moment since the last sync.  A sector that did
+  // not exist at its moment reads as zeros.
+  kSectors,
   // The file keeps its new length, but only a prefix of the sectors survives; the rest reads as
   // zeros.
   kStretched,

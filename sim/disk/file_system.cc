@@ -79,6 +79,14 @@ void keep_forgotten_writes(File& file) {
   file.replaced = replaced;
 }
 
+// Returns the file's size without the writes since its last sync or truncation.
+std::uint64_t size_before_appends(const File& file) {
+  std::uint64_t size = file.bytes.size();
+  for (std::size_t i = file.unsynced.size(); i-- > 0 && file.unsynced[i].written > 0;)
+    size = file.unsynced[i].size_before;
+  return std::max(size, file.length);
+}
+
 }  // namespace
 
 int errno_of(FileError error) {
@@ -158,12 +166,13 @@ FileError FileSystem::open(std::string_view path, Existing existing, std::shared
   const Entry entry{.file = *file};
   place.parent->entries.emplace(place.name, entry);
   record({.to = place.parent, .to_name = std::string(place.name), .entry = entry});
+  (*file)->resized_at = last_change_;
   return FileError::kNone;
 }
 
 void FileSystem::unlink(File& file) {
-  HOLDFAST_CHECK(file.links > 0 && used_bytes_ >= file.size(), used_bytes_);
-  if (--file.links == 0) used_bytes_ -= file.size();
+  HOLDFAST_CHECK(file.links > 0 && used_bytes_ >= file.space(), used_bytes_);
+  if (--file.links == 0) used_bytes_ -= file.space();
 }
 
 FileError FileSystem::link(std::string_view from, std::string_view to) {
@@ -253,14 +262,20 @@ FileError FileSystem::list(std::string_view path, std::vector<std::string>* name
   return FileError::kNone;
 }
 
-void FileSystem::resize(File& file, std::uint64_t bytes) {
-  if (file.links > 0) used_bytes_ += std::max(bytes, file.length) - file.size();
-  file.bytes.resize(bytes, '\0');
+template <typename Resize>
+void FileSystem::resize(File& file, Resize change) {
+  const std::uint64_t space = file.space();
+  change();
+  if (file.links > 0) used_bytes_ += file.space() - space;
 }
 
 void FileSystem::set_length(File& file, std::uint64_t length) {
-  if (file.links > 0) used_bytes_ += std::max(file.bytes.size(), length) - file.size();
-  file.length = length;
+  if (length > file.size()) file.resized_at = last_change_;
+  resize(file, [&] { file.length = length; });
+}
+
+void FileSystem::set_reserved(File& file, std::uint64_t bytes) {
+  resize(file, [&] { file.reserved = bytes; });
 }
 
 void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
@@ -280,11 +295,17 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
                            .replaced_at = file.replaced.size(),
                            .replaced = replaced});
   if (replaced > 0) file.replaced.append(file.bytes, at, replaced);
-  if (end > size) resize(file, end);
+  if (end > file.size()) file.grown_at = last_change_;
+  if (end > size) resize(file, [&] { file.bytes.resize(end); });
   file.bytes.replace(at, bytes.size(), bytes);
 }
 
 void FileSystem::truncate(File& file, std::uint64_t bytes) {
+  // ext4 records the size of an append only when it writes the data out.  So a truncation that
+  // only takes appends back may leave it nothing to commit.
+  if (bytes < file.size()) file.grown_at = 0;
+  if (bytes < size_before_appends(file)) file.resized_at = last_change_;
+  set_reserved(file, std::min(file.reserved, bytes));
   set_length(file, std::min(file.length, bytes));
   const std::uint64_t size = file.bytes.size();
   if (bytes >= size) return;
@@ -293,17 +314,29 @@ void FileSystem::truncate(File& file, std::uint64_t bytes) {
                            .replaced_at = file.replaced.size(),
                            .replaced = size - bytes});
   file.replaced.append(file.bytes, bytes);
-  resize(file, bytes);
+  resize(file, [&] { file.bytes.resize(bytes); });
 }
 
 std::uint64_t FileSystem::torn_end(const File& file, std::uint64_t at, std::uint64_t cut) {
   return cut < file.size() ? std::max(at, cut / kSectorBytes * kSectorBytes) : cut;
 }
 
+std::uint64_t FileSystem::short_write_end(const File& file,
+                                          std::uint64_t at,
+                                          std::uint64_t cut) const {
+  if (model_ == DirectoryModel::kJournaled) cut = std::max(at, cut / kSectorBytes * kSectorBytes);
+  return torn_end(file, at, cut);
+}
+
 void FileSystem::sync(File& file) {
   keep_forgotten_writes(file);
   file.durable_length = file.length;
-  if (model_ == DirectoryModel::kJournaled) commit_all();
+  file.durable_reserved = file.reserved;
+  if (model_ == DirectoryModel::kJournaled) commit_up_to(std::max(file.resized_at, file.grown_at));
+}
+
+void FileSystem::sync_names_of(const File& file) {
+  if (model_ == DirectoryModel::kJournaled) commit_up_to(file.named_at);
 }
 
 void FileSystem::fail_sync(File& file) {
@@ -315,7 +348,8 @@ FileError FileSystem::sync_directory(std::string_view path) {
   const std::shared_ptr<Directory> directory = directory_at(path);
   if (!directory) return exists(path) ? FileError::kNotDirectory : FileError::kNotFound;
   if (model_ == DirectoryModel::kJournaled) {
-    commit_all();
+    // Recent versions of Linux commit everything here, but older ones do not.
+    commit_up_to(directory->changed_at);
     return FileError::kNone;
   }
   // A rename also changes another directory.  Earlier changes of the same file or name become
@@ -344,7 +378,7 @@ FileError FileSystem::sync_directory(std::string_view path) {
 
 void FileSystem::sync_everything() {
   for_each_file(*root_, "", [this](const std::string&, File& file) { sync(file); });
-  commit_all();
+  commit_up_to(last_change_);
 }
 
 void FileSystem::forget_links() {
@@ -353,6 +387,10 @@ void FileSystem::forget_links() {
 }
 
 void FileSystem::record(Change change) {
+  change.number = ++last_change_;
+  if (change.entry.file) change.entry.file->named_at = change.number;
+  for (Directory* changed : {change.from.get(), change.to.get(), change.entry.directory.get()})
+    if (changed != nullptr) changed->changed_at = change.number;
   pending_.push_back(std::move(change));
 }
 
@@ -368,10 +406,10 @@ void FileSystem::commit(const Change& change) {
   if (change.to) change.to->durable.insert_or_assign(change.to_name, change.entry);
 }
 
-void FileSystem::commit_all() {
-  for (const Change& change : pending_)
-    commit(change);
-  pending_.clear();
+void FileSystem::commit_up_to(std::uint64_t number) {
+  const auto end = std::ranges::upper_bound(pending_, number, {}, &Change::number);
+  std::for_each(pending_.begin(), end, commit);
+  pending_.erase(pending_.begin(), end);
 }
 
 void FileSystem::wipe() {
@@ -401,7 +439,7 @@ void FileSystem::restore(const FileSystemImage& image) {
     write(*file, 0, bytes);
     sync(*file);
   }
-  commit_all();
+  commit_up_to(last_change_);
 }
 
 bool File::has_bad_sector(std::uint64_t from, std::uint64_t to) const {

@@ -52,10 +52,21 @@ struct File {
 
   std::uint64_t size() const { return std::max(bytes.size(), length); }
 
+  // Returns the number of bytes that the file takes on the disk.
+  std::uint64_t space() const { return std::max(size(), reserved); }
+
   std::string bytes;
   // If `length` is greater than the size of `bytes`, the file ends with zeros that take no memory.
   std::uint64_t length = 0;
   std::uint64_t durable_length = 0;
+  // The file has space up to this offset, even if it is shorter.
+  std::uint64_t reserved = 0;
+  std::uint64_t durable_reserved = 0;
+  // How many changes of directories the file system had seen when the file was last created or
+  // given a size, when a write last made it longer, and when it last got or lost a name.
+  std::uint64_t resized_at = 0;
+  std::uint64_t grown_at = 0;
+  std::uint64_t named_at = 0;
   // The changes that are not durable yet, oldest first.
   std::vector<Change> unsynced;
   std::string replaced;
@@ -86,6 +97,8 @@ struct Directory {
   Entries durable;
   // As in File.
   std::string attributes;
+  // Like File::named_at, but a change of the directory's entries counts too.
+  std::uint64_t changed_at = 0;
 };
 
 // A copy of all files, as programs see them.
@@ -136,18 +149,28 @@ class FileSystem {
   void truncate(File& file, std::uint64_t bytes);
   // Sets File::length.
   void set_length(File& file, std::uint64_t length);
+  // Sets File::reserved.  A truncation gives that space back.
+  void set_reserved(File& file, std::uint64_t bytes);
   // A write starts at offset `at` and is interrupted at offset `cut`.  Returns the offset up to
   // which the write takes effect.  The result can be less than `cut`, because existing bytes are
   // overwritten only in whole sectors.
   static std::uint64_t torn_end(const File& file, std::uint64_t at, std::uint64_t cut);
+  // Like torn_end(), but on a journaled disk new bytes too are cut only at a sector boundary.
+  std::uint64_t short_write_end(const File& file, std::uint64_t at, std::uint64_t cut) const;
+  // This is fdatasync().  On a journaled disk it also commits the changes of directories up to the
+  // file's creation or the last change of its size.
   void sync(File& file);
+  // This is what fsync() does besides sync(): on a journaled disk it commits the changes of
+  // directories up to the last change of the file's names.  An overwrite does not count as a
+  // change, because Linux leaves the file's time alone if its coarse clock has not moved.
+  void sync_names_of(const File& file);
   // Simulates a failed sync: no further data of the file becomes durable, and the data that is
   // unsynced now may never become durable.
   void fail_sync(File& file);
   FileError sync_directory(std::string_view path);
   void sync_everything();
 
-  // Returns the total size of all files that have a directory entry.
+  // Returns the space of all files that have a directory entry.
   std::uint64_t used_bytes() const { return used_bytes_; }
 
   // Simulates a power loss; everything that survives is durable afterwards.  `key` seeds the random
@@ -184,6 +207,8 @@ class FileSystem {
     std::shared_ptr<Directory> to{};
     std::string to_name{};
     Entry entry{};
+    // The changes of a file system are numbered from 1.
+    std::uint64_t number = 0;
   };
 
   // A path split into its parent directory and its last component.
@@ -197,10 +222,12 @@ class FileSystem {
   const Entry* entry_at(std::string_view path) const;
   std::shared_ptr<Directory> directory_at(std::string_view path) const;
   void unlink(File& file);
-  void resize(File& file, std::uint64_t bytes);
+  // Runs `change`, which may alter the file's space, and accounts for that.
+  template <typename Resize>
+  void resize(File& file, Resize change);
   void record(Change change);
   static void commit(const Change& change);
-  void commit_all();
+  void commit_up_to(std::uint64_t number);
   void forget_links();
 
   std::vector<bool> surviving_changes(UnsyncedEntries kind, std::uint64_t key) const;
@@ -214,6 +241,7 @@ class FileSystem {
   std::shared_ptr<Directory> root_;
   // Changes that are not durable yet, oldest first.
   std::vector<Change> pending_;
+  std::uint64_t last_change_ = 0;
   std::uint64_t used_bytes_ = 0;
   std::uint64_t numbers_ = 0;
 };

@@ -86,7 +86,7 @@ class ModelFile {
 // Applies each operation both to a FileSystem and to the model.
 class ModelledFileSystem {
  public:
-  explicit ModelledFileSystem(DirectoryModel model) : model_(model), files_(model) {}
+  explicit ModelledFileSystem(DirectoryModel model) : files_(model) {}
 
   // Each number stands for one operation with its arguments, so that any list of them is valid.
   void step(std::uint64_t number) {
@@ -165,9 +165,7 @@ class ModelledFileSystem {
     if (kind < 7) return old.empty() ? void() : remove(old);
     RC_LOG() << "sync " << directory << "/\n";
     RC_ASSERT(files_.sync_directory(directory) == FileError::kNone);
-    std::erase_if(unsynced_, [&](const std::string& path) {
-      return model_ == DirectoryModel::kJournaled || parent_of(path) == directory;
-    });
+    std::erase_if(unsynced_, [&](const std::string& path) { return parent_of(path) == directory; });
   }
 
   void create(const std::string& path) {
@@ -236,7 +234,6 @@ class ModelledFileSystem {
       RC_LOG() << "sync " << path << '\n';
       files_.sync(file);
       content.sync();
-      if (model_ == DirectoryModel::kJournaled) unsynced_.clear();
     } else {
       RC_LOG() << "a sync of " << path << " fails\n";
       files_.fail_sync(file);
@@ -269,7 +266,6 @@ class ModelledFileSystem {
     RC_ASSERT(files_.used_bytes() == used);
   }
 
-  const DirectoryModel model_;
   FileSystem files_;
   std::uint64_t key_ = 0;
   Names names_{{"", nullptr}};

@@ -1,6 +1,7 @@
 #include "sim/disk/file_system.h"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 namespace holdfast::sim {
 namespace {
 
+using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
@@ -118,7 +120,7 @@ TEST(FileSystem, SyncedBytesNeedASyncedName) {
   EXPECT_EQ(files.used_bytes(), 1u);
 }
 
-TEST(FileSystem, AJournalCommitsEarlierNamesWithAnySync) {
+TEST(FileSystem, AJournalCommitsEarlierNamesWithTheSyncOfANewFile) {
   FileSystem files(DirectoryModel::kJournaled);
   make_file(files, "/a", "1");
   files.sync(*make_file(files, "/b", "2"));
@@ -127,6 +129,122 @@ TEST(FileSystem, AJournalCommitsEarlierNamesWithAnySync) {
   EXPECT_THAT(names(files, "/"), ElementsAre("a", "b"));
   EXPECT_EQ(content_of(files, "/a"), "") << "its name was committed, its bytes were not";
   EXPECT_EQ(content_of(files, "/b"), "2");
+}
+
+// A journaled disk on which a synced file has just been renamed.
+class AfterARename : public ::testing::Test {
+ protected:
+  AfterARename() {
+    EXPECT_EQ(files_.make_directory("/other"), FileError::kNone);
+    log_ = make_durable(files_, "/other/log", "preallocated");
+    renamed_ = make_durable(files_, "/tmp", "new");
+    EXPECT_EQ(files_.rename("/tmp", "/current"), FileError::kNone);
+  }
+
+  void fsync(File& file) {
+    files_.sync(file);
+    files_.sync_names_of(file);
+  }
+
+  bool rename_survives() {
+    files_.lose_power(kLoseAll, 1);
+    return files_.exists("/current");
+  }
+
+  FileSystem files_{DirectoryModel::kJournaled};
+  std::shared_ptr<File> log_;
+  std::shared_ptr<File> renamed_;
+};
+
+TEST_F(AfterARename, NoSyncLosesIt) {
+  EXPECT_FALSE(rename_survives());
+}
+
+TEST_F(AfterARename, FdatasyncOfTheFileLosesIt) {
+  files_.sync(*renamed_);
+  EXPECT_FALSE(rename_survives());
+}
+
+TEST_F(AfterARename, SyncsOfAnOverwrittenFileLoseIt) {
+  files_.write(*log_, 0, "record");
+  files_.sync(*log_);
+  fsync(*log_);
+  EXPECT_FALSE(rename_survives());
+  EXPECT_EQ(log_->bytes, "recordocated");
+}
+
+TEST_F(AfterARename, FsyncOfAnUnchangedDirectoryLosesIt) {
+  EXPECT_EQ(files_.sync_directory("/other"), FileError::kNone);
+  EXPECT_FALSE(rename_survives());
+}
+
+TEST_F(AfterARename, FsyncOfTheFileKeepsItButNoLaterChange) {
+  make_file(files_, "/later", "");
+  fsync(*renamed_);
+  EXPECT_TRUE(rename_survives());
+  EXPECT_FALSE(files_.exists("/later"));
+}
+
+TEST_F(AfterARename, FdatasyncOfAFileThatHasGrownKeepsIt) {
+  files_.write(*log_, log_->size(), "record");
+  files_.sync(*log_);
+  EXPECT_TRUE(rename_survives());
+}
+
+TEST_F(AfterARename, FdatasyncOfAFileThatHasShrunkKeepsIt) {
+  files_.truncate(*log_, 1);
+  files_.sync(*log_);
+  EXPECT_TRUE(rename_survives());
+}
+
+TEST_F(AfterARename, FdatasyncAfterAnAppendThatWasTakenBackLosesIt) {
+  const std::uint64_t size = log_->size();
+  files_.write(*log_, size, "record");
+  files_.truncate(*log_, size);
+  files_.sync(*log_);
+  EXPECT_FALSE(rename_survives());
+}
+
+TEST_F(AfterARename, FsyncOfItsDirectoryKeepsIt) {
+  EXPECT_EQ(files_.sync_directory("/"), FileError::kNone);
+  EXPECT_TRUE(rename_survives());
+}
+
+// Returns all that a journaled disk may leave of a file with the synced bytes "old".
+template <typename Change>
+std::set<std::string> fates(UnsyncedData kind, Change change) {
+  std::set<std::string> found;
+  for (std::uint64_t key = 0; key < 400; ++key) {
+    FileSystem files(DirectoryModel::kJournaled);
+    change(files, *make_durable(files, "/f", "old"));
+    files.lose_power({.data = kind}, mix(key, 14));
+    found.insert(content_of(files, "/f"));
+  }
+  return found;
+}
+
+TEST(FileSystem, AJournalCutsNoAppendWithinASector) {
+  const auto append_twice = [](FileSystem& files, File& file) {
+    files.write(file, 3, " one");
+    files.write(file, 7, " two");
+  };
+  EXPECT_THAT(fates(UnsyncedData::kPrefix, append_twice),
+              ElementsAre("old", "old one", "old one two"));
+}
+
+TEST(FileSystem, ASectorAndTheSizeMayBeOfDifferentMoments) {
+  const auto change = [](FileSystem& files, File& file) {
+    files.write(file, 3, "+");
+    files.write(file, 0, "1");
+    files.write(file, 0, "2");
+  };
+  EXPECT_THAT(fates(UnsyncedData::kSectors, change),
+              ::testing::IsSupersetOf({"old", "1ld", "2ld", "old+", "1ld+", "2ld+"}));
+}
+
+TEST(FileSystem, ALostTruncationMayLeaveItsZeros) {
+  const auto change = [](FileSystem& files, File& file) { files.truncate(file, 1); };
+  EXPECT_THAT(fates(UnsyncedData::kSectors, change), Contains(std::string("o\0\0", 3)));
 }
 
 TEST(FileSystem, ADirectoryNotSyncedTakesItsFilesAlong) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,8 +25,14 @@ enum class Draw : std::uint64_t {
   kSector,
   kChange,
   kPart,
-  kHole
+  kHole,
+  kMoment,
+  kPages,
+  kSize
 };
+
+// The size of a page of the kernel's cache, and of a block of the file system.
+constexpr std::uint64_t kBlockBytes = 8 * kSectorBytes;
 
 std::uint64_t draw(std::uint64_t key, Draw stream) {
   return mix(key, static_cast<std::uint64_t>(stream));
@@ -131,42 +137,94 @@ void redo_some(File& file, const std::vector<Undone>& undone, bool sectors, std:
   redo(file, torn, std::min(end - torn.at, size));
 }
 
-// Applies the changes again sector by sector: each sector keeps its old contents or gets the new.
+// Returns the index of the first truncation that does not survive, or the number of changes.
+std::size_t draw_lost_truncation(const std::vector<Undone>& undone, std::uint64_t key) {
+  std::vector<std::size_t> cuts;
+  for (std::size_t i = 0; i < undone.size(); ++i)
+    if (is_cut(undone[i])) cuts.push_back(i);
+  if (cuts.empty() || !coin(key, Draw::kTruncation)) return undone.size();
+  return cuts[(draw(key, Draw::kTruncation) >> 1) % cuts.size()];
+}
+
+// Returns the sizes, in ascending order, that the disk may have recorded for a file of `size` bytes
+// since the last truncation among `changes`.  A long write reaches the disk block by block.
+std::vector<std::uint64_t> possible_sizes(std::uint64_t size, std::span<const Undone> changes) {
+  std::vector<std::uint64_t> sizes{size};
+  for (const Undone& change : changes) {
+    if (is_cut(change)) sizes = {change.at};
+    const std::uint64_t end = change.at + change.written.size();
+    while (sizes.back() < end)
+      sizes.push_back(std::min(end, (sizes.back() / kBlockBytes + 1) * kBlockBytes));
+  }
+  return sizes;
+}
+
+// For each sector that the changes touch, says how many of them were made before the sector last
+// reached the disk.
+using Moments = std::map<std::uint64_t, std::size_t>;
+
+// A truncation writes zeros into the rest of its block.
+std::uint64_t end_of(const Undone& change) {
+  return is_cut(change) ? (change.at + kBlockBytes - 1) / kBlockBytes * kBlockBytes
+                        : change.at + change.written.size();
+}
+
+Moments draw_moments(const std::vector<Undone>& undone, UnsyncedData kind, std::uint64_t key) {
+  Moments moments;
+  for (const Undone& change : undone)
+    for (std::uint64_t at = change.at / kSectorBytes; at * kSectorBytes < end_of(change); ++at)
+      moments[at] = 0;
+  if (kind == UnsyncedData::kStretched) {
+    std::size_t kept = draw_cut(moments.size(), key);
+    for (auto at = moments.begin(); kept > 0; --kept, ++at)
+      at->second = undone.size();
+    return moments;
+  }
+  // Many devices write whole blocks.
+  const std::uint64_t together = draw(key, Draw::kPages) % 4 == 0 ? kBlockBytes / kSectorBytes : 1;
+  for (auto& [sector, moment] : moments) {
+    const std::uint64_t own_key = mix(key, sector / together);
+    if (coin(own_key, Draw::kSector)) continue;
+    const std::uint64_t random = draw(own_key, Draw::kMoment);
+    moment = random % 2 == 0 ? undone.size() : 1 + (random >> 1) % undone.size();
+  }
+  return moments;
+}
+
+// Applies the changes again sector by sector.  The sectors and the size of a file reach the disk
+// independently of each other.
 void redo_sectors(File& file,
                   const std::vector<Undone>& undone,
                   UnsyncedData kind,
                   std::uint64_t key) {
-  std::size_t first = undone.size();
-  while (first > 0 && !is_cut(undone[first - 1]))
-    --first;
-  if (first > 0 && coin(key, Draw::kTruncation)) return;
-  for (std::size_t i = 0; i < first; ++i)
-    redo(file, undone[i]);
-  const std::string before = file.bytes;
-  std::set<std::uint64_t> sectors;
-  for (std::size_t i = first; i < undone.size(); ++i) {
-    redo(file, undone[i]);
-    const std::uint64_t end = undone[i].at + undone[i].written.size();
-    for (std::uint64_t at = undone[i].at / kSectorBytes; at * kSectorBytes < end; ++at)
-      sectors.insert(at);
-  }
-  std::size_t kept = kind == UnsyncedData::kStretched ? draw_cut(sectors.size(), key) : 0;
-  std::uint64_t written_end = before.size();
-  for (const std::uint64_t sector : sectors) {
-    const std::uint64_t from = sector * kSectorBytes;
-    const std::uint64_t bytes = std::min<std::uint64_t>(kSectorBytes, file.bytes.size() - from);
-    const bool is_kept =
-        kind == UnsyncedData::kStretched ? kept > 0 : !coin(mix(key, sector), Draw::kSector);
-    kept -= kept > 0 ? 1 : 0;
-    if (is_kept) {
-      written_end = std::max(written_end, from + bytes);
+  const std::size_t lost = draw_lost_truncation(undone, key);
+  const auto sizes = possible_sizes(file.bytes.size(), std::span(undone).first(lost));
+  const Moments moments = draw_moments(undone, kind, key);
+  // After a truncation, writes beyond this offset go to new blocks, which are lost with it.
+  std::uint64_t reach = UINT64_MAX;
+  for (std::size_t i = 0; i < undone.size(); ++i) {
+    const Undone& change = undone[i];
+    if (is_cut(change) && i < lost) {
+      redo(file, change);
       continue;
     }
-    std::string old = from < before.size() ? before.substr(from, bytes) : "";
-    old.resize(bytes);
-    file.bytes.replace(from, bytes, old);
+    if (is_cut(change)) reach = std::min(reach, end_of(change));
+    const std::uint64_t end = std::min(reach, end_of(change));
+    for (std::uint64_t at = change.at, next = 0; at < end; at = next) {
+      next = std::min(end, (at / kSectorBytes + 1) * kSectorBytes);
+      if (i >= moments.at(at / kSectorBytes)) continue;
+      const std::string part = is_cut(change) ? std::string(next - at, '\0')
+                                              : change.written.substr(at - change.at, next - at);
+      redo(file, {.at = at, .written = part});
+    }
   }
-  if (kind == UnsyncedData::kSectors && coin(key, Draw::kLength)) file.bytes.resize(written_end);
+  std::uint64_t size = sizes.back();
+  if (kind == UnsyncedData::kSectors && coin(key, Draw::kLength)) {
+    const std::uint64_t random = draw(key, Draw::kSize);
+    size =
+        random % 2 == 0 ? std::min(size, file.bytes.size()) : sizes[(random >> 1) % sizes.size()];
+  }
+  file.bytes.resize(size);
 }
 
 // Returns true for a file that keeps its old or its new contents as a whole, whichever sectors a
@@ -277,12 +335,14 @@ void FileSystem::adopt_durable(Directory& directory,
     if (file.links++ > 0) continue;
     const std::uint64_t own_key = mix(key, hash_bytes(child));
     const std::uint64_t synced = file.unsynced.empty() ? 0 : file.unsynced.front().size_before;
-    if (settle(file, loss.data, own_key)) ++report.files_hurt;
+    const bool tears = model_ == DirectoryModel::kJournaled && loss.data == UnsyncedData::kPrefix;
+    if (settle(file, tears ? UnsyncedData::kTorn : loss.data, own_key)) ++report.files_hurt;
     // A truncation that has survived has removed the zeros at the end too.
     const bool keeps_length = file.bytes.size() < synced ||
                               (loss.data != UnsyncedData::kLost && coin(own_key, Draw::kHole));
     file.length = file.durable_length = keeps_length ? file.length : file.durable_length;
-    used_bytes_ += file.size();
+    file.reserved = file.durable_reserved = keeps_length ? file.reserved : file.durable_reserved;
+    used_bytes_ += file.space();
   }
 }
 

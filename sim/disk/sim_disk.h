@@ -144,7 +144,7 @@ class SimDisk final : public Disk {
   // Returns the number of successful modifying file operations, across all boots.
   std::uint64_t file_changes() const { return port_.changes(); }
 
-  std::uint64_t used_bytes() const { return files_.used_bytes(); }
+  std::uint64_t used_bytes() const { return port_.used_bytes(); }
 
  private:
   struct Pending {

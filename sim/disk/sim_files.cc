@@ -26,6 +26,7 @@ enum Change : std::uint64_t {
   kTruncated,
   kLinked,
   kExtended,
+  kReserved,
 };
 
 // Each kind of random decision has its own number, so that the decisions are independent.
@@ -38,7 +39,7 @@ class SimFiles::Handle final : public OpenFile {
   Handle(SimFiles& files, std::shared_ptr<File> file, const std::string& path)
       : files_(files),
         life_(files.life_),
-        file_(std::move(file)),
+        file_(files.keep_open(std::move(file))),
         name_hash_(hash_bytes(path)) {}
 
   int read(std::uint64_t at, std::size_t bytes, char* to, std::size_t* got) const override {
@@ -136,7 +137,7 @@ void SimFiles::clear_errors() {
 
 void SimFiles::set_free_space(std::uint64_t bytes) {
   limited_ = true;
-  capacity_bytes_ = files_.used_bytes() + bytes;
+  capacity_bytes_ = used_bytes() + bytes;
   rearm();
 }
 
@@ -169,6 +170,7 @@ void SimFiles::begin_life() {
   dead_ = false;
   dying_ = false;
   locks_.clear();
+  open_files_.clear();
   rearm();
 }
 
@@ -247,7 +249,7 @@ void SimFiles::write_part(File& file,
                           std::string_view bytes,
                           std::uint64_t choice) {
   const std::uint64_t random = mix(mix(key_, kPartStream), choice);
-  const std::uint64_t end = FileSystem::torn_end(file, at, at + random % (bytes.size() + 1));
+  const std::uint64_t end = files_.short_write_end(file, at, at + random % (bytes.size() + 1));
   write(file, at, bytes.substr(0, end - at));
 }
 
@@ -259,10 +261,10 @@ int SimFiles::write_guarded(File& file,
   if (verdict == Verdict::kCut) write_part(file, at, bytes, tear_);
   if (verdict == Verdict::kFails) write_part(file, at, bytes, changes_);
   if (verdict != Verdict::kGo) return EIO;
-  const std::uint64_t size = file.size();
-  const std::uint64_t fits = size - std::min(at, size) + free_space();
-  if (limited_ && bytes.size() > fits) {
-    write(file, at, bytes.substr(0, fits));
+  const std::uint64_t space = file.space();
+  const std::uint64_t fits = limited_ ? space - std::min(at, space) + free_space() : bytes.size();
+  if (bytes.size() > fits) {
+    write(file, at, bytes.substr(0, files_.short_write_end(file, at, at + fits) - at));
     faults_.add(DiskFault::kFull);
     return ENOSPC;
   }
@@ -270,8 +272,33 @@ int SimFiles::write_guarded(File& file,
   return 0;
 }
 
+std::shared_ptr<File> SimFiles::keep_open(std::shared_ptr<File> file) {
+  std::erase_if(open_files_, [](const std::weak_ptr<File>& open) { return open.expired(); });
+  for (const std::weak_ptr<File>& open : open_files_)
+    if (open.lock() == file) return open.lock();
+  // The result has a count of its own, because directories point to the file too.
+  const auto owner = std::make_shared<std::shared_ptr<File>>(std::move(file));
+  std::shared_ptr<File> open(owner, owner->get());
+  open_files_.push_back(open);
+  return open;
+}
+
+std::uint64_t SimFiles::used_bytes() const {
+  std::uint64_t used = files_.used_bytes();
+  for (const std::weak_ptr<File>& open : open_files_)
+    if (const auto file = open.lock(); file && file->links == 0) used += file->space();
+  return used;
+}
+
 std::uint64_t SimFiles::free_space() const {
-  return capacity_bytes_ - std::min(files_.used_bytes(), capacity_bytes_);
+  return capacity_bytes_ - std::min(used_bytes(), capacity_bytes_);
+}
+
+int SimFiles::admit_growth(const File& file, std::uint64_t bytes) {
+  if (begin(DiskOperation::kAppend, Effect::kChanges, life_) != Verdict::kGo) return EIO;
+  if (!limited_ || bytes <= file.space() + free_space()) return 0;
+  faults_.add(DiskFault::kFull);
+  return ENOSPC;
 }
 
 int SimFiles::open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) {
@@ -331,13 +358,16 @@ int SimFiles::link(const std::string& from, const std::string& to) {
 
 int SimFiles::extend(File& file, std::uint64_t bytes) {
   HOLDFAST_REQUIRE(bytes > file.size(), bytes, file.size());
-  if (begin(DiskOperation::kAppend, Effect::kChanges, life_) != Verdict::kGo) return EIO;
-  if (limited_ && bytes - file.size() > free_space()) {
-    faults_.add(DiskFault::kFull);
-    return ENOSPC;
-  }
+  if (const int error = admit_growth(file, bytes)) return error;
   files_.set_length(file, bytes);
   changed(kExtended, [bytes] { return bytes; });
+  return 0;
+}
+
+int SimFiles::reserve(File& file, std::uint64_t bytes) {
+  if (const int error = admit_growth(file, bytes)) return error;
+  files_.set_reserved(file, std::max(file.reserved, bytes));
+  changed(kReserved, [bytes] { return bytes; });
   return 0;
 }
 

@@ -47,7 +47,8 @@ class SimFiles final : public Files {
   // Makes the n-th next operation of this kind fail; n = 1 is the very next one.
   void fail_nth(DiskOperation operation, std::uint64_t n);
   void clear_errors();
-  // From now on, files can grow by `bytes` in total, plus the size of files that are removed.
+  // From now on, files can grow by `bytes` in total, plus the space of files that are removed and
+  // closed.
   void set_free_space(std::uint64_t bytes);
   void clear_free_space();
 
@@ -90,6 +91,9 @@ class SimFiles final : public Files {
   // same operations.
   std::uint64_t changes() const { return changes_; }
 
+  // Unlike FileSystem::used_bytes(), this includes removed files that are still open.
+  std::uint64_t used_bytes() const;
+
   // Returns a hash of all changes, including file names and written bytes.
   std::uint64_t digest() const { return digest_; }
 
@@ -107,6 +111,8 @@ class SimFiles final : public Files {
   int link(const std::string& from, const std::string& to);
   // Makes the file longer, by zeros that take space but no memory.
   int extend(File& file, std::uint64_t bytes);
+  // Takes the space for the file's first `bytes` bytes, and leaves its size alone.
+  int reserve(File& file, std::uint64_t bytes);
   int sync_everything();
 
   // --- The Files interface.
@@ -165,7 +171,11 @@ class SimFiles final : public Files {
   template <typename Change>
   int change_names(std::uint64_t what, const std::string& path, Change change);
   int write_guarded(File& file, std::uint64_t life, std::uint64_t at, std::string_view bytes);
+  // Returns a pointer to the same file, which counts as open while a copy of that pointer lives.
+  std::shared_ptr<File> keep_open(std::shared_ptr<File> file);
   std::uint64_t free_space() const;
+  // Returns 0 if the file may take `bytes` bytes of the disk, and otherwise an errno value.
+  int admit_growth(const File& file, std::uint64_t bytes);
   void write(File& file, std::uint64_t at, std::string_view bytes);
   void write_part(File& file, std::uint64_t at, std::string_view bytes, std::uint64_t choice);
 
@@ -187,6 +197,7 @@ class SimFiles final : public Files {
 
   std::deque<Work> background_;
   std::set<std::string> locks_;
+  std::vector<std::weak_ptr<File>> open_files_;
   std::uint64_t changes_ = 0;
   std::uint64_t digest_ = 0;
   bool accounts_ = true;

@@ -174,5 +174,59 @@ TEST_F(SimFilesTest, AFullDiskSaysSoAndTakesBackFreedSpace) {
   EXPECT_EQ(file->write(110, "z"), 0);
 }
 
+TEST_F(SimFilesTest, ARemovedFileKeepsItsSpaceWhileItIsOpen) {
+  auto first = create("/f");
+  auto second = create("/f");
+  EXPECT_EQ(first->write(0, "12345"), 0);
+  port_.set_free_space(2);
+  EXPECT_EQ(port_.remove("/f"), 0);
+  EXPECT_EQ(port_.free_bytes(), 2u);
+  EXPECT_EQ(first->write(5, "678"), ENOSPC);
+  first.reset();
+  EXPECT_EQ(port_.free_bytes(), 0u);
+  second.reset();
+  EXPECT_EQ(port_.free_bytes(), 7u);
+}
+
+TEST_F(SimFilesTest, AReplacedFileKeepsItsSpaceUntilItsProcessEnds) {
+  const auto file = create("/f");
+  EXPECT_EQ(file->write(0, "12345"), 0);
+  create("/new");
+  port_.set_free_space(0);
+  EXPECT_EQ(port_.rename("/new", "/f"), 0);
+  EXPECT_EQ(port_.free_bytes(), 0u);
+  port_.die();
+  port_.begin_life();
+  EXPECT_EQ(port_.free_bytes(), 5u);
+}
+
+TEST_F(SimFilesTest, ReservedSpaceBelongsToItsFile) {
+  const auto file = create("/f");
+  File& stored = *files_.find("/f");
+  port_.set_free_space(10);
+  EXPECT_EQ(port_.reserve(stored, 11), ENOSPC);
+  EXPECT_EQ(port_.reserve(stored, 10), 0);
+  EXPECT_EQ(port_.reserve(stored, 1), 0);
+  EXPECT_EQ(read("/f"), "");
+  EXPECT_EQ(create("/other")->write(0, "x"), ENOSPC);
+  EXPECT_EQ(file->write(0, "1234"), 0);
+  EXPECT_EQ(port_.extend(stored, 6), 0);
+  EXPECT_EQ(port_.sync_everything(), 0);
+  files_.lose_power({}, 1);
+  EXPECT_EQ(port_.free_bytes(), 0u);
+  files_.truncate(stored, 6);
+  EXPECT_EQ(port_.free_bytes(), 4u);
+}
+
+TEST_F(SimFilesTest, AFullJournaledDiskCutsAWriteAtASector) {
+  FileSystem files(DirectoryModel::kJournaled);
+  SimFiles port(files, 42, faults_);
+  std::unique_ptr<OpenFile> file;
+  ASSERT_EQ(port.open("/f", Opening::kEmpty, &file), 0);
+  port.set_free_space(600);
+  EXPECT_EQ(file->write(0, std::string(700, 'x')), ENOSPC);
+  EXPECT_EQ(files.find("/f")->size(), kSectorBytes);
+}
+
 }  // namespace
 }  // namespace holdfast::sim

@@ -206,7 +206,8 @@ const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue{{
      A::kCount,
      0,
      kMillion,
-     "as crash_lost, but unsynced data survives up to any byte"},
+     "as crash_lost, but unsynced data survives up to any byte; on a journaled disk, as "
+     "crash_torn"},
     {K::kCrashTorn,
      C::kCrashes,
      "crash_torn",
