@@ -99,8 +99,8 @@ struct Program {
 
   // System calls that are not modelled, and shall fail with this errno instead of ending the run.
   std::map<std::string, int> failing_calls = {};
-  // If true, a sync makes all earlier changes of names durable, as on ext4.  Otherwise most seeds
-  // promise only what POSIX does.
+  // If true, the disk behaves like ext4, where changes of names become durable in their order.
+  // Otherwise most seeds promise only what POSIX does.
   bool has_journal = false;
   // The wall clock's time when a run begins, since 1970.
   Duration date = Duration::seconds(1'700'000'000);

@@ -18,7 +18,8 @@ std::optional<Message> RemoteFiles::perform(const Message& request) {
   if (request.kind == kForget) known_.erase(request.numbers[0]);
   if (request.kind == kDescribe) attributes_of(known_.at(request.numbers[0]).entry) = request.text;
   if (request.kind == kForget || request.kind == kDescribe) return std::nullopt;
-  const bool is_awaited = may_fail() || (request.kind != kWrite && request.kind != kResize);
+  const bool is_awaited =
+      may_fail() || (request.kind != kWrite && request.kind != kResize && request.kind != kReserve);
   Message result{kResult};
   result.numbers[0] = answer(request, result);
   HOLDFAST_CHECK(is_awaited || result.numbers[0] == 0, result.numbers[0]);
@@ -27,8 +28,15 @@ std::optional<Message> RemoteFiles::perform(const Message& request) {
 
 std::function<int()> RemoteFiles::job_of(const Message& request) {
   using enum Message::Kind;
-  if (request.kind == kSync)
-    return [file = known_.at(request.numbers[1]).file] { return file->sync(); };
+  if (request.kind == kSync) {
+    const auto scope = static_cast<SyncScope>(request.numbers[2]);
+    return [&files = files_, known = known_.at(request.numbers[1]), scope] {
+      const int error = known.file->sync();
+      if (error == 0 && scope == SyncScope::kAll)
+        files.file_system().sync_names_of(*known.entry.file);
+      return error;
+    };
+  }
   if (request.kind == kSyncEverything) return [&files = files_] { return files.sync_everything(); };
   if (request.kind == kDiskWait) return [] { return 0; };
   return [&files = files_, path = request.text] { return files.sync_directory(path); };
@@ -60,6 +68,7 @@ int RemoteFiles::answer(const Message& request, Message& result) {
   if (kind == kRename) return files_.rename(text, data);
   if (kind == kLink) return files_.link(text, data);
   if (kind == kRemoveDirectory) return files_.remove_directory(text);
+  if (kind == kReserve) return files_.reserve(*known_.at(numbers[0]).entry.file, offset);
   if (kind == kResize) {
     const Known& known = known_.at(numbers[0]);
     return offset > known.entry.file->size() ? files_.extend(*known.entry.file, offset)

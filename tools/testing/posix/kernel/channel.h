@@ -10,6 +10,9 @@
 
 namespace holdfast::posix {
 
+// fdatasync() and fsync().
+enum class SyncScope : std::uint8_t { kData, kAll };
+
 struct Message {
   // The comments list `numbers`, then `text` and `data`.
   enum class Kind : std::uint64_t {
@@ -44,13 +47,14 @@ struct Message {
     kForget,    // a file
     // These are followed by a kDiskDone with the ticket, their first number.
     kDiskWait,
-    kSync,           // a file
+    kSync,           // a file, a SyncScope
     kSyncDirectory,  // a path
     kSyncEverything,
 
     // These are answered by a kResult only if the disk may fail.
-    kWrite,   // a file, an offset; the bytes.  The result is their number.
-    kResize,  // a file, a size
+    kWrite,    // a file, an offset; the bytes.  The result is their number.
+    kResize,   // a file, a size
+    kReserve,  // a file, the offset up to which it shall have space
 
     // These are answered at once by a kResult: an errno, numbers; bytes.  The result of the first
     // three has the size and the number of names; the attributes.

@@ -76,7 +76,8 @@ long DiskFile::write_and_advance(off_t& at, std::string_view bytes, int how) {
   at += std::max(result, 0L);
   disk_.changed(result, "write", object);
   const bool syncs = (flags & O_DSYNC) != 0 || (how & (RWF_DSYNC | RWF_SYNC)) != 0;
-  const long error = result > 0 && syncs ? sync() : 0;
+  const bool syncs_all = (flags & O_SYNC) == O_SYNC || (how & RWF_SYNC) != 0;
+  const long error = result > 0 && syncs ? sync(syncs_all ? SyncScope::kAll : SyncScope::kData) : 0;
   return error != 0 ? error : result;
 }
 
@@ -99,12 +100,17 @@ long DiskFile::truncate(off_t size) {
       inode_->resize(size), verb, fmt::format("{} to {} bytes", inode_->path, size));
 }
 
-long DiskFile::sync() {
+long DiskFile::reserve(off_t bytes) {
+  return disk_.changed(
+      inode_->reserve(bytes), "reserve", fmt::format("{} bytes for {}", bytes, inode_->path));
+}
+
+long DiskFile::sync(SyncScope scope) {
   if (inode_->is_real()) return 0;
-  const long error = inode_->sync();
+  const long error = inode_->sync(scope);
   // With a probability of 1 in 2 (the last argument), the thread waits again after the sync.  Other
   // threads can then write before fsync() returns, and as on Linux, their data need not be durable.
-  return disk_.changed(error, "fsync", inode_->path, 2);
+  return disk_.changed(error, scope == SyncScope::kAll ? "fsync" : "fdatasync", inode_->path, 2);
 }
 
 const Inode::Lock* DiskFile::obstacle_to(const Inode::Lock& lock) const {

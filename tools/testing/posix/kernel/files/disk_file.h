@@ -34,7 +34,8 @@ class DiskFile final : public Description {
 
   long seek(off_t offset, int whence);
   long truncate(off_t size);
-  long sync();
+  long reserve(off_t bytes);
+  long sync(SyncScope scope);
   long lock(int operation);
   // Answers the commands of fcntl() for record locks.
   long lock_records(int command, struct flock& wanted);

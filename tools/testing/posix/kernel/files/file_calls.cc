@@ -20,8 +20,9 @@ long FileCalls::answer(const SystemCall& call) {
     case SYS_fallocate:
       return file ? allocate(call, *file) : invalid == -EBADF ? -EBADF : -ESPIPE;
     case SYS_fsync:
+      return file ? file->sync(SyncScope::kAll) : invalid;
     case SYS_fdatasync:
-      return file ? file->sync() : invalid;
+      return file ? file->sync(SyncScope::kData) : invalid;
     case SYS_syncfs:
       return file ? sync_everything() : invalid;
     case SYS_sync:
@@ -134,7 +135,7 @@ long FileCalls::submit(Completions& done, const iocb& request) {
   } else if (kind == IOCB_CMD_PWRITE || kind == IOCB_CMD_PWRITEV) {
     result = file->write_at(request.aio_offset, parts, request.aio_rw_flags);
   } else if (kind == IOCB_CMD_FSYNC || kind == IOCB_CMD_FDSYNC) {
-    result = file->sync();
+    result = file->sync(kind == IOCB_CMD_FSYNC ? SyncScope::kAll : SyncScope::kData);
   } else {
     return -EINVAL;
   }
@@ -150,8 +151,12 @@ long FileCalls::allocate(const SystemCall& call, DiskFile& file) {
   const off_t length = call.arguments[3];
   if (at < 0 || length <= 0) return -EINVAL;
   if (!file.is_writable()) return -EBADF;
+  // Reserved space takes no memory, so its limit is that of ext4.
+  constexpr off_t kReservedMax = off_t{1} << 44;
+  if (mode == FALLOC_FL_KEEP_SIZE)
+    return length > kReservedMax - at ? -EFBIG : file.reserve(at + length);
   // Not every file system can punch holes, or move ranges.
-  if (mode != 0) return mode == FALLOC_FL_KEEP_SIZE ? 0 : parts_.threads.decline(call, EOPNOTSUPP);
+  if (mode != 0) return parts_.threads.decline(call, EOPNOTSUPP);
   if (length > Inode::kSizeMax - at) return -EFBIG;
   return at + length > file.inode()->size ? file.truncate(at + length) : 0;
 }

@@ -23,6 +23,12 @@ long RemoteDisk::ask(const Message& request, Message* result) {
   return result_of(error);
 }
 
+long RemoteDisk::ask_if_it_may_fail(const Message& request) {
+  if (may_fail_) return ask(request);
+  tell(request);
+  return 0;
+}
+
 long RemoteDisk::await(Message request) {
   const std::int64_t ticket = request.numbers[0] = ++tickets_;
   simulator_.send(request);
@@ -102,14 +108,14 @@ long Inode::write(off_t at, std::string_view bytes) {
 
 long Inode::resize(off_t new_size) {
   const Message request{Message::Kind::kResize, {number(), new_size}};
-  if (!disk_->may_fail()) {
-    disk_->tell(request);
-  } else if (const long error = disk_->ask(request)) {
-    return error;
-  }
+  if (const long error = disk_->ask_if_it_may_fail(request)) return error;
   set_size(new_size);
   touch();
   return 0;
+}
+
+long Inode::reserve(off_t bytes) {
+  return disk_->ask_if_it_may_fail({Message::Kind::kReserve, {number(), bytes}});
 }
 
 void Inode::set_size(off_t new_size) {
@@ -118,9 +124,10 @@ void Inode::set_size(off_t new_size) {
   if (written_) written_->resize(static_cast<std::size_t>(size));
 }
 
-long Inode::sync() {
+long Inode::sync(SyncScope scope) {
   if (const long error = write_back()) return error;
-  if (!is_directory()) return disk_->await({Message::Kind::kSync, {0, number()}});
+  if (!is_directory())
+    return disk_->await({Message::Kind::kSync, {0, number(), static_cast<std::int64_t>(scope)}});
   return links == 0 ? 0 : disk_->await({Message::Kind::kSyncDirectory, {}, path});
 }
 

@@ -33,6 +33,9 @@ class RemoteDisk {
 
   void tell(const Message& request) { simulator_.send(request); }
 
+  // Like ask(), for a request that has an answer only if the disk may fail.
+  long ask_if_it_may_fail(const Message& request);
+
   // Waits for the request's kDiskDone.
   long await(Message request);
 
@@ -104,7 +107,9 @@ class Inode {
   // As on Linux, a write that fails after some bytes returns their number.
   long write(off_t at, std::string_view bytes);
   long resize(off_t new_size);
-  long sync();
+  // Takes the space for the first `bytes` bytes, and leaves the size alone.
+  long reserve(off_t bytes);
+  long sync(SyncScope scope);
 
   // Returns a real descriptor of memory with the file's contents, for mapping it.  Reads and writes
   // use that memory too, until drop_pages().

@@ -84,7 +84,7 @@ long Mappings::sync(std::span<char> range, int flags) {
   if (::msync(range.data(), range.size(), flags) != 0) return -errno;
   for (const Mapping& mapping : within(range)) {
     if ((flags & MS_SYNC) == 0 || !mapping.is_shared) continue;
-    if (const long error = mapping.file->sync()) return error;
+    if (const long error = mapping.file->sync(SyncScope::kData)) return error;
   }
   return 0;
 }
