@@ -70,6 +70,10 @@ struct ReplicatorSettings {
   std::function<Instant()> worker_clock = [] { return Instant(); };
   // The version of commands before the first identity.  Only the model checker changes it.
   std::uint32_t first_version = 1;
+  // Why report() has failed in an earlier process.  Unless this is empty, report() is not called.
+  std::string report_failure = {};
+  // Stores `report_failure` for the next process.
+  std::function<void(const std::string&)> keep_report_failure = [](const std::string&) {};
 };
 
 // Call the functions that may wait on a fiber of the member.
@@ -133,7 +137,7 @@ class Replicator final : public StateMachine {
 
   bool wants_caller() const { return info_.wants_caller; }
 
-  // The last result of the service's report().
+  // The last result of the service's report().  It is empty once that function has failed.
   const ServiceMetrics& metrics() const { return metrics_; }
 
   // compact() writes a snapshot and truncates the log; tick() calls the service's tick(), and waits
@@ -296,6 +300,8 @@ class Replicator final : public StateMachine {
   QueryResult ask(const ServiceCallPtr& call, const std::string& question);
   QueryResult ask_by(Instant deadline, const std::string& question);
   void report_metrics();
+  void turn_reports_off(const std::string& why);
+  void say_reports_are_off() const;
 
   // replicator_votes.cc
   bool is_suspended() const { return skipped_ || differs_; }
@@ -355,6 +361,7 @@ class Replicator final : public StateMachine {
   std::string trouble_with_calls() const;
   std::string trouble_with_snapshots() const;
   std::string trouble_with_plain_entries() const;
+  std::string trouble_with_reports() const;
 
   Host& host_;
   const ReplicatorSettings settings_;
@@ -426,6 +433,8 @@ class Replicator final : public StateMachine {
   std::uint64_t worked_ms_ = 0;
   std::uint64_t outages_ = 0;
   ServiceMetrics metrics_;
+  // Why report() is no longer called, or empty.
+  std::string report_failure_ = settings_.report_failure;
 
   // For each call of submit() that waits, applied_ at its start; and the results that they may
   // want.

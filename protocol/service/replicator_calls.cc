@@ -261,18 +261,35 @@ QueryRound Replicator::ask_round(std::vector<RoundQuestion> questions) {
 }
 
 void Replicator::report_metrics() {
-  for (bool has_warned = false;; host_.scheduler().sleep_for(Duration::seconds(1))) {
+  if (!report_failure_.empty()) say_reports_are_off();
+  for (; report_failure_.empty(); host_.scheduler().sleep_for(Duration::seconds(1))) {
     using Reported = StateResult<ServiceMetrics>;
     Reported reported = *work(ServiceCall::kReport, [](ServiceWorkspace& workspace) {
       return StateResult<Reported>(tl::in_place, workspace.state.report());
     });
-    if (!reported && !std::exchange(has_warned, true)) {
-      say(Level::kWarning,
-          "service_report_failed",
-          {{"why", reported.error()}, {"next", "correct the service's program"}});
-    }
-    metrics_ = std::move(reported).value_or(ServiceMetrics());
+    if (!reported) turn_reports_off(reported.error());
+    if (report_failure_.empty()) metrics_ = std::move(*reported);
   }
+}
+
+// All machines reach the same state, so a report() that fails in it would hit them all, and again
+// after each start.  A metric must not cost the service.
+void Replicator::turn_reports_off(const std::string& why) {
+  constexpr std::size_t kReasonBytesMax = 200;
+  if (!report_failure_.empty()) return;
+  report_failure_ = why.substr(0, kReasonBytesMax);
+  metrics_ = {};
+  settings_.keep_report_failure(report_failure_);
+  say_reports_are_off();
+}
+
+void Replicator::say_reports_are_off() const {
+  say(Level::kWarning,
+      "service_report_failed",
+      {{"why", report_failure_},
+       {"next",
+        "the service works, but its own metrics are turned off; start a corrected program, or "
+        "remove log/state/reports-off from the data directory and start this one again"}});
 }
 
 }  // namespace holdfast::protocol_service

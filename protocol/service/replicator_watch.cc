@@ -40,6 +40,8 @@ Journal::Fields Replicator::command_of(const ServiceCallPtr& call) const {
 // A machine that lacks memory must not skip the command, because others may have answered it.
 std::string Replicator::advice_for(const ServiceCallPtr& call, const std::string& why) const {
   if (why.ends_with("bad_alloc")) return "give this machine more memory, and start it again";
+  if (call != nullptr && call->name() == ServiceCall::kReport)
+    return "start this machine again, which then no longer calls report()";
   const Journal::Fields command = command_of(call);
   const std::string correct = "correct the service's program, and start it again";
   if (command.size() == 1) return correct;
@@ -53,6 +55,7 @@ void Replicator::watch() {
   if (ServiceCallPtr call = worker_.oldest_call(); call != watched_.call)
     watched_ = {std::move(call), now};
   if (!has_slow_call() || std::exchange(watched_.is_logged, true)) return;
+  if (watched_.call->name() == ServiceCall::kReport) turn_reports_off("report() took too long");
   const std::string next =
       "commands and queries on this machine wait for that call; if it never returns, " +
       advice_for(watched_.call, "");
@@ -85,6 +88,8 @@ bool Replicator::is_unfit() const {
 void Replicator::on_crash(const std::string& signal) {
   crashed_ = worker_.oldest_call();
   answered_.notify_all();
+  if (crashed_ != nullptr && crashed_->name() == ServiceCall::kReport)
+    turn_reports_off("report() crashed with " + signal);
   const std::string next =
       "a core dump shows the input and the function; " + advice_for(crashed_, "");
   say(Level::kError,
@@ -102,7 +107,8 @@ std::string Replicator::trouble() const {
                                  trouble_with_identity(),
                                  trouble_with_calls(),
                                  trouble_with_snapshots(),
-                                 trouble_with_plain_entries()})
+                                 trouble_with_plain_entries(),
+                                 trouble_with_reports()})
     all += (all.empty() || one.empty() ? "" : "; ") + one;
   return all;
 }
@@ -158,6 +164,12 @@ std::string Replicator::trouble_with_plain_entries() const {
          std::to_string(plain->first.value) + " to " + std::to_string(plain->last.value) +
          ": if nobody needs them, run `holdfast truncate --to " +
          std::to_string(std::min(plain->last.next(), snapshot_.mark).value) + "`";
+}
+
+std::string Replicator::trouble_with_reports() const {
+  if (report_failure_.empty()) return "";
+  return "the metrics of its service are turned off until the program is corrected: " +
+         quoted_bytes(report_failure_);
 }
 
 }  // namespace holdfast::protocol_service

@@ -18,11 +18,11 @@ set(then real_config real_disk replicator service real_record real_member real_s
 list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
 holdfast_layer(real_server
   HEADERS certificate_keeper.h contact_log.h crash_watch.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
-          progress_log.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
+          progress_log.h report_failure.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
   SOURCES
     certificate_keeper.cc contact_log.cc crash_watch.cc recent_events.cc http_pages.cc status_poller.cc preflight.cc
-    process_figures.cc progress_log.cc service_runner.cc status_json.cc surveyor.cc systemd.cc watchdog.cc ${page}
-    ${objects}
+    process_figures.cc progress_log.cc report_failure.cc service_runner.cc status_json.cc surveyor.cc systemd.cc
+    watchdog.cc ${page} ${objects}
     # Only these need prometheus-cpp.
     NEXT_UNIT daemon.cc metrics.cc
   DEPS ${then} real_client

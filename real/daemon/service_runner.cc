@@ -1,6 +1,7 @@
 #include "real/daemon/service_runner.h"
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -13,8 +14,11 @@
 
 namespace holdfast::real {
 
-ServiceRunner::ServiceRunner(ServiceType type, const ServiceOptions& options)
+ServiceRunner::ServiceRunner(ServiceType type,
+                             const ServiceOptions& options,
+                             ReportFailureFile::ProgramHash program)
     : type_(std::move(type)),
+      program_(std::move(program)),
       settings_{.options = options, .worker_clock = monotonic_now} {
   // The new thread inherits this mask, so an operator's signal never interrupts the service's code.
   sigset_t blocked;
@@ -46,6 +50,9 @@ Host& ServiceRunner::attach(Member& member, Server& server, const std::string& f
     const std::lock_guard lock(mutex_);
     member_ = &member;
   }
+  const ReportFailureFile file(folder, program_);
+  settings_.report_failure = file.read();
+  settings_.keep_report_failure = std::bind_front(&ReportFailureFile::write, file);
   queue_.emplace(member.node().scheduler(), static_cast<Disk&>(*this), machine_files(), folder);
   return host_.emplace(member.node(), machine_files(), folder, [this, &server](Host& host) {
     auto replicator =

@@ -20,6 +20,7 @@
 #include "protocol/service/replicator.h"
 
 #include "real/daemon/crash_watch.h"
+#include "real/daemon/report_failure.h"
 #include "real/member/member.h"
 
 namespace holdfast::real {
@@ -28,7 +29,9 @@ namespace holdfast::real {
 // turn, so the work for a new member waits for the last job of the old one.
 class ServiceRunner final : private Disk {
  public:
-  ServiceRunner(ServiceType type, const ServiceOptions& options);
+  ServiceRunner(ServiceType type,
+                const ServiceOptions& options,
+                ReportFailureFile::ProgramHash program);
 
   // Waits for the running job.  Requires: no member is attached.
   ~ServiceRunner() override;
@@ -59,6 +62,7 @@ class ServiceRunner final : private Disk {
   void complete();
 
   const ServiceType type_;
+  const ReportFailureFile::ProgramHash program_;
   protocol_service::ReplicatorSettings settings_;
   std::optional<OwnFiles> queue_;
   std::optional<Host> host_;

@@ -14,6 +14,7 @@
 #include "real/endpoints/grpc/grpc_endpoint.h"
 #include "real/record/recording.h"
 
+#include "tools/common/build.h"
 #include "tools/holdfastd/command_line.h"
 
 namespace holdfast {
@@ -22,7 +23,7 @@ int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& 
   const std::string name = std::filesystem::path(argc > 0 ? argv[0] : "service").filename();
   std::optional<real::ServiceRunner> runner;
   try {
-    runner.emplace(type, options);
+    runner.emplace(type, options, tools::program_digest);
   } catch (const std::system_error& error) {
     return static_cast<int>(real::say_no_thread(error));
   }
