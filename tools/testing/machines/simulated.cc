@@ -77,6 +77,24 @@ scenarios::ClusterOptions usual_cluster() {
   return cluster;
 }
 
+std::string_view words_for(Faults faults) {
+  switch (faults) {
+    case Faults::kNetwork:
+      return "faults of the network";
+    case Faults::kCrashes:
+      return "crashes";
+    case Faults::kPauses:
+      return "pauses";
+    case Faults::kClocks:
+      return "faults of clocks";
+    case Faults::kDiskErrors:
+      return "errors of disks";
+    case Faults::kWipes:
+      return "lost disks";
+  }
+  HOLDFAST_UNREACHABLE("category of faults");
+}
+
 NodeId any_member(const sim::WorldOptions& world, std::uint64_t draw) {
   return NodeId{static_cast<std::uint8_t>(sim::uniform(draw, 1, world.nodes))};
 }
@@ -107,6 +125,15 @@ std::vector<const properties::PropertyInfo*> Simulated::properties() const {
     all.push_back(&info);
   for (const properties::PropertyInfo* const info : LogSubject::properties())
     all.push_back(info);
+  return all;
+}
+
+std::vector<std::string> Simulated::left_out() const {
+  std::vector<std::string> all;
+  all.reserve(definition_.without.size() + 1);
+  for (const Faults faults : definition_.without)
+    all.emplace_back(words_for(faults));
+  if (definition_.may_read_real_clock) all.emplace_back("the ban on the real clock");
   return all;
 }
 

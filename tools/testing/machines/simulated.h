@@ -41,6 +41,8 @@ class Simulated : public scenarios::LogSubject {
 
   std::vector<const properties::PropertyInfo*> properties() const override;
 
+  std::vector<std::string> left_out() const override;
+
   std::uint64_t code_digest() const override { return code_digest_; }
 
   scenarios::RunPlan draw(const scenarios::Scenario& scenario,

@@ -135,6 +135,16 @@ std::vector<const properties::PropertyInfo*> ProtocolSubject::properties() const
   return all;
 }
 
+std::vector<std::string> ProtocolSubject::left_out() const {
+  std::vector<std::string> all;
+  all.reserve(protocol_.without.size() + 2);
+  for (const sim::FaultKind kind : protocol_.without)
+    all.push_back(fmt::format("the fault {}", sim::info(kind).name));
+  if (protocol_.wipes == 0) all.emplace_back("lost disks");
+  if (protocol_.may_read_real_clock) all.emplace_back("the ban on the real clock");
+  return all;
+}
+
 std::string_view ProtocolSubject::impact_of(std::string_view property) const {
   const auto info = std::ranges::find(properties_, property, &properties::PropertyInfo::name);
   return info == properties_.end() ? std::string_view() : info->impact;

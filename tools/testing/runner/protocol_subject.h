@@ -34,6 +34,8 @@ class ProtocolSubject : public scenarios::Subject {
 
   std::span<const std::string> switches() const override { return protocol_.switches; }
 
+  std::vector<std::string> left_out() const override;
+
   std::uint64_t code_digest() const override { return code_digest_; }
 
   scenarios::RunPlan draw(const scenarios::Scenario& scenario,
