@@ -4,7 +4,6 @@
 #include <set>
 
 #include "tools/common/build.h"
-#include "tools/holdfast-sim/base/print.h"
 #include "tools/testing/definition/check_needs.h"
 #include "tools/testing/runner/guard.h"
 #include "tools/testing/services/simulated_service.h"
@@ -12,17 +11,15 @@
 namespace holdfast::tools {
 namespace {
 
-// Warns if a check needs a kind of call, such as a read, that the simulation does not define.  This
-// is no error, because tests written for release 0.2.0 may do that and must still run.
-void warn_of_unmet_needs(const testing::Definition& definition) {
-  static std::set<std::string> printed;
+// Returns an error message if a check could never object, or else an empty string.
+std::string find_idle_check(const testing::Definition& definition) {
   for (const testing::Check& check : definition.checks) {
     const std::string need = unmet_need(check, definition.calls);
-    if (need.empty() || !printed.insert(definition.name + ' ' + need).second) continue;
-    print_error("warning: in the simulation {}, {}; add such a call with write() or read()\n",
-                definition.name,
-                need);
+    if (need.empty()) continue;
+    return "simulation \"" + definition.name + "\": " + need +
+           "; add such a call with write() or read(), not with call(), or remove the check";
   }
+  return "";
 }
 
 }  // namespace
@@ -46,7 +43,7 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
     if (!problem.empty()) return Error(problem);
     if (!names.insert(definition->name).second)
       return Error("two simulations are named \"" + definition->name + "\"; rename one");
-    warn_of_unmet_needs(*definition);
+    if (std::string idle = find_idle_check(*definition); !idle.empty()) return Error(idle);
     subjects.push_back(
         definition->service != nullptr
             ? std::make_unique<testing::SimulatedService>(*definition, guard_of, digest)

@@ -62,10 +62,10 @@ def undecided(folder):
 
 
 def idle_check(folder):
-    """A check without the calls that it examines; release 0.2.0 let such a test pass."""
-    for deed, warnings in (("idle_check", 1), ("nothing", 0)):
-        expect_exit(done := call("run", "--seeds", 2, cwd=folder, env=environment(deed)), 0)
-        check(done.stderr.count("'nothing_lost' examines nothing") == warnings, deed, done)
+    """A check without the calls that it examines.  CTest's discovery begins with `list`."""
+    for command in (("run", "--seeds", 2), ("explore",), ("list", "--names")):
+        expect_exit(done := call(*command, cwd=folder, env=environment("idle_check")), 2)
+        check("'nothing_lost' examines nothing" in done.stderr, "the check is named", done)
 
 
 def mutex(folder):
