@@ -287,6 +287,9 @@ TEST(Replicator, KeepsItsAnswersThoughADifferingVoteIsReplacedAtOnce) {
   play_script([](Bench& bench) {
     bench.reach_format_4();
     bench.wait(kTenth * 5);
+    // A new log takes commands only once a quorum has reported its versions.
+    bench.service().take_report(bench.last_report.first, bench.last_report.second);
+    bench.wait(kTenth * 5);
     EXPECT_EQ(bench.submit("abc"), "3");
     bench.wait(kTenth * 10);
     const NodeId other = bench.last_report.first;

@@ -26,10 +26,11 @@ def test_readers(local):
     local.until(f"holdfast read --at {local.address(104)}")
     local.must(f"holdfast tail --from 1 --at {local.address(104)} --config t/client-audit >seen & "
                "reader=$!")
-    local.until("grep entry seen && holdfast status --readers | grep 'audit .* listener .* 0 '")
+    local.until("grep entry seen && "
+                "holdfast status --readers | grep 'audit .* listener .* 0  *[0-9]* s ago'")
     local.must("kill -STOP $reader; seq 50 | holdfast append")
     (stalled,) = readers(local)
-    assert stalled["behind"] in (50, 51) and stalled["address"].startswith("127.0.0.1:")
+    assert stalled["behind"] == 50 and stalled["address"].startswith("127.0.0.1:")
     local.must("kill -9 $reader")
     local.until("holdfast status --readers | grep 'No reader'")
 
