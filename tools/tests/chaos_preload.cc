@@ -9,6 +9,7 @@
 //   full    it reports none, and writes to the store's files fail
 //   names   look-ups of names do not return, and fail afterwards
 //   folders a sync of a folder is refused, as by some network file systems
+//   overlay a folder cannot be renamed, as in the lower layer of an overlay
 //
 // The environment variable HOLDFAST_CHAOS_THREADS says how many threads the process may start.
 
@@ -82,6 +83,16 @@ int fsync(int file) {
   struct stat found = {};
   if (::fstat(file, &found) != 0 || !S_ISDIR(found.st_mode) || !hits("folders")) return next(file);
   errno = EINVAL;
+  return -1;
+}
+
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): the header's are reserved
+int rename(const char* from, const char* to) noexcept {
+  static const auto next = original<int(const char*, const char*)>("rename");
+  struct stat found = {};
+  if (::stat(from, &found) != 0 || !S_ISDIR(found.st_mode) || !hits("overlay"))
+    return next(from, to);
+  errno = EXDEV;
   return -1;
 }
 

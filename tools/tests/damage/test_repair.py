@@ -15,7 +15,7 @@ import time
 
 import pytest
 
-from cluster_testing import DAMAGED, DONE, PATIENCE
+from cluster_testing import DAMAGED, DONE, FOREIGN, PATIENCE
 from warden_testing import MEMBERS, Wardens
 
 pytestmark = pytest.mark.real
@@ -207,6 +207,24 @@ def test_the_setting_stop_keeps_exit_code_3_until_a_start_with_repair(members):
     members.launch(2, "--repair")
     members.event(2, "repaired")
     assert members.status(2)["incarnation"] == 0 and members.read(2)[0] == digest_of(1000)
+
+
+def test_a_repair_that_cannot_rename_the_log_names_the_cause(members, programs, monkeypatch):
+    members.found().fill(1000)
+    members.stop(2)
+    members.flip(2, 500)
+    (members.folder / "overlay").touch()
+    with monkeypatch.context() as patch:
+        patch.setenv("LD_PRELOAD", str(programs.parent / "test/libchaos_preload.so"))
+        patch.setenv("ASAN_OPTIONS", "verify_asan_link_order=0")
+        patch.setenv("HOLDFAST_CHAOS", str(members.folder))
+        members.launch(2, "--verify")
+    assert members.exit_code(2) == FOREIGN
+    assert "lower layer of an overlay" in members.log(2)
+    members.launch(2)
+    members.event(2, "repaired")
+    members.await_ready(2)
+    assert members.read(2)[0] == digest_of(1000)
 
 
 def test_a_member_that_finds_damage_after_a_crash_recovers(members):
