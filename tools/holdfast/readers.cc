@@ -108,10 +108,11 @@ std::string readers_text(const SeenReaders& seen) {
 int show_readers(const Call& call, bool json, Output& output) {
   const SeenReaders seen = find_readers(call);
   if (!seen.has_answer && !seen.failures.empty()) return complain(seen.failures.front());
-  for (const real::Failed& failed : seen.failures)
-    warn("readers may be missing: " + failed.text);
   output.print_unescaped(json ? json_for(output, readers_json(seen)) : readers_text(seen));
-  return 0;
+  int code = 0;
+  for (const real::Failed& failed : seen.failures)
+    code = complain(real::Failed{failed.kind, "readers may be missing: " + failed.text});
+  return code;
 }
 
 real::ClientResult<void> check_start(Position from, real::Client& client, const real::Address& at) {

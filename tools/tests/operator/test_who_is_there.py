@@ -33,6 +33,8 @@ def test_readers(local):
     assert stalled["behind"] == 50 and stalled["address"].startswith("127.0.0.1:")
     local.must("kill -9 $reader")
     local.until("holdfast status --readers | grep 'No reader'")
+    local.stop("t-3")
+    local.fails("holdfast status --readers --deadline 2s", 7, "readers may be missing: member 3")
 
 
 def test_listener_that_has_gone(local):
