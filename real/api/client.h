@@ -21,6 +21,8 @@ using real::AppendStream;
 using real::Client;
 using real::ClientOptions;
 using real::ClientResult;
+// Reads the file or folder of a client or a member, for example for an AppendStream.
+using real::load_client_options;
 // Picks a random machine to read from, so that the load of many reading clients is spread over all
 // machines that have a copy of the log.
 using real::choose_reader;
