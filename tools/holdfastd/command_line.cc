@@ -173,7 +173,8 @@ struct ServiceFlags {
     replay = app.add_option("--replay",
                             backup,
                             "Only apply the commands of this backup, and print each with its "
-                            "answer; exit code 0: the answers are those that the log records");
+                            "answer; exit code 0: the answers are those that the log records; "
+                            "16: the backup records none");
   }
 };
 
@@ -183,8 +184,9 @@ int replay(const std::string& name, const ServiceFlags& flags, const ServiceType
     complain(name, "--replay: cannot write to standard output");
     return exit_with(ExitCode::kStorage);
   }
-  complain(name, summary ? *summary : summary.error().text);
-  return exit_with(summary ? ExitCode::kDone : summary.error().code);
+  complain(name, summary ? summary->text() : summary.error().text);
+  if (!summary) return exit_with(summary.error().code);
+  return summary->compared == 0 ? kExitNothingCompared : exit_with(ExitCode::kDone);
 }
 
 // Returns true, with a message, if root would repair another user's directory.

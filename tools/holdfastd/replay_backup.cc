@@ -33,17 +33,14 @@ class BackupReplay {
         out_(out),
         state_(type, {}) {}
 
-  tl::expected<std::string, ReplayFailure> replay_all() {
+  tl::expected<Replayed, ReplayFailure> replay_all() {
     value_of(state_.reset());
     while (!failure_ && !read_once()) {
     }
     if (!failure_ && is_searching_)
       fail("has no commands or snapshot of a version that this program supports");
     if (failure_) return tl::unexpected(std::move(*failure_));
-    return std::to_string(commands_) + " commands are applied; " +
-           (compared_ == 0 ? "the backup records no answers to compare with"
-                           : "the answers agree with the log at " + std::to_string(compared_) +
-                                 " checks and snapshots");
+    return Replayed{commands_, compared_};
   }
 
  private:
@@ -76,6 +73,7 @@ class BackupReplay {
     if (record.kind == Kind::kMark) {
       mark_ = entry.position;
       at_mark_ = answers_.pass_mark(origin);
+      digested_at_mark_ = digested_;
       pieces_ = Spool();
       if (!is_searching_ && mark_ != from_) at_mark_.state = value_of(state_.save(nullptr));
     }
@@ -89,7 +87,11 @@ class BackupReplay {
     if (is_command)
       apply({origin, entry.bytes, value_of(state_.apply(record, origin, entry.time_ms))});
     if (record.kind == Kind::kCheck) {
-      compared_ += record.mark == answers_.check().at && record.mark != Position{};
+      // A check records the digests at the check before it.
+      const protocol_service::ServiceVote own = answers_.check();
+      if (record.mark != Position{} && record.mark == own.at && record.history == own.history)
+        confirm(digested_at_check_);
+      digested_at_check_ = digested_;
       if (const auto range = answers_.pass_check(record, origin, false)) differ("answers", *range);
     }
     return true;
@@ -108,8 +110,15 @@ class BackupReplay {
     if (failure_) return;
     ++commands_;
     std::fputs(given.line().c_str(), out_);
-    if (const std::uint64_t hash = given.hash(); has_identity_)
-      answers_.add_answer(std::move(given), hash);
+    if (!has_identity_) return;
+    const std::uint64_t hash = given.hash();
+    answers_.add_answer(std::move(given), hash);
+    ++digested_;
+  }
+
+  // Counts the first `digested` answers as compared, as far as they were not dealt with before.
+  void confirm(std::uint64_t digested) {
+    if (digested > settled_) compared_ += digested - std::exchange(settled_, digested);
   }
 
   bool take_end(const ServiceRecord& end) {
@@ -120,7 +129,7 @@ class BackupReplay {
       return false;
     }
     if (mark_ == from_ || end.version == 0) return true;
-    ++compared_;
+    confirm(digested_at_mark_);
     const Interval range = answers_.unagreed_upto(at_mark_.at);
     if (end.answers != at_mark_.answers) differ("answers", range);
     if (end.state != 0 && end.state != at_mark_.state) differ("values in save()", range);
@@ -140,6 +149,7 @@ class BackupReplay {
       fail("after restore(), save() writes other values than the snapshot at " +
            position_text(end.mark) + " has");
     answers_.restore(end);
+    settled_ = digested_;
     has_identity_ = end.version != 0;
     is_searching_ = false;
     from_ = mark_;
@@ -185,15 +195,34 @@ class BackupReplay {
   Spool pieces_;
   std::uint64_t commands_ = 0;
   std::uint64_t compared_ = 0;
+  // The number of answers that have gone into the digests: in all, up to the last check and the
+  // last mark, and up to the last one that was compared or that a restore has passed over.
+  std::uint64_t digested_ = 0;
+  std::uint64_t digested_at_check_ = 0;
+  std::uint64_t digested_at_mark_ = 0;
+  std::uint64_t settled_ = 0;
   std::optional<ReplayFailure> failure_;
 };
 
 }  // namespace
 
-tl::expected<std::string, ReplayFailure> replay_backup(const std::string& file,
-                                                       const ServiceType& type,
-                                                       const Skips& skips,
-                                                       std::FILE* out) {
+std::string Replayed::text() const {
+  const std::string applied = std::to_string(commands) + " commands are applied; ";
+  if (compared == 0) {
+    return applied +
+           "no answer was compared, so this says nothing about the program; let clients submit "
+           "commands, wait a few seconds until the log has recorded their answers, and make "
+           "another backup before the next snapshot";
+  }
+  return applied + std::to_string(compared) + " answers agree with the log, and " +
+         std::to_string(commands - compared) +
+         " are unchecked, because the backup lacks their record";
+}
+
+tl::expected<Replayed, ReplayFailure> replay_backup(const std::string& file,
+                                                    const ServiceType& type,
+                                                    const Skips& skips,
+                                                    std::FILE* out) {
   return BackupReplay(file, type, skips, out).replay_all();
 }
 

@@ -3,6 +3,7 @@
 // The flag --replay of a service's program: it applies the commands of a backup without a cluster,
 // and compares the answers with those that the log records.
 
+#include <cstdint>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -20,8 +21,19 @@ struct ReplayFailure {
   real::ExitCode code = real::ExitCode::kService;
 };
 
-// Prints a line for each command to `out`.  Returns a sentence that says how much was compared.
-tl::expected<std::string, ReplayFailure> replay_backup(
+// The exit code of a replay that has found no difference only because it has compared no answer.
+inline constexpr int kExitNothingCompared = 16;
+
+struct Replayed {
+  std::uint64_t commands = 0;
+  // How many of the commands have an answer that a check or a snapshot in the log confirms.
+  std::uint64_t compared = 0;
+
+  std::string text() const;
+};
+
+// Prints a line for each command to `out`.
+tl::expected<Replayed, ReplayFailure> replay_backup(
     const std::string& file,
     const ServiceType& type,
     const std::vector<protocol_service::CommandSkip>& skips,

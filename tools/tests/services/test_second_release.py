@@ -11,6 +11,7 @@ import pytest
 from warden_testing import MEMBERS, Wardens
 
 REFUSED, NO_ANSWER, UNKNOWN, SERVICE_FAILED = 6, 7, 8, 14  # real/config/exit_code.h
+NOTHING_COMPARED = 16  # tools/holdfastd/replay_backup.h
 
 pytestmark = pytest.mark.real
 
@@ -116,6 +117,7 @@ def test_a_fix_in_apply_is_named_before_it_answers(new):
         done = subprocess.run([warden.program, "--replay", warden.folder / "backup", "--", setting],
                               capture_output=True, text=True, check=False)
         assert done.returncode == code and f'"delete k other" -> "{answer}"' in done.stdout, done
+        assert ("3 answers agree with the log, and 0 are unchecked" in done.stderr) == (code == 0)
 
     for member in (2, 3):
         warden.restart(member, "mistake=fix")
@@ -183,8 +185,9 @@ def test_a_command_that_stops_every_member_is_skipped(new, command):
     warden.wait(all_are_back, "all members have skipped the command")
     assert warden.run("query", "k") == "a"
     warden.run("backup", "--output", "b")
-    subprocess.run([warden.program, "--replay", "b", "--skip", flags[1]], cwd=warden.folder,
-                   check=True)
+    done = subprocess.run([warden.program, "--replay", "b", "--skip", flags[1]], cwd=warden.folder,
+                          check=False)
+    assert done.returncode in (0, NOTHING_COMPARED)  # whether the first answer is recorded yet
     warden.run("retention", "release", "audit")
     assert "--skip refuses it" in warden.run("submit", command, code=REFUSED)
     warden.wait(lambda: all("no longer needs" in warden.status(member)["waits_for"]
@@ -373,7 +376,7 @@ def test_a_restore_that_changes_the_state_is_noticed(new):
     warden.await_check()
     warden.run("service", "snapshot")
     warden.run("backup", "--output", "b")
-    for mistake, code in (("", 0), ("forgets", SERVICE_FAILED)):
+    for mistake, code in (("", NOTHING_COMPARED), ("forgets", SERVICE_FAILED)):
         done = subprocess.run([warden.program, "--replay", "b", "--", "release=2",
                                f"mistake={mistake}"], cwd=warden.folder, check=False)
         assert done.returncode == code
