@@ -98,7 +98,9 @@ void add_flight(CommandLine& line, FlightCommand& command) {
 void add_judge(CommandLine& line, JudgeCommand& command) {
   CLI::App& judge = *line.app.add_subcommand(
       "judge", "judge the behaviour of a real cluster from files that holdfastd --trace wrote");
-  judge.footer("exit codes: 0 no violation, 2 a file cannot be read, 10 to 12 as for run");
+  judge.footer(
+      "exit codes: 0 no violation, 2 a file cannot be read, 10 to 12 as for run, 14 an input is\n"
+      "missing, so that judges are off");
   judge.add_option("TRACE", command.traces, "trace files, one for each boot of a member")
       ->required();
   judge.add_option("--notes",
@@ -108,6 +110,14 @@ void add_judge(CommandLine& line, JudgeCommand& command) {
   judge.add_option("--members", command.members, "number of members")
       ->check(CLI::Range(1, 63))
       ->capture_default_str();
+  judge
+      .add_option("--without",
+                  command.without,
+                  "judge without these inputs, and so without the judges that need them: `clients` "
+                  "for the notes, or a member's id for its trace")
+      ->type_name("WHAT,...")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   judge.add_flag("--json", command.json, "print JSON");
 }
 

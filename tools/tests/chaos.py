@@ -28,7 +28,6 @@ With --with, that takes a release that reads format 3.
 import argparse
 import collections
 import errno
-import json
 import pathlib
 import random
 import re
@@ -749,9 +748,7 @@ def main():
     result = judge(world, [*notes, folder / "deeds.notes"])
     print(result.stdout[-6000:] + result.stderr)
     if result.returncode != DONE:
-        sys.exit(f"chaos: the judges object (exit {result.returncode}); everything is in {folder}")
-    if json.loads(result.stdout)["missing"]:
-        sys.exit(f"chaos: the judges lack input; everything is in {folder}")
+        sys.exit(f"chaos: the judges object or lack input (exit {result.returncode}); everything is in {folder}")
     if (otherwise := replay(world)) is not None:
         sys.exit(f"chaos: a life went otherwise when it was replayed; everything is in {folder}\n{otherwise}")
     by_older = sum(world.makers[recording] == older for recording in world.recordings)

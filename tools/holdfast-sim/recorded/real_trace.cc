@@ -260,6 +260,8 @@ constexpr std::string_view kJudgesOfNotes[] = {"durability",
                                                "history",
                                                "times"};
 
+constexpr std::string_view kClientsInput = "clients";
+
 // Feeds the traces of real members, and the notes (records of clients' calls and injected faults),
 // to the simulator's checks.  If a member boots again without a noted crash, a crash is assumed.
 class TraceJudges {
@@ -311,12 +313,13 @@ class TraceJudges {
     if (untraced_.empty()) judge_set_.finish();
   }
 
-  std::vector<std::string> missing_inputs() const {
+  // Returns the inputs that were not given, in the words of --without.
+  std::vector<std::string> absent_inputs() const {
     std::vector<std::string> all;
     all.reserve(untraced_.size() + 1);
     for (const unsigned id : untraced_)
-      all.push_back(fmt::format("a trace of member {}; give it, or correct --members", id));
-    if (!has_clients_) all.emplace_back("what clients saw; give their notes with --notes FILE");
+      all.push_back(std::to_string(id));
+    if (!has_clients_) all.emplace_back(kClientsInput);
     return all;
   }
 
@@ -387,14 +390,33 @@ int exit_code_of(const std::vector<const properties::Violation*>& violations) {
   return properties::exit_code(worst);
 }
 
-void print_verdict(const TraceJudges& trace_judges, bool json) {
+// Returns a message for each input that is neither given nor named by --without.
+std::vector<std::string> missing_inputs(const TraceJudges& trace_judges,
+                                        const JudgeCommand& command) {
+  std::vector<std::string> all;
+  for (const std::string& input : trace_judges.absent_inputs()) {
+    if (std::ranges::count(command.without, input) != 0) continue;
+    all.push_back(
+        (input == kClientsInput
+             ? "what clients saw; give their notes with --notes FILE"
+             : fmt::format("a trace of member {}; give it, or correct --members", input)) +
+        ", or judge the rest with --without " + input);
+  }
+  return all;
+}
+
+void print_verdict(const TraceJudges& trace_judges, const JudgeCommand& command) {
   const auto violations = trace_judges.violations();
-  if (json) {
+  const std::vector<std::string> missing = missing_inputs(trace_judges, command);
+  const char* verdict = missing.empty() ? "clean" : "incomplete";
+  if (!violations.empty()) verdict = "violated";
+  if (command.json) {
     nlohmann::ordered_json out;
-    out["verdict"] = violations.empty() ? "clean" : "violated";
+    out["verdict"] = verdict;
     out["events"] = trace_judges.events();
     out["properties"] = trace_judges.properties(Input::kComplete);
-    out["missing"] = trace_judges.missing_inputs();
+    out["missing"] = missing;
+    out["left_out"] = command.without;
     out["judges_off"] = trace_judges.properties(Input::kIncomplete);
     for (const auto& [kind, count] : trace_judges.event_counts())
       out["kinds"][std::string(event_name(kind))] = count;
@@ -407,11 +429,13 @@ void print_verdict(const TraceJudges& trace_judges, bool json) {
   for (const properties::Violation* violation : violations)
     print_text("{}\n", violation->describe());
   print_text("{}: {} events, judged by {} properties\n",
-             violations.empty() ? "clean" : "violated",
+             verdict,
              grouped(trace_judges.events()),
              trace_judges.properties(Input::kComplete).size());
-  for (const std::string& input : trace_judges.missing_inputs())
+  for (const std::string& input : missing)
     print_text("missing: {}\n", input);
+  if (!command.without.empty())
+    print_text("turned off by --without: {}\n", fmt::join(command.without, ", "));
   if (const auto off = trace_judges.properties(Input::kIncomplete); !off.empty())
     print_text("judges that are off for lack of input: {}\n", fmt::join(off, ", "));
   for (const auto& [kind, count] : trace_judges.event_counts())
@@ -467,8 +491,16 @@ int judge_command(const JudgeCommand& command) {
       return refuse_traces(wrong);
   if (!merged.error().empty()) return refuse_traces(merged.error());
   trace_judges.finish();
-  print_verdict(trace_judges, command.json);
-  return exit_code_of(trace_judges.violations());
+  const std::vector<std::string> absent = trace_judges.absent_inputs();
+  for (const std::string& input : command.without) {
+    if (std::ranges::count(absent, input) != 0) continue;
+    return refuse_traces(fmt::format(
+        "--without: '{}' is no missing input; name `clients`, or a member without a trace", input));
+  }
+  print_verdict(trace_judges, command);
+  const int code = exit_code_of(trace_judges.violations());
+  const bool is_complete = missing_inputs(trace_judges, command).empty();
+  return code == kExitPassed && !is_complete ? kExitUnfinished : code;
 }
 
 }  // namespace holdfast::tools

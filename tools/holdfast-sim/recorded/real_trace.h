@@ -38,11 +38,15 @@ struct JudgeCommand {
   std::vector<std::string> notes;
   // The number of members.  Their ids are 1 to `members`.
   unsigned members = 3;
+  // The inputs that the user has no intention to give: "clients" for their notes, or the id of a
+  // member for its trace.
+  std::vector<std::string> without;
   bool json = false;
 };
 
-// Returns the exit code: 0 if no property was violated, 2 if a file cannot be read, and otherwise
-// the code that a simulated run with the same violation gives.
+// Returns the exit code: 2 if a file cannot be read, or the code that a simulated run with the same
+// violation gives.  Without a violation it is 14 if judges are off for lack of an input that
+// `without` does not name, and otherwise 0.
 int judge_command(const JudgeCommand& command);
 
 }  // namespace holdfast::tools
