@@ -103,6 +103,7 @@ std::pair<std::string, std::string> setting_of(const std::string& flag, const st
 
 void add_scenario(CLI::App& app, const std::string& name, Choice& choice, CommandLine& line) {
   choice = default_choice(line.subjects);
+  const bool plays_all = app.get_name() == "run" || app.get_name() == "soak";
   if (!choice.subject->runs_log()) add_switches(app, choice);
   add(
       app,
@@ -110,11 +111,10 @@ void add_scenario(CLI::App& app, const std::string& name, Choice& choice, Comman
       [&choice, &line](const std::string& flag, const std::string& text) {
         line.later.push_back([&choice, flag, text] { choose_scenario(choice, flag, text); });
       },
-      fmt::format(
-          "the scenario (default {}{}; {} list shows all)",
-          choice.scenario->name,
-          choice.is_first_of_several && app.get_name() == "run" ? ", and then each other one" : "",
-          simulator_command()))
+      fmt::format("the scenario (default {}{}; {} list shows all)",
+                  choice.scenario->name,
+                  choice.is_first_of_several && plays_all ? ", and then each other one" : "",
+                  simulator_command()))
       ->type_name("NAME");
 }
 

@@ -126,13 +126,15 @@ TEST_F(Plays, ACorrectMachinePasses) {
   EXPECT_TRUE(holds(simulation(), 30));
 }
 
-TEST_F(Plays, ACallThatNeverSucceedsFailsOnceThereAreEnoughSeeds) {
+TEST_F(Plays, ACallThatNeverSucceedsFails) {
   const auto list = simulation().call(
       "compact", To::kCoordinator, [](List&, Call& call) { call.outcome = Outcome::kFailed; });
-  EXPECT_TRUE(holds(list, 2));
-  const Result result = play_seeds(list, 20);
+  const Result one = play_seeds(list, 1);
+  EXPECT_TRUE(one) << one;
+  EXPECT_THAT(one.text, HasSubstr("the call 'compact' never succeeded in 1 seed,"));
+  const Result result = play_seeds(list, 19);
   EXPECT_FALSE(result);
-  EXPECT_THAT(result.text, HasSubstr("the call 'compact' never succeeded in 20 seeds"));
+  EXPECT_THAT(result.text, HasSubstr("the call 'compact' never succeeded in 19 seeds"));
   EXPECT_THAT(result.text, ContainsRegex("call compact +0 ok, [1-9][0-9]* failed"));
   EXPECT_THAT(result.text, ContainsRegex("call append +[1-9][0-9]* ok"));
 }
@@ -145,12 +147,13 @@ TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
     };
     return simulation().check({.name = "own", .statement = "it holds", .find = find});
   };
-  const Result few = play_seeds(undecided_one_in(6), 24);
+  const Result few = play_seeds(undecided_one_in(12), 24);
   EXPECT_TRUE(few) << few;
   EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
-  const Result many = play_seeds(undecided_one_in(1), 4);
+  EXPECT_THAT(play_seeds(undecided_one_in(4), 24).text, HasSubstr("undecided, which is a failure"));
+  const Result many = play_seeds(undecided_one_in(1), 3);
   EXPECT_FALSE(many);
-  EXPECT_THAT(many.text, HasSubstr("4 of 4 seeds are undecided"));
+  EXPECT_THAT(many.text, HasSubstr("3 of 3 seeds are undecided"));
   EXPECT_THAT(many.text, HasSubstr("the history is too long"));
   EXPECT_EQ(many.file, "");
   EXPECT_TRUE(play_lines(undecided_one_in(1), {}).is_undecided);

@@ -291,10 +291,10 @@ def untested(folder):
     many = call(*idle, 20, cwd=folder)
     expect_exit(many, 14)
     check("20 of 20 seeds are undecided" in many.stdout, "it says how many are undecided", many)
-    expect_exit(call(*idle, 1, cwd=folder), 0)
+    expect_exit(call(*idle, 1, cwd=folder), 14)
     named = call(*idle, 2, "--verbose", cwd=folder)
     check("seed 2 is undecided: no entry" in named.stdout, "--verbose names each seed", named)
-    for seeds, code in ((20, 14), (3, 0)):
+    for seeds, code in ((20, 14), (3, 14)):
         sweep = ("sweep", "--shard", "0/1", "--out", f"of{seeds}", "--scenario", *idle[1:], seeds)
         expect_exit(call(*sweep, cwd=folder), 0)
         merged = call("merge", f"of{seeds}", cwd=folder)

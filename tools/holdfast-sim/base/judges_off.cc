@@ -23,10 +23,16 @@ std::vector<std::string_view> judges_off(const scenarios::Subject& subject,
   return names;
 }
 
-std::string judges_off_line(const scenarios::Subject& subject, std::string_view profile) {
-  const std::vector<std::string_view> names = judges_off(subject, profile);
-  if (names.empty()) return "";
-  return fmt::format("judges that are off in profile {}: {}\n", profile, fmt::join(names, ", "));
+std::string left_out_line(const std::vector<std::string>& left_out) {
+  if (left_out.empty()) return "";
+  return fmt::format("turned off by the test: {}\n", fmt::join(left_out, ", "));
+}
+
+std::string left_out_text(const scenarios::Subject& subject, std::string_view profile) {
+  std::string text;
+  if (const auto names = judges_off(subject, profile); !names.empty())
+    text = fmt::format("judges that are off in profile {}: {}\n", profile, fmt::join(names, ", "));
+  return text + left_out_line(subject.left_out());
 }
 
 }  // namespace holdfast::tools

@@ -1,6 +1,6 @@
 #pragma once
 
-// The judges that a profile of faults turns off, so that reports can name them.
+// What a profile of faults or a user's test turns off, so that reports can name it.
 
 #include <string>
 #include <string_view>
@@ -14,7 +14,11 @@ namespace holdfast::tools {
 std::vector<std::string_view> judges_off(const scenarios::Subject& subject,
                                          std::string_view profile);
 
-// The same as a line of a report, or an empty string if all judges are on.
-std::string judges_off_line(const scenarios::Subject& subject, std::string_view profile);
+// Returns the line of a verdict that names what a user's test has turned off (Subject::left_out),
+// or an empty string if that is nothing.
+std::string left_out_line(const std::vector<std::string>& left_out);
+
+// Returns a line that names the judges which are off, if there are any, and then left_out_line().
+std::string left_out_text(const scenarios::Subject& subject, std::string_view profile);
 
 }  // namespace holdfast::tools

@@ -40,6 +40,10 @@ std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,
                             const SeedRecord& record);
 
+// Returns true if the run is undecided, and so has tested nothing, unless `what` is a plan file
+// that expects this with the comment "# Undecided: " and the run's reason.
+bool is_unexpectedly_undecided(const std::string& what, const SeedRecord& record);
+
 // Returns the real files that the run has opened with other contents than the recorded run did.
 std::vector<std::string> changed_files(const scenarios::Recording& recorded,
                                        const SeedRecord& record);

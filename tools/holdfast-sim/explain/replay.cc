@@ -296,10 +296,11 @@ int replay_command(const ReplayCommand& command) {
   const bool whole = record->crash.empty() && !command.until;
   const std::string divergence = whole ? divergence_from(*file, command.what, *record) : "";
   if (!divergence.empty()) record->divergence += divergence + "\n";
-  const int code = record->exit_code();
+  const bool is_undecided = whole && is_unexpectedly_undecided(command.what, *record);
+  const int code = is_undecided ? kExitUnfinished : record->exit_code();
   if (!quiet) {
     print_result(*record, subject_of(file->plan));
-    print_text("{}", judges_off_line(subject_of(file->plan), name_of(file->plan.world.profile)));
+    print_text("{}", left_out_text(subject_of(file->plan), name_of(file->plan.world.profile)));
   }
   if (!quiet && whole && file->recording) {
     for (const std::string& path : changed_files(*file->recording, *record))

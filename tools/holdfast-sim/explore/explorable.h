@@ -102,6 +102,8 @@ struct ExploreModel : explore::Model {
   unsigned amount_max = 100;
   // The assumptions of the search, which the certificate lists.
   std::vector<std::string> assumptions;
+  // What a user's test has turned off (Subject::left_out).
+  std::vector<std::string> left_out;
   // Advice that is printed if a node behaves differently in two runs from states with the same
   // hash.  The hash then omits some of the node's state, and the advice says where to look for that
   // state.
@@ -120,7 +122,7 @@ struct ExploreModel : explore::Model {
   // network are not included, because every schedule file has them anyway (see schedule.h).
   std::map<std::string, std::string> schedule_settings;
   // The defaults for the flags --save, --memory and --states.  An empty string or 0 means that
-  // there is no default.
+  // there is no default.  The flag --time has a default if `is_users_code`.
   std::string default_save;
   std::uint64_t default_megabytes = 0;
   std::uint64_t default_states = 0;
@@ -137,7 +139,8 @@ struct ExplorableInfo {
   // The word for the kind of thing that the argument of `explore` selects, such as "configuration"
   // or "release".
   std::string noun;
-  // Says which name is explored if the command line gives none.
+  // Says which name is explored if the command line gives none.  With kFirst, that is the first
+  // name of each Explorable of the program, one after the other.
   Default unnamed = Default::kFirst;
   std::vector<Named> names;
   // The settings that this system accepts in addition to common_settings().

@@ -362,6 +362,7 @@ Json certificate_json(const ExploreReport& report) {
                {"visited_bytes", result.progress.visited_bytes},
                {"sessions", report.sessions},
                {"seconds", static_cast<double>(report.real_ns) / 1e9}};
+  if (report.model.is_users_code) json["left_out"] = report.model.left_out;
   if (report.explored.walked) put_walks(report, json);
   if (result.ending == Ending::kViolation) {
     Json events = Json::array();

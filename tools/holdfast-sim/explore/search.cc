@@ -10,6 +10,7 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/bounds.h"
@@ -22,6 +23,9 @@ namespace holdfast::tools {
 namespace {
 
 using explore::Ending;
+
+// A user's budget can be too large by many orders of magnitude, and a test must end nevertheless.
+constexpr Duration kTimeOfUsersSearch = Duration::seconds(120);
 
 int usage(const std::string& problem, std::string_view command = "explore") {
   std::fflush(stdout);
@@ -197,6 +201,33 @@ std::vector<explore::Budget> rungs_of(const explore::Budget& budget) {
   return rungs;
 }
 
+// Returns the budget with one operation less, or else with one fault less.  Returns nullopt if
+// nothing would be left to search.
+std::optional<explore::Budget> smaller_budget(explore::Budget budget) {
+  if (const auto most = std::ranges::max_element(budget.operations); *most > 1) {
+    --*most;
+    return budget;
+  }
+  for (const auto fault : explore::kFaultBudgets) {
+    if (budget.*fault == 0) continue;
+    --(budget.*fault);
+    return budget;
+  }
+  return std::nullopt;
+}
+
+// Says what to do after a limit has ended a search.
+std::string advice_text(const ExploreModel& model) {
+  std::string text = "nothing was wrong so far, but the search is not complete; you can\n";
+  if (const auto smaller = smaller_budget(model.bounds.budget)) {
+    text += fmt::format("  search less:         --budget {}\n",
+                        shell_word(budget_setting(model, *smaller)));
+  }
+  return text +
+         "  try some schedules:  --walks 10000\n"
+         "  raise the limit:     --time 1h, --memory MB or --states N\n";
+}
+
 // The searches of one command collect their results here, for its JSON and JUnit files.
 struct FinishedSearches {
   std::vector<nlohmann::ordered_json> certificates;
@@ -220,6 +251,8 @@ class Exploration {
     // A search that reaches a limit of states cannot be saved, so --resume gets no default limit.
     if (command_.states == 0 && command_.resume.empty()) command_.states = model_->default_states;
     if (command_.limits.bytes == 0) command_.limits.bytes = model_->default_megabytes * 1'000'000;
+    if (command_.limits.real_ns == 0 && model_->is_users_code)
+      command_.limits.real_ns = kTimeOfUsersSearch.ns();
     Resumed resumed(command_.resume, subject_json(*model_, command_.settings));
     if (!resumed.problem().empty()) return usage(resumed.problem());
     std::optional<ExploreWatch> watch(std::in_place, model_->name, command_.limits);
@@ -241,7 +274,10 @@ class Exploration {
     }
     const Findings findings = model_->findings(report);
     report.exit_code = findings.exit_code.value_or(report.exit_code);
-    std::string text = certificate_text(report) + findings.text;
+    std::string text = certificate_text(report) + findings.text + left_out_line(model_->left_out);
+    const bool was_cut_short =
+        report.exit_code == kExitUnfinished && explored.result.ending != Ending::kViolation;
+    if (was_cut_short && command_.resume.empty() && !explored.walked) text += advice_text(*model_);
     text += resumed.last_line(explored.result.ending);
     if (explored.result.ending == Ending::kViolation) {
       text += counterexample_text(report, command_.trace);
@@ -392,6 +428,34 @@ explore::Explored play_guarded(const LoadedSchedule& schedule, const ScheduleRep
   return play_schedule(model, schedule.events, &guard.activity());
 }
 
+struct PlannedSearch {
+  const Explorable* subject = nullptr;
+  ModelSettings settings;
+};
+
+// Returns all searches of a command.  If it names none of a user's simulations, it searches each.
+tl::expected<std::vector<PlannedSearch>, std::string> searches_of(const Explorables& subjects,
+                                                                  ModelSettings given) {
+  const bool wants_all = given.name.empty() && subjects.size() > 1 &&
+                         subjects.front()->info().unnamed == ExplorableInfo::Default::kFirst;
+  std::vector<PlannedSearch> all;
+  for (std::size_t i = 0; i < (wants_all ? subjects.size() : 1); ++i) {
+    if (wants_all) given.name = subjects[i]->info().names.front().name;
+    const auto subject = find_explorable(subjects, given.name);
+    if (!subject) return tl::unexpected(subject.error());
+    for (ModelSettings& settings : (*subject)->searches(given))
+      all.push_back({*subject, std::move(settings)});
+    if (!wants_all) break;
+    // Settings that do not suit a later simulation are refused before any search has taken time.
+    if (const MadeModel model = (*subject)->model(all.back().settings); !model) {
+      return tl::unexpected(model.error() +
+                            "\nWithout a name, every simulation is explored; name one after "
+                            "`explore` to search only that one");
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 int replay_schedule_file(const Explorables& subjects, const ScheduleReplay& replay) {
@@ -436,25 +500,20 @@ int explore_command(const Explorables& subjects, const ExploreCommand& command) 
     return replay_schedule_file(subjects,
                                 {command.program, command.replay, command.html, command.trace});
   }
+  const auto searches = searches_of(subjects, command.settings);
+  if (!searches) return usage(searches.error());
   ExploreCommand each = command;
-  const auto subject = find_explorable(subjects, each.settings.name);
-  if (!subject) return usage(subject.error());
-  if (command.settings.name.empty() && subjects.size() > 1 &&
-      (*subject)->info().unnamed == ExplorableInfo::Default::kFirst) {
-    print_text("only the first simulation is explored; `explore --list` names the others\n");
-  }
-  const std::vector<ModelSettings> searches = (*subject)->searches(each.settings);
-  if (searches.size() > 1 && !command.resume.empty()) {
-    each.settings = searches.front();
+  if (searches->size() > 1 && !command.resume.empty()) {
+    each.settings = searches->front().settings;
     return usage(fmt::format("--resume keeps one search, and this is {}; give one, such as: {} {}",
-                             searches.size(),
+                             searches->size(),
                              command.program,
-                             search_arguments(each, **subject)));
+                             search_arguments(each, *searches->front().subject)));
   }
   FinishedSearches finished;
-  for (const ModelSettings& settings : searches) {
+  for (const auto& [subject, settings] : *searches) {
     each.settings = settings;
-    const int code = Exploration(**subject, each, finished).run();
+    const int code = Exploration(*subject, each, finished).run();
     if (code != kExitPassed) return code;
     // --time limits all searches together, so the next search gets only the time that is left.  At
     // least 1 ns is left, because 0 would mean no limit.

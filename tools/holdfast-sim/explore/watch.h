@@ -24,7 +24,8 @@ class ExploreWatch {
 
   ExploreWatch(std::string name, Limits limits);
 
-  // Updates the progress line.  Returns false if the search must stop.
+  // Shows the progress on standard error: in one line of a terminal, and otherwise in a new line
+  // after two seconds and then every ten.  Returns false if the search must stop.
   bool go_on(const explore::Progress& progress);
 
   // Returns why the search was stopped: "interrupted", "the time is up" or "the memory is used up".
@@ -34,12 +35,13 @@ class ExploreWatch {
   std::int64_t real_ns() const;
 
  private:
-  void show(const explore::Progress& progress, std::int64_t now);
+  std::string text_of(const explore::Progress& progress, std::int64_t now) const;
 
   std::string name_;
   Limits limits_;
   ProgressLine line_;
   std::int64_t began_ns_;
+  std::int64_t next_line_ns_;
   std::string stopped_by_;
 };
 

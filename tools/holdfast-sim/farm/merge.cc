@@ -208,15 +208,12 @@ int exit_code_of(const Merged& merged) {
       heavier_exit(merged.totals.exit_code(),
                    merged.contradictions.empty() ? kExitPassed : kExitNotDeterministic);
   if (code != kExitPassed) return code;
-  const bool is_complete = merged.totals.seeds == merged.asked;
-  if (!is_complete || !why_untested(merged).empty()) return kExitUnfinished;
-  return calls_without_success(merged.totals).empty() ? kExitPassed : kExitPoints;
+  return merged.totals.seeds == merged.asked ? shortfall_of(merged).exit_code : kExitUnfinished;
 }
 
-std::string why_untested(const Merged& merged) {
+Shortfall shortfall_of(const Merged& merged) {
   const bool is_beyond = merged.sweep.profile == name_of(sim::Profile::kBeyond);
-  return why_untested(
-      merged.totals, *merged.subject, is_beyond ? sim::Profile::kBeyond : sim::Profile::kDefault);
+  return shortfall_of(merged.totals, is_beyond ? sim::Profile::kBeyond : sim::Profile::kDefault);
 }
 
 int merge_command(const MergeCommand& command) {

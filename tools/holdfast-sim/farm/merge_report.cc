@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/common/build.h"
 #include "tools/holdfast-sim/base/judges_off.h"
@@ -24,9 +25,11 @@ std::vector<Notes> notes_of(const Merged& merged) {
       {Level::kWarning, "", "missing", merged.missing},
       {Level::kWarning, "", "unfinished", merged.unfinished},
       {Level::kNotice, "", "counted once", merged.overlapping}};
-  if (const std::string untested = why_untested(merged); !untested.empty())
-    all.push_back({Level::kError, "", "tested too little", {untested}});
-  all.push_back({Level::kError, "", "untested calls", calls_without_success(merged.totals)});
+  Shortfall shortfall = shortfall_of(merged);
+  all.push_back({shortfall.exit_code == kExitPassed ? Level::kNotice : Level::kError,
+                 "",
+                 "tested too little",
+                 std::move(shortfall.lines)});
   std::erase_if(all, [](const Notes& notes) { return notes.lines.empty(); });
   for (Notes& notes : all)
     notes.topic = "sweep: " + notes.title;
@@ -81,6 +84,7 @@ Json json_of(const Merged& merged) {
           {"core", merged.sweep.core},
           {"scenario", merged.sweep.scenario},
           {"profile", merged.sweep.profile},
+          {"left_out", merged.subject->left_out()},
           {"arguments", merged.sweep.arguments},
           {"exit_code", exit_code_of(merged)},
           {"seeds_asked", merged.asked},
@@ -119,7 +123,7 @@ std::string summary_text(const Merged& merged, std::string_view program) {
   for (const Notes& notes : notes_of(merged))
     text += fmt::format("{}:\n", notes.title) + bulleted(notes.lines, "  ");
   return text + "summary\n" + to_text(rows_of(merged)) + whole_text(merged.totals, kRealTime) +
-         judges_off_line(*merged.subject, merged.sweep.profile);
+         left_out_text(*merged.subject, merged.sweep.profile);
 }
 
 Report report_of(const Merged& merged, std::string_view program) {
@@ -134,6 +138,8 @@ Report report_of(const Merged& merged, std::string_view program) {
                 .unreached = suspect_points(merged.totals),
                 .json = json_of(merged)};
   report.rows.emplace_back("result", outcome_text(merged.totals));
+  if (const auto left_out = merged.subject->left_out(); !left_out.empty())
+    report.rows.emplace_back("turned off by the test", fmt::to_string(fmt::join(left_out, ", ")));
   for (auto& row : figures_of(merged.totals, kRealTime))
     report.rows.push_back(std::move(row));
   for (const auto& [what, count] : merged.totals.classes) {

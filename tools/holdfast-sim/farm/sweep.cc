@@ -245,6 +245,11 @@ class Shard {
 }  // namespace
 
 int sweep_command(const SweepCommand& command) {
+  if (command.campaign.choice.is_first_of_several) {
+    return complain("sweep",
+                    "a sweep is about one simulation, and this program has several; name one with "
+                    "--scenario (`list --names` prints them), and give each its own --out");
+  }
   return Shard(command).run();
 }
 

@@ -163,6 +163,7 @@ class Loop {
         }
         take(std::move(*record));
         if (too_many_failed()) return End::kFailures;
+        if (is_hopeless()) return End::kUndecided;
       }
       if (line_->is_due()) line_->show(progress_text(so_far().totals));
       if (!keep() && end == End::kAll) {
@@ -272,6 +273,12 @@ class Loop {
     return account_.failed - account_.quarantined >= campaign_.failures_max;
   }
 
+  bool is_hopeless() const {
+    constexpr std::uint64_t kFirstSeeds = 4;
+    return campaign_.gives_up_if_undecided && account_.seeds == kFirstSeeds &&
+           account_.undecided == kFirstSeeds;
+  }
+
   // Counts a failed seed.  Returns false if enough failures of its class have been shown already.
   bool count(const FailedSeed& failed) {
     if (!failed.quarantined.empty()) return ++account_.quarantined <= kQuarantinedShown;
@@ -355,6 +362,20 @@ CampaignResult play(const Campaign& campaign, Summary before) {
   return Loop(campaign, std::move(before)).run();
 }
 
+std::vector<Campaign> campaigns_of(const Campaign& campaign) {
+  if (!campaign.choice.is_first_of_several) return {campaign};
+  const scenarios::Subjects subjects = campaign.choice.subjects;
+  std::vector<Campaign> all;
+  for (const scenarios::Subject* const subject : subjects) {
+    Campaign& each = all.emplace_back(campaign);
+    each.choice.subject = subject;
+    each.choice.scenario = &subject->scenarios().front();
+    each.choice.is_first_of_several = false;
+    if (each.seeds.budget) each.seeds.budget = *each.seeds.budget / std::ssize(subjects);
+  }
+  return all;
+}
+
 void print_banner(const Campaign& campaign, std::string_view seeds) {
   print_text("{} (a hash of the simulated code)\nscenario {}, profile {}, {}, {} job{}\n",
              program_line(campaign.choice.subject->code_digest()),
@@ -363,8 +384,6 @@ void print_banner(const Campaign& campaign, std::string_view seeds) {
              seeds,
              campaign.jobs,
              campaign.jobs == 1 ? "" : "s");
-  if (campaign.choice.is_first_of_several)
-    print_text("only the first simulation is played; `list --names` names the others\n");
   if (const Choice& choice = campaign.choice; choice.scenario->draw == scenarios::draw_swarm) {
     for (const auto& [name, value] : choice.settings) {
       if (scenarios::suits_every_run(name, value)) continue;

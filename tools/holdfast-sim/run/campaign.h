@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <tl/expected.hpp>
 
@@ -52,6 +53,9 @@ struct Campaign {
   std::function<std::string(const FailedSeed&)> describe_failure;
   // If true, a line is printed for each undecided seed.
   bool names_undecided = false;
+  // If true, the campaign ends if its first few seeds are all undecided.  Such seeds are slow, and
+  // it is then all but certain that there will be too many.
+  bool gives_up_if_undecided = false;
   OnInterrupt on_interrupt = OnInterrupt::kDropRuns;
   // Optional.  Called at intervals of `keep_every` with the result so far, so that the caller can
   // save it.  If it returns false, no further seed is started.
@@ -73,7 +77,15 @@ struct Campaign {
 };
 
 struct CampaignResult {
-  enum class End : std::uint8_t { kAll, kBudget, kFailures, kStopped, kInterrupted, kInvalid };
+  enum class End : std::uint8_t {
+    kAll,
+    kBudget,
+    kFailures,
+    kUndecided,
+    kStopped,
+    kInterrupted,
+    kInvalid
+  };
 
   End end = End::kAll;
   Summary totals;
@@ -88,6 +100,10 @@ struct CampaignResult {
 // error.  The results are added to `before`, the summary of the `seeds.done` seeds that were played
 // earlier.
 CampaignResult play(const Campaign& campaign, Summary before = {});
+
+// Returns one campaign for each simulation of the program if the user has named none, and otherwise
+// only `campaign`.  Each plays all the seeds, and they share the budget of time equally.
+std::vector<Campaign> campaigns_of(const Campaign& campaign);
 
 // Prints the opening lines, which identify the build and say what will be played.
 void print_banner(const Campaign& campaign, std::string_view seeds);

@@ -65,6 +65,7 @@ std::optional<std::vector<PastRun>> play_past(std::vector<PastPlanFile> capsules
       run.capsule = std::move(capsules[record->index]);
       run.record = std::move(*record);
       run.record.members = member_count(run.capsule.file.plan);
+      run.is_undecided = is_unexpectedly_undecided(run.capsule.path, run.record);
       told(run);
     }
     if (interrupt_signal() == 0) continue;
@@ -79,12 +80,13 @@ std::string past_text(std::span<const PastRun> past) {
       past.begin(), past.end(), [](const PastRun& run) { return run.record.failed(); });
   const auto quarantined = std::count_if(
       past.begin(), past.end(), [](const PastRun& run) { return !run.quarantined.empty(); });
-  const auto size = static_cast<std::ptrdiff_t>(past.size());
-  return fmt::format("{} played: {} passed, {} failed ({} of them quarantined)",
-                     size,
-                     size - failed,
+  const auto undecided = std::ranges::count_if(past, &PastRun::is_undecided);
+  return fmt::format("{} played: {} passed, {} failed ({} of them quarantined){}",
+                     past.size(),
+                     std::ssize(past) - failed - undecided,
                      failed,
-                     quarantined);
+                     quarantined,
+                     undecided == 0 ? "" : fmt::format(", {} undecided", undecided));
 }
 
 int exit_code_of(std::span<const PastRun> past) {

@@ -31,6 +31,8 @@ struct PastRun {
   // If not empty, the failure is quarantined (known and tolerated), and this text gives the reason
   // (quarantine.h).
   std::string quarantined;
+  // True if the run has tested nothing (is_unexpectedly_undecided).
+  bool is_undecided = false;
 };
 
 // Loads every *.plan file in `folder`, sorted by name.  An error message names the file and the

@@ -82,6 +82,8 @@ std::string end_text(End end, const Campaign& campaign) {
       if (campaign.failures_max == 1)
         return "stopped at the first failed seed; --failures N goes on to N of them\n";
       return fmt::format("stopped after {} failed seeds\n", campaign.failures_max);
+    case End::kUndecided:
+      return "stopped, because no seed so far could be decided\n";
     case End::kInterrupted:
       return "interrupted\n";
   }
@@ -236,6 +238,7 @@ class Session {
     if (command.gate_faults) campaign_.strikes = &strikes_;
     if (command.gate_features || command.gate_refusals) campaign_.features = &features_;
     campaign_.describe_failure = [this](const FailedSeed& failed) { return failures_.add(failed); };
+    campaign_.gives_up_if_undecided = campaign_.choice.profile == sim::Profile::kDefault;
     campaign_.names_undecided = command_.detail == Detail::kWhole;
     campaign_.excuse = [this](const SeedRecord& record) {
       return quarantine_.excuse({.scenario = campaign_.choice.scenario->name,
@@ -330,6 +333,11 @@ class Session {
     print_error("{}", run.record.output);
     for (const std::string& line : run.capsule.file.skipped)
       print_text("saved plan file {}: left out: {}\n", run.capsule.name, line);
+    if (run.is_undecided) {
+      print_text("saved plan file {} is undecided, so it tests nothing: {}\n",
+                 run.capsule.name,
+                 run.record.note);
+    }
     if (!run.record.failed()) return;
     run.quarantined = quarantine_.excuse(
         {.scenario = scenario, .capsule = run.capsule.name, .record = run.record});
@@ -364,7 +372,6 @@ class Session {
       text += section("faults", strikes_.missed(*choice.scenario, choice.profile));
     if (command_.gate_features) text += section("calls and pairs of features", features_.missed());
     if (command_.gate_refusals) text += section("refusals", features_.missed_refusals());
-    if (totals.exit_code() == kExitPassed) text += bulleted(calls_without_success(totals), "");
     return text;
   }
 
@@ -382,14 +389,15 @@ class Session {
     const Summary& totals = result.totals;
     int code = heavier_exit(exit_code_of(past_), totals.exit_code());
     if (code == kExitPassed) code = result.exit_code();
-    const std::string missed = gate_failures(totals);
-    if (code == kExitPassed && !missed.empty()) code = kExitPoints;
     const Choice& choice = campaign_.choice;
     const bool played_only_files = totals.seeds == 0 && !past_.empty();
-    const std::string untested = code == kExitPassed && !played_only_files
-                                     ? why_untested(totals, *choice.subject, choice.profile)
-                                     : std::string();
-    if (!untested.empty()) code = kExitUnfinished;
+    Shortfall shortfall;
+    if (code == kExitPassed && !played_only_files) shortfall = shortfall_of(totals, choice.profile);
+    if (code == kExitPassed) code = shortfall.exit_code;
+    if (code == kExitPassed && std::ranges::any_of(past_, &PastRun::is_undecided))
+      code = kExitUnfinished;
+    const std::string missed = gate_failures(totals);
+    if (code == kExitPassed && !missed.empty()) code = kExitPoints;
     print_text("{}", end_text(result.end, campaign_));
     if (campaign_.seeds.count == 1) {
       if (totals.passed == 1) print_text("seed {} passed\n", campaign_.seeds.first);
@@ -398,9 +406,10 @@ class Session {
     }
     if (campaign_.guide != nullptr) print_text("{}\n", guide_.summary());
     if (code == kExitPassed && totals.seeds > 1) print_success(totals);
+    print_text("{}", left_out_text(*choice.subject, name_of(choice.profile)));
+    if (shortfall.exit_code == kExitPassed) print_text("{}", bulleted(shortfall.lines, ""));
     print_text("{}", summary_text(totals, command_.detail));
-    print_text("{}", judges_off_line(*choice.subject, name_of(choice.profile)));
-    if (!untested.empty()) print_text("{}, which is a failure\n", untested);
+    if (shortfall.exit_code != kExitPassed) print_text("{}", bulleted(shortfall.lines, ""));
     if (campaign_.features != nullptr && command_.detail == Detail::kWhole)
       print_text("{}", features_.counts_text());
     print_text("{}", missed);
@@ -467,15 +476,10 @@ int run_scenario(const RunCommand& command, Overwrite overwrite) {
 }  // namespace
 
 int run_command(const RunCommand& command) {
-  if (!command.campaign.choice.is_first_of_several)
-    return run_scenario(command, Overwrite::kAlways);
   RunCommand each = command;
-  Choice& choice = each.campaign.choice;
-  choice.is_first_of_several = false;
   Overwrite overwrite = Overwrite::kAlways;
-  for (const scenarios::Subject* const subject : choice.subjects) {
-    choice.subject = subject;
-    choice.scenario = &subject->scenarios().front();
+  for (Campaign& campaign : campaigns_of(command.campaign)) {
+    each.campaign = std::move(campaign);
     if (const int code = run_scenario(each, overwrite); code != kExitPassed) return code;
     overwrite = Overwrite::kAfterFailure;
     each.first.clear();

@@ -112,6 +112,7 @@ Json json_of(const RunResult& result) {
           {"planted", campaign.choice.scenario->planted},
           {"profile", name_of(campaign.choice.profile)},
           {"judges_off", judges_off(*campaign.choice.subject, name_of(campaign.choice.profile))},
+          {"left_out", campaign.choice.subject->left_out()},
           {"arguments", arguments_of(campaign.choice)},
           {"first_seed", std::to_string(campaign.seeds.first)},
           {"seeds_asked", campaign.seeds.count},
@@ -174,6 +175,8 @@ Rows rows_of(const RunResult& result) {
   if (const auto off = judges_off(*campaign.choice.subject, name_of(campaign.choice.profile));
       !off.empty())
     rows.emplace_back("judges that are off", fmt::format("{}", fmt::join(off, ", ")));
+  if (const auto left_out = campaign.choice.subject->left_out(); !left_out.empty())
+    rows.emplace_back("turned off by the test", fmt::format("{}", fmt::join(left_out, ", ")));
   for (auto& row : call_rows(totals))
     rows.push_back(std::move(row));
   if (result.guide != nullptr) rows.emplace_back("steering", result.guide->summary());
@@ -200,11 +203,12 @@ Report report_of(const RunResult& result) {
                            .lines = result.stale}},
                 .unreached = suspect_points(result.seeds.totals),
                 .json = json_of(result)};
-  if (result.exit_code == kExitPoints) {
+  if (Shortfall shortfall = shortfall_of(result.seeds.totals, campaign.choice.profile);
+      result.exit_code != kExitPassed && result.exit_code == shortfall.exit_code) {
     report.notes.push_back({.level = Notes::Level::kError,
                             .topic = "calls",
                             .title = "Tested too little",
-                            .lines = calls_without_success(result.seeds.totals)});
+                            .lines = std::move(shortfall.lines)});
   }
   for (const PastRun& run : result.past) {
     const std::string who = "past capsule " + run.capsule.name;
@@ -219,7 +223,7 @@ Report report_of(const RunResult& result) {
           incident_of(run.record, who, run.quarantined, subject_of(run.capsule.file.plan)));
       report.incidents.back().replay = replay;
       report.incidents.back().story = run.record.story;
-    } else {
+    } else if (!run.is_undecided) {
       report.passed.push_back(who);
     }
   }

@@ -70,6 +70,10 @@ std::string result_text(const Summary& totals) {
   return text;
 }
 
+bool has_end(const Seeds& seeds) {
+  return seeds.budget || seeds.count != std::numeric_limits<std::uint64_t>::max();
+}
+
 class Soak {
  public:
   Soak(const SoakCommand& command, Ledger ledger)
@@ -125,23 +129,17 @@ class Soak {
     }
     print_text("{}{}this source hash, {}, profile {}, in all: {}\n",
                summary_text(result.totals, Detail::kWhole),
-               judges_off_line(*campaign_.choice.subject, range_.profile),
+               left_out_text(*campaign_.choice.subject, range_.profile),
                range_.scenario,
                range_.profile,
                to_string(total));
     std::fflush(stdout);
     int code = result.exit_code();
     if (code == kExitPassed && !gate(result.totals)) code = kExitPoints;
-    const Choice& choice = campaign_.choice;
-    const std::string untested = why_untested(result.totals, *choice.subject, choice.profile);
-    if (code == kExitPassed && !untested.empty()) {
-      print_text("{}, which is a failure\n", untested);
-      code = kExitUnfinished;
-    }
-    if (const auto calls = calls_without_success(result.totals);
-        code == kExitPassed && !calls.empty()) {
-      print_text("{}", bulleted(calls, ""));
-      code = kExitPoints;
+    if (code == kExitPassed) {
+      const Shortfall shortfall = shortfall_of(result.totals, campaign_.choice.profile);
+      print_text("{}", bulleted(shortfall.lines, ""));
+      code = shortfall.exit_code;
     }
     return complain("soak", problem_, code);
   }
@@ -149,8 +147,7 @@ class Soak {
  private:
   bool has_halves() const {
     const Seeds& seeds = command_.campaign.seeds;
-    const bool ends = seeds.budget || seeds.count != std::numeric_limits<std::uint64_t>::max();
-    return !command_.in_order && ends && seeds.count / 2 >= Guide::kLearning &&
+    return !command_.in_order && has_end(seeds) && seeds.count / 2 >= Guide::kLearning &&
            !points_to_reach({}, *campaign_.choice.scenario).empty();
   }
 
@@ -222,9 +219,26 @@ class Soak {
   std::string problem_;
 };
 
+int soak_scenario(const SoakCommand& command) {
+  std::string text;
+  if (std::filesystem::exists(command.ledger)) {
+    const auto content = read_text(command.ledger, kListBytesMax);
+    if (!content) return complain("soak", content.error());
+    text = *content;
+  }
+  auto ledger = Ledger::parse(text);
+  if (!ledger) return complain("soak", command.ledger + ", " + ledger.error());
+  return Soak(command, std::move(*ledger)).run();
+}
+
 }  // namespace
 
 int soak_command(const SoakCommand& command) {
+  if (command.campaign.choice.is_first_of_several && !has_end(command.campaign.seeds)) {
+    return complain("soak",
+                    "the first simulation would never stop, so the others would never be "
+                    "played; add --budget or --seeds, or name one simulation");
+  }
   if (command.campaign.choice.scenario->planted) {
     return complain("soak",
                     fmt::format("{} has a bug planted in it; soak is for scenarios that must pass",
@@ -240,15 +254,12 @@ int soak_command(const SoakCommand& command) {
         command.ledger +
             " is in use by another soak; wait until it ends, or name another file with --ledger");
   }
-  std::string text;
-  if (std::filesystem::exists(command.ledger)) {
-    const auto content = read_text(command.ledger, kListBytesMax);
-    if (!content) return complain("soak", content.error());
-    text = *content;
+  SoakCommand each = command;
+  for (Campaign& campaign : campaigns_of(command.campaign)) {
+    each.campaign = std::move(campaign);
+    if (const int code = soak_scenario(each); code != kExitPassed) return code;
   }
-  auto ledger = Ledger::parse(text);
-  if (!ledger) return complain("soak", command.ledger + ", " + ledger.error());
-  return Soak(command, std::move(*ledger)).run();
+  return kExitPassed;
 }
 
 }  // namespace holdfast::tools

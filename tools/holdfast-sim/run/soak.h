@@ -32,6 +32,9 @@ struct SoakCommand {
 // Implements the command `soak`: plays seeds that have not yet been played with this source hash,
 // until the count or the time budget is used up or the user presses Ctrl-C.  Finished seeds are
 // written to the ledger within a minute.  Returns the exit code.
+//
+// If a program has several simulations and none is named, plays them in turn until one does not
+// pass.
 int soak_command(const SoakCommand& command);
 
 }  // namespace holdfast::tools

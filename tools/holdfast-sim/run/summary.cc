@@ -8,8 +8,8 @@
 
 #include "protocol/model/points.h"
 
-#include "scenarios/plan/subject.h"
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -53,6 +53,47 @@ constexpr TableField kTables[] = {{"undecided_reasons", &Summary::undecided_reas
 auto find_count(const Counts& counts, std::string_view name) {
   return std::find_if(
       counts.begin(), counts.end(), [&](const auto& row) { return row.first == name; });
+}
+
+// A run is undecided if it neither passed nor failed, for example because no entry was chosen.  A
+// bug can cause that, so such runs must stay rare, unless the user has asked for more faults than
+// the log survives.
+bool are_too_many_undecided(const Summary& totals, sim::Profile profile) {
+  if (totals.undecided > totals.seeds - totals.undecided) return true;
+  return profile == sim::Profile::kDefault && totals.undecided > 3 + totals.seeds / 50;
+}
+
+std::vector<std::string> untested_calls(const Summary& totals) {
+  const std::string seeds = count_text(totals.seeds, "seed");
+  std::vector<std::string> messages;
+  for (const scenarios::CallCount& count : totals.calls) {
+    if (count.ok != 0) continue;
+    messages.push_back(fmt::format(
+        "the call '{}' never succeeded in {}, so it is untested; {}",
+        count.name,
+        seeds,
+        count.failed + count.unknown == 0
+            ? "no client made it, so use longer runs or more seeds"
+            : "see why with `replay SEED --trace`, and give it the outcome kOk when it works"));
+  }
+  for (const scenarios::ObservationCount& count : totals.observations) {
+    if (!count.is_required || count.times != 0) continue;
+    // Only the simulator's own observations have spaces in their names.
+    if (count.name.find(' ') != std::string::npos) {
+      messages.push_back(
+          fmt::format("'{}' never held in {}, so too little was tested; use more seeds, or see why "
+                      "with `replay SEED --trace`",
+                      count.name,
+                      seeds));
+      continue;
+    }
+    messages.push_back(fmt::format(
+        "no node reported {} in {}, so too little was tested; use more seeds, or see what happens "
+        "with `replay SEED --trace`, and check that `timeout` is the longest timeout of your code",
+        count.name,
+        seeds));
+  }
+  return messages;
 }
 
 }  // namespace
@@ -197,52 +238,16 @@ Json counts_json(const Counts& counts) {
   return json;
 }
 
-// Returns why the runs have tested too little, or "".  A seed is undecided if its run neither
-// passed nor failed, for example because no entry was chosen, and a bug can cause that.  A few such
-// seeds are normal, and more with a user's code or with more faults than the log must survive.
-std::string why_untested(const Summary& totals,
-                         const scenarios::Subject& subject,
-                         sim::Profile profile) {
-  if (totals.seeds == 0) return "no seed was played";
-  const bool are_rare =
-      subject.kind() == scenarios::Subject::Kind::kLog && profile == sim::Profile::kDefault;
-  const std::uint64_t allowed = 3 + totals.seeds / (are_rare ? 50 : 2);
-  const bool never_ends = !subject.runs_log() && totals.undecided == totals.seeds;
-  if (totals.undecided <= allowed && !never_ends) return "";
-  return fmt::format("{} of {} seeds are undecided", totals.undecided, totals.seeds);
-}
-
-std::vector<std::string> calls_without_success(const Summary& totals) {
-  constexpr std::uint64_t kSeedsMin = 20;
-  std::vector<std::string> messages;
-  for (const scenarios::CallCount& count : totals.calls) {
-    if (count.ok != 0 || totals.seeds < kSeedsMin) continue;
-    messages.push_back(fmt::format(
-        "the call '{}' never succeeded in {} seeds, so it is untested; {}",
-        count.name,
-        totals.seeds,
-        count.failed + count.unknown == 0
-            ? "no client made it, so use longer runs or more seeds"
-            : "see why with `replay SEED --trace`, and give it the outcome kOk when it works"));
+Shortfall shortfall_of(const Summary& totals, sim::Profile profile) {
+  if (totals.seeds == 0) return {kExitUnfinished, {"no seed was played, which is a failure"}};
+  if (are_too_many_undecided(totals, profile)) {
+    return {
+        kExitUnfinished,
+        {fmt::format(
+            "{} of {} seeds are undecided, which is a failure", totals.undecided, totals.seeds)}};
   }
-  for (const scenarios::ObservationCount& count : totals.observations) {
-    if (!count.is_required || count.times != 0 || totals.seeds < kSeedsMin) continue;
-    // Only the simulator's own observations have spaces in their names.
-    if (count.name.find(' ') != std::string::npos) {
-      messages.push_back(
-          fmt::format("'{}' never held in {} seeds, so they tested too little; see why with "
-                      "`replay SEED --trace`",
-                      count.name,
-                      totals.seeds));
-      continue;
-    }
-    messages.push_back(fmt::format(
-        "no node reported {} in {} seeds, so they tested too little; see what happens with "
-        "`replay SEED --trace`, and check that `timeout` is the longest timeout of your code",
-        count.name,
-        totals.seeds));
-  }
-  return messages;
+  std::vector<std::string> lines = untested_calls(totals);
+  return {lines.empty() || totals.seeds == 1 ? kExitPassed : kExitPoints, std::move(lines)};
 }
 
 void to_json(Json& json, const Summary& totals) {

@@ -140,16 +140,18 @@ struct Summary {
   int exit_code() const;
 };
 
-// Returns why the seeds have tested too little to pass (there are none, or too many are undecided),
-// or an empty string.
-std::string why_untested(const Summary& totals,
-                         const scenarios::Subject& subject,
-                         sim::Profile profile);
+// The reasons why seeds have tested too little to pass, although none of them has failed.
+struct Shortfall {
+  // kExitUnfinished if no seed was played or too many are undecided, kExitPoints if a kind of call
+  // never succeeded or a required observation never occurred, and otherwise kExitPassed.
+  int exit_code = kExitPassed;
+  // One message for each reason.  A single seed cannot be expected to have every call, so there its
+  // untested calls are named without an exit code.
+  std::vector<std::string> lines = {};
+};
 
-// Returns one message for each kind of call that never succeeded, and for each required
-// observation that never occurred.  A few seeds may miss these by chance, so the result is empty
-// for fewer than 20 seeds.
-std::vector<std::string> calls_without_success(const Summary& totals);
+// Every command and library call that plays many runs takes its verdict from here.
+Shortfall shortfall_of(const Summary& totals, sim::Profile profile);
 
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws
 // nlohmann::json's exceptions if a field is missing or has the wrong type.

@@ -45,7 +45,7 @@ def run(folder, arguments, code, bug=None):
 
 
 def explore(folder, arguments, code, bug=None):
-    run(folder, f"explore store {arguments} --json found.json", code, bug)
+    run(folder, f"explore store {arguments} --time 1h --json found.json", code, bug)
     found = json.loads((folder / "found.json").read_text())
     print(
         f"{bug or 'no bug'} | {arguments} | {found['states']} states | {found['seconds']:.2f} s | "

@@ -136,15 +136,14 @@ Tally play_until_failure(const tools::Choice& choice, std::uint64_t first, std::
 // Returns the result for a range of seeds in which no seed has failed.
 Result sum_up(const Tally& tally) {
   const tools::Summary& totals = tally.totals;
-  const std::vector<std::string> untested = calls_without_success(totals);
+  const tools::Shortfall shortfall = shortfall_of(totals, sim::Profile::kDefault);
   std::string text = fmt::format("{} seeds passed\n", totals.seeds - totals.undecided);
   if (totals.undecided != 0) {
     text += fmt::format(
         "{} of {} seeds are undecided: {}\n", totals.undecided, totals.seeds, tally.why_undecided);
   }
-  text += tools::to_text(call_rows(totals)) + tools::bulleted(untested, "");
-  return {.passed = totals.undecided * 2 <= totals.seeds && untested.empty(),
-          .text = tools::printable(text)};
+  text += tools::to_text(call_rows(totals)) + tools::bulleted(shortfall.lines, "");
+  return {.passed = shortfall.exit_code == tools::kExitPassed, .text = tools::printable(text)};
 }
 
 // Returns the name of the simulation in a plan file, or an empty string if the file names none.

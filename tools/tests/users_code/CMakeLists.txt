@@ -18,7 +18,7 @@ function(users_code_tests script program label)
 endfunction()
 
 users_code_tests(sim_text users_program sim checks closing_call commands)
-users_code_tests(evidence users_program sim counts undecided idle_check mutex)
+users_code_tests(evidence users_program sim counts undecided idle_check progress mutex)
 users_code_tests(sim_input holdfast-sim sim nesting as_saved decimal unwritable)
 # AddressSanitizer reports an overflow in its own way, and cannot run with little address space.
 if(NOT CMAKE_EXE_LINKER_FLAGS MATCHES "sanitize=address")

@@ -131,6 +131,7 @@ int run_simulation(int argc, char** argv) {
     call.outcome = holdfast::Outcome::kFailed;
   });
   second.always("plain", [](const auto& /*machines*/) { return ""; });
+  second.digest([](const Machine& /*machine*/) { return ""; });
   return main_of(argc, argv, {simulation, second});
 }
 
