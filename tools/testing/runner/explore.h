@@ -4,6 +4,8 @@
 // (docs/test/checker.md).
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "tools/holdfast-sim/explore/command.h"
 #include "tools/testing/definition/definition.h"
@@ -11,8 +13,9 @@
 
 namespace holdfast::tools {
 
-// The definition must outlive the result.
-std::shared_ptr<const Explorable> explorable_state_machine(const testing::Definition& definition);
+// The definition must outlive the result.  Each verdict lists `left_out` (Subject::left_out).
+std::shared_ptr<const Explorable> explorable_state_machine(const testing::Definition& definition,
+                                                           std::vector<std::string> left_out = {});
 
 // The protocol must outlive the result, and testing::validate(protocol) must report no problem.
 std::shared_ptr<const Explorable> explorable_protocol(const testing::Protocol& protocol);

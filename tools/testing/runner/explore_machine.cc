@@ -16,6 +16,7 @@
 #include "tools/testing/runner/explore.h"
 #include "tools/testing/runner/explore_report.h"
 #include "tools/testing/runner/numbering.h"
+#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {
@@ -29,6 +30,7 @@ using testing::Role;
 
 constexpr unsigned kAmountMax = 20;
 constexpr std::uint64_t kDefaultMegabytes = 4000;
+constexpr const char* kServiceVersion = "service-version";
 
 // A Fault is a fault that the model checker can inject: its name in --budget, the field that limits
 // its count, and the kind by which Simulation::without() turns it off.
@@ -132,7 +134,8 @@ class MachineModel final : public ExploreModel {
                          {"members", std::to_string(setup_.members)},
                          {"files", setup_.slow_files ? "slow" : "eager"},
                          {"tears", std::to_string(setup_.tears)}};
-    for (const char* const setting : {"after", "where", "seed", "trust-digest", "audit"})
+    for (const char* const setting :
+         {"after", "where", "seed", "trust-digest", "audit", kServiceVersion})
       if (settings.has(setting)) schedule_settings[setting] = settings.get(setting);
     if (definition_.service) schedule_settings["clients"] = setup_.slow_clients ? "slow" : "eager";
     const auto numbering = apply_numbering(settings, *this, checker::kFirstCall);
@@ -264,9 +267,22 @@ class MachineModel final : public ExploreModel {
   checker::Setup setup_;
 };
 
+// For a service with upgrades_from(): returns its test in a log that still has the version of the
+// earlier class.  Only there can the two classes be compared.
+std::optional<Definition> before_finish(const Definition& definition) {
+  if (!definition.service || !definition.service->earlier) return std::nullopt;
+  testing::ServiceDefinition service = *definition.service;
+  const std::uint32_t earlier = service.earlier->info.newest;
+  if (std::exchange(service.type.info.newest, earlier) == earlier) return std::nullopt;
+  return definition_of(service);
+}
+
 class ExplorableMachine final : public Explorable {
  public:
-  explicit ExplorableMachine(const Definition& definition) : definition_(definition) {}
+  ExplorableMachine(const Definition& definition, std::vector<std::string> left_out)
+      : definition_(definition),
+        before_finish_(before_finish(definition)),
+        left_out_(std::move(left_out)) {}
 
   ExplorableInfo info() const override {
     return {
@@ -285,6 +301,10 @@ class ExplorableMachine final : public Explorable {
               "WORD",
               "slow (default): anything may happen between two requests of a service's client; "
               "eager: nothing may, which leaves fewer states and misses orders of requests"},
+             {kServiceVersion,
+              "WORD",
+              "for a service with upgrades_from(): the log has the version of the `earlier` or of "
+              "the `later` class (default: one search for each)"},
              numbering_setting(),
              {"tears", "N", "cut each unsynced write at so many places (default 1, the middle)"},
              {"seed", "N", "for calls that draw numbers: search with this one sequence of draws"},
@@ -303,7 +323,15 @@ class ExplorableMachine final : public Explorable {
   }
 
   std::vector<ModelSettings> searches(const ModelSettings& given) const override {
-    return searches_by_numbering(*this, given, checker::kFirstCall);
+    std::vector<ModelSettings> all = searches_by_numbering(*this, given, checker::kFirstCall);
+    if (!before_finish_ || given.has(kServiceVersion)) return all;
+    for (ModelSettings settings : std::exchange(all, {})) {
+      for (const char* const version : {"earlier", "later"}) {
+        settings.values[kServiceVersion] = version;
+        all.push_back(settings);
+      }
+    }
+    return all;
   }
 
   MadeModel model(const ModelSettings& settings) const override {
@@ -313,7 +341,16 @@ class ExplorableMachine final : public Explorable {
           "simulation, with everything in the object that its future depends on",
           definition_.name));
     }
-    auto model = std::make_unique<MachineModel>(definition_);
+    const std::string version = settings.get(kServiceVersion, "later");
+    if (version != "later" && (version != "earlier" || !before_finish_)) {
+      return tl::unexpected(
+          fmt::format("--{}: '{}' is not possible; use `later`, or `earlier` for a service whose "
+                      "upgrades_from() names a class with a lower version",
+                      kServiceVersion,
+                      version));
+    }
+    auto model = std::make_unique<MachineModel>(version == "later" ? definition_ : *before_finish_);
+    model->left_out = left_out_;
     if (std::string problem = model->read(settings); !problem.empty()) {
       return tl::unexpected(std::move(problem));
     }
@@ -322,12 +359,15 @@ class ExplorableMachine final : public Explorable {
 
  private:
   const Definition& definition_;
+  const std::optional<Definition> before_finish_;
+  const std::vector<std::string> left_out_;
 };
 
 }  // namespace
 
-std::shared_ptr<const Explorable> explorable_state_machine(const Definition& definition) {
-  return std::make_shared<ExplorableMachine>(definition);
+std::shared_ptr<const Explorable> explorable_state_machine(const Definition& definition,
+                                                           std::vector<std::string> left_out) {
+  return std::make_shared<ExplorableMachine>(definition, std::move(left_out));
 }
 
 }  // namespace holdfast::tools

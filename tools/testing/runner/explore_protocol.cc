@@ -121,6 +121,7 @@ class ExplorableProtocol final : public Explorable {
         "look for a static, the real clock, an order by address, or state that digest() leaves "
         "out\n";
     model->is_users_code = true;
+    model->left_out = model->subject.left_out();
     model->default_save = fmt::format(
         "{}/{}-explored.plan", settings.get("out", "holdfast-failures"), protocol_.name);
     model->default_states = kDefaultStates;

@@ -1,14 +1,18 @@
 #include "tools/testing/runner/explore_report.h"
 
+#include <algorithm>
 #include <ctime>
+#include <iterator>
 #include <string_view>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/testing/definition/check_needs.h"
 #include "tools/testing/machines/explore/model.h"
 #include "tools/testing/machines/explore/story.h"
+#include "tools/testing/services/checked_service.h"
 
 namespace holdfast::tools {
 namespace {
@@ -17,10 +21,51 @@ namespace checker = testing::checker;
 
 using Texts = std::vector<std::string>;
 
-Texts judges_of(const testing::Definition& definition) {
+// Returns true if the search lacks a kind of call without which the check can never object.
+bool is_idle(const testing::Check& check, const checker::Setup& setup) {
+  std::vector<testing::CallKind> kinds;
+  kinds.reserve(setup.calls.size());
+  for (std::size_t place = 0; place < setup.calls.size(); ++place)
+    kinds.push_back(setup.kind_of(place));
+  return !unmet_need(check, kinds).empty();
+}
+
+// The earlier class takes part only in a log of a version that it supports.
+bool compares_releases(const testing::ServiceDefinition& service) {
+  return service.earlier && service.earlier->info.newest == service.type.info.newest;
+}
+
+Texts judges_of(const testing::ServiceDefinition& service) {
   Texts names;
+  for (const testing::ServiceDefinition::Condition& condition : service.conditions)
+    names.push_back(condition.name);
+  for (const std::string_view name : {testing::kExpected,
+                                      testing::kDeterministic,
+                                      testing::kRestores,
+                                      testing::kReadsOnly,
+                                      testing::kExactlyOnce})
+    names.emplace_back(name);
+  if (compares_releases(service)) names.emplace_back(testing::kUpgrades);
+  return names;
+}
+
+Texts gaps_of(const testing::ServiceDefinition& service) {
+  Texts all{
+      "each client draws one fixed sequence, and at most a few damaged copies of a command are "
+      "tried; `run` tries far more inputs"};
+  if (service.earlier) {
+    all.push_back(fmt::format(
+        "the log has version {}, and every member runs the later class; `run` also tests the roll",
+        service.type.info.newest));
+  }
+  return all;
+}
+
+Texts judges_of(const checker::Setup& setup) {
+  const testing::Definition& definition = *setup.definition;
+  Texts names = definition.service ? judges_of(*definition.service) : Texts();
   for (const testing::Check& check : definition.checks)
-    names.push_back(check.name);
+    if (!is_idle(check, setup)) names.push_back(check.name);
   for (const testing::Invariant& invariant : definition.invariants)
     names.push_back(invariant.name);
   if (definition.applied) names.emplace_back("standbys_agree");
@@ -90,6 +135,10 @@ std::string site_text(const testing::Definition& definition, const std::string& 
     if (check.name == name) site = check.site;
   for (const testing::Invariant& invariant : definition.invariants)
     if (invariant.name == name) site = invariant.site;
+  if (definition.service) {
+    for (const testing::ServiceDefinition::Condition& condition : definition.service->conditions)
+      if (condition.name == name) site = condition.site;
+  }
   return site.line == 0 ? "" : fmt::format("promised at {}:{}\n", site.file, site.line);
 }
 
@@ -118,11 +167,19 @@ Texts assumptions_of(const checker::Setup& setup) {
       "members are elected by events of the budget, not by their elector"};
   std::string absent;
   for (const testing::CallKind& kind : setup.definition->calls) {
-    const auto is_it = [&](const auto& call) { return call.name == kind.name; };
-    if (setup.definition->service && std::ranges::none_of(setup.calls, is_it))
+    const auto is_it = [&](const checker::KeyedCall& call) {
+      return setup.definition->calls[call.index].name == kind.name;
+    };
+    if (std::ranges::none_of(setup.calls, is_it))
       absent += (absent.empty() ? "" : ", ") + kind.name;
   }
   if (!absent.empty()) all.push_back("these do not happen, because --budget lacks them: " + absent);
+  for (const testing::Check& check : setup.definition->checks) {
+    if (is_idle(check, setup))
+      all.push_back(check.name + " is off, because --budget lacks a write or a read for it");
+  }
+  if (setup.definition->service)
+    std::ranges::move(gaps_of(*setup.definition->service), std::back_inserter(all));
   return all;
 }
 
@@ -138,7 +195,7 @@ Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
                 {"arguments", arguments_of(report.model)},
                 {"locals", explored.locals.count},
                 {"histories", reached.histories},
-                {"judged_by", judges_of(*setup.definition)},
+                {"judged_by", judges_of(setup)},
                 {"moments", reached.moments},
                 {"never_succeeded", in_vain},
                 {"covered", coverage_of(setup)},
@@ -149,7 +206,7 @@ Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
   std::string& text = found.text;
   text += fmt::format("  {} histories of calls\n", grouped(reached.histories));
   if (!setup.audit) text += "  the digest was not audited (--audit)\n";
-  text += fmt::format("  judged by: {}\n", fmt::join(judges_of(*setup.definition), ", "));
+  text += fmt::format("  judged by: {}\n", fmt::join(judges_of(setup), ", "));
   if (!reached.moments.empty()) {
     text += fmt::format("  crash points reached: {}\n", fmt::join(reached.moments, ", "));
   }

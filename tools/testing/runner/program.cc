@@ -24,7 +24,8 @@ int main_of(int argc, char** argv, std::initializer_list<AnySimulation> simulati
   tools::Explorables explorables;
   for (const auto& subject : *made) {
     subjects.push_back(subject.get());
-    explorables.push_back(tools::explorable_state_machine(subject->definition()));
+    explorables.push_back(
+        tools::explorable_state_machine(subject->definition(), subject->left_out()));
   }
   return tools::simulator_main(argc, argv, subjects, tools::subject_commands(explorables));
 }

@@ -32,6 +32,7 @@ class ExploredService final : public StateMachine {
       : host_(host),
         service_(std::move(service)),
         observer_{.object = std::bind_front(&ExploredService::object, this),
+                  .applied = std::bind_front(&ExploredService::note_tick, this),
                   .invents_time = true,
                   .has_open_command = [this] { return open_commands_ > 0; }},
         replicator_(host,
@@ -83,6 +84,14 @@ class ExploredService final : public StateMachine {
   }
 
  private:
+  // A client notes its own commands, but those of tick() have no client.
+  void note_tick(const AppliedCommands& commands) {
+    const AppliedCommand& last = commands.back();
+    if (last.client != 0 || !host_.node().coordinating()) return;
+    host_.note(
+        fmt::format("applies {} from tick() -> {}", in_quotes(last.bytes), in_quotes(last.answer)));
+  }
+
   Host& host_;
   const std::shared_ptr<const ServiceDefinition> service_;
   const CheckedService::Observer observer_;
@@ -201,8 +210,11 @@ class ExploredSession final : public Session {
   }
 
   void note(std::string_view kind, const std::string& request, const Tagged& answer) {
-    service_.host().note(fmt::format(
-        "client {}: {} {} -> {}", number(), kind, in_quotes(request), in_quotes(answer.bytes)));
+    service_.host().note(fmt::format("answers client {}: {} {} -> {}",
+                                     number(),
+                                     kind,
+                                     in_quotes(request),
+                                     in_quotes(answer.bytes)));
   }
 
   ExploredService& service_;

@@ -75,7 +75,7 @@ class Teller {
     } else if (seen.kind == EventKind::kStopped) {
       say("stops");
     } else if (is_report(seen, Report::kNote)) {
-      say("notes: " + seen.bytes);
+      say((setup_.definition->service ? "" : "notes: ") + seen.bytes);
     } else if (is_report(seen, Report::kFound) && life_ > 1) {
       say("starts again; " + seen.bytes);
     } else if (is_report(seen, Report::kFiles)) {
@@ -84,9 +84,19 @@ class Teller {
     }
   }
 
+  // The input and the output of a service's calls belong to the checker.  What a client really asks
+  // and hears is in its notes.
+  bool is_client(const testing::Call& call) const {
+    return setup_.definition->service && call.role == testing::Role::kWrite;
+  }
+
   void asked(std::uint64_t number, std::uint64_t attempt) {
     const testing::Call call = setup_.call_of(number);
     const bool is_repeated = !asked_.insert(number).second;
+    if (is_client(call)) {
+      return say(is_repeated ? fmt::format("gets the first command of client {} again", number)
+                             : fmt::format("is contacted by client {} ({})", number, call.name));
+    }
     say(fmt::format("gets call {}{}: {}({}{}{})",
                     number,
                     is_repeated ? " again" : "",
@@ -100,9 +110,14 @@ class Teller {
   void answered(const Seen& seen) {
     const testing::Call call = setup_.call_of(seen.words[0]);
     const auto outcome = static_cast<Outcome>(seen.words[2]);
+    if (is_client(call)) {
+      if (outcome != Outcome::kOk) say(fmt::format("ends client {} early", call.number));
+      return;
+    }
     std::string answer = outcome == Outcome::kFailed ? "failed" : "unknown";
     if (outcome == Outcome::kOk) {
-      answer = call.role == testing::Role::kRead || !seen.bytes.empty() ? shown(seen.bytes) : "ok";
+      const bool has_output = call.role == testing::Role::kRead || !seen.bytes.empty();
+      answer = has_output && !setup_.definition->service ? shown(seen.bytes) : "ok";
     }
     if (!goes_on(Open::kCall, call.number << 8 | seen.words[1], ", and answers " + answer)) {
       say(fmt::format("answers call {} ({}): {}", call.number, call.name, answer));
