@@ -1,10 +1,13 @@
 #pragma once
 
-// Runs the simulation of a user's state machine inside a GoogleTest test:
+// Runs the simulation of a user's service or state machine inside a GoogleTest test
+// (docs/test/property-tests.md):
 //
-//   TEST(Store, KeepsItsPromises) { EXPECT_TRUE(holds(simulation(), 300)); }
+//   TEST(Store, SurvivesFaults) { EXPECT_TRUE(holds(simulation(), 300)); }
+//   TEST(Store, SurvivesEverySchedule) { EXPECT_TRUE(holds(play_schedules(simulation()))); }
 
 #include <cstdint>
+#include <iostream>
 
 #include <gtest/gtest.h>
 
@@ -12,7 +15,10 @@
 
 namespace holdfast::testing {
 
+// GoogleTest shows only the text of a failure.  So this function prints that of a success, which
+// says how much was tested and what was turned off.
 inline ::testing::AssertionResult holds(const Result& result) {
+  if (result.passed) std::cout << result.text << std::flush;
   return ::testing::AssertionResult(result.passed) << "\n" << result.text;
 }
 

@@ -1,18 +1,16 @@
 #pragma once
 
-// RapidCheck generators for the simulation of a user's state machine.  With them, RapidCheck
-// generates and shrinks the calls and faults of a run:
+// RapidCheck generators of the calls and faults in a run of a user's service or state machine
+// (docs/test/property-tests.md):
 //
-//   RC_GTEST_PROP(Store, KeepsItsPromises, ()) {
-//     const Result result = play_lines(simulation, *any_lines(simulation));
-//     RC_PRE(!result.is_undecided);
-//     if (!result) RC_FAIL(result.text);
+//   TEST(Store, SurvivesGeneratedCases) {
+//     EXPECT_TRUE(holds(play_cases(simulation, any_lines(simulation), 100)));
 //   }
 //
-// play_lines() (tools/testing/runner/plays.h) runs a simulation with the given calls and faults,
-// each of which is one line of text.
+// Each call or fault is one line of text, as for play_lines() (tools/testing/runner/plays.h).
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -74,9 +72,42 @@ inline rc::Gen<std::string> any_fault(const Definition& simulation) {
       any_number(1, 4));
 }
 
+// Generates the lines that roll a service out to its three members, and then finish the upgrade.
+inline rc::Gen<std::vector<std::string>> any_roll() {
+  return rc::gen::map(any_number(600, 1400), [](int begin) {
+    const auto line = [begin](const std::string& call, int step, int member) {
+      return "operation ask at=" + std::to_string(begin + 150 * step) +
+             "ms node=" + std::to_string(member) + " call=" + call;
+    };
+    return std::vector{line("holdfast_upgrade", 0, 1),
+                       line("holdfast_upgrade", 1, 2),
+                       line("holdfast_upgrade", 2, 3),
+                       line("holdfast_finish", 4, 1)};
+  });
+}
+
+// Generates calls and faults.  For a service with upgrades_from(), half of the cases have a roll.
 inline rc::Gen<std::vector<std::string>> any_lines(const Definition& simulation) {
-  return rc::gen::container<std::vector<std::string>>(
+  using Lines = std::vector<std::string>;
+  auto lines = rc::gen::container<Lines>(
       rc::gen::weightedOneOf<std::string>({{4, any_call(simulation)}, {1, any_fault(simulation)}}));
+  if (!simulation.service || !simulation.service->earlier) return lines;
+  const auto joined = [](Lines first, const Lines& second) {
+    first.insert(first.end(), second.begin(), second.end());
+    return first;
+  };
+  return rc::gen::oneOf(lines, rc::gen::apply(joined, any_roll(), lines));
+}
+
+// Plays `cases` values of the generator, each from a seed of its own, as play_seeds() plays seeds.
+// The simulator shrinks a failure, because it knows what the lines mean.
+inline Result play_cases(const Definition& simulation,
+                         const rc::Gen<std::vector<std::string>>& lines,
+                         std::uint64_t cases) {
+  const auto lines_of = [&lines](std::uint64_t seed) {
+    return lines(rc::Random(seed), rc::kNominalSize).value();
+  };
+  return play_drawn(simulation, lines_of, cases);
 }
 
 }  // namespace holdfast::testing

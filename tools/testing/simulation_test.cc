@@ -132,6 +132,7 @@ TEST_F(Plays, ACallThatNeverSucceedsFails) {
   const Result one = play_seeds(list, 1);
   EXPECT_TRUE(one) << one;
   EXPECT_THAT(one.text, HasSubstr("the call 'compact' never succeeded in 1 seed,"));
+  EXPECT_FALSE(play_cases(list, any_lines(list), 3));
   const Result result = play_seeds(list, 19);
   EXPECT_FALSE(result);
   EXPECT_THAT(result.text, HasSubstr("the call 'compact' never succeeded in 19 seeds"));
@@ -151,6 +152,7 @@ TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
   EXPECT_TRUE(few) << few;
   EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
   EXPECT_THAT(play_seeds(undecided_one_in(4), 24).text, HasSubstr("undecided, which is a failure"));
+  EXPECT_FALSE(play_cases(undecided_one_in(1), any_lines(simulation()), 3));
   const Result many = play_seeds(undecided_one_in(1), 3);
   EXPECT_FALSE(many);
   EXPECT_THAT(many.text, HasSubstr("3 of 3 seeds are undecided"));
@@ -333,6 +335,7 @@ TEST_F(PlaysWithoutLines, RealFilesMayBeReadAndStayAsTheyAre) {
   // mkstemp() may ask for random bytes before it creates the file.  Both are forbidden, so the test
   // expects only the beginning that the two error messages share.
   expect_said({{"mkstemp", [&] { use(::mkstemp(pattern.data())); }}}, "The state machine ");
+  std::filesystem::remove_all("holdfast-failures");
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator("."), {}), 1);
   const auto read = [] {
     std::string text;
@@ -436,6 +439,103 @@ TEST_F(Plays, MistakesInATestAreNamed) {
   EXPECT_THAT(play_file(simulation(), "missing.plan").text, HasSubstr("missing.plan"));
   ::setenv("HOLDFAST_SEEDS", "many", 1);
   EXPECT_THAT(play_seeds(simulation(), 1).text, HasSubstr("HOLDFAST_SEEDS is 'many'"));
+}
+
+TEST_F(Plays, ACheckThatCanNeverObjectIsRefused) {
+  Simulation<List> dropping("dropping");
+  dropping.write("append", [](List&, Call& call) { call.outcome = Outcome::kOk; });
+  dropping.check(nothing_lost()).digest([](const List& list) { return list.applied().state; });
+  const auto idle = Simulation<List>(dropping).call("get", To::kAnyMember, get);
+  for (const Result& result : {play_seeds(idle, 2),
+                               play_lines(idle, {kAppend}),
+                               play_cases(idle, any_lines(idle), 2),
+                               play_schedules(idle)}) {
+    EXPECT_FALSE(result);
+    EXPECT_THAT(result.text, HasSubstr("the check 'nothing_lost' examines nothing"));
+  }
+  dropping.read("get", get);
+  EXPECT_THAT(play_seeds(dropping, 2).text, HasSubstr("nothing_lost (safety)"));
+  const Result without_reads = play_schedules(dropping, "--members 1 --budget append=1");
+  EXPECT_THAT(without_reads.text, HasSubstr("nothing_lost is off, because --budget lacks"));
+  EXPECT_THAT(without_reads.text, Not(HasSubstr("judged by: nothing_lost")));
+}
+
+Simulation<List> searchable(Body read = get) {
+  return simulation(append, std::move(read)).digest([](const List& list) {
+    return std::to_string(list.applied().next.value) + list.applied().state;
+  });
+}
+
+TEST_F(Plays, EachVerdictNamesWhatTheTestTurnsOff) {
+  const auto lax = searchable().without(Faults::kWipes).allow_real_clock();
+  for (const Result& result : {play_seeds(lax, 1),
+                               play_cases(lax, any_lines(lax), 1),
+                               play_lines(lax, {kAppend}),
+                               play_schedules(lax, "--members 1 --budget append=1")}) {
+    EXPECT_THAT(result.text,
+                HasSubstr("turned off by the test: lost disks, the ban on the real clock\n"));
+  }
+  EXPECT_THAT(play_seeds(simulation(), 1).text, Not(HasSubstr("turned off")));
+}
+
+void get_without_barrier(List& list, Call& call) {
+  call.returns(list.applied().state);
+}
+
+TEST_F(Plays, ASearchPassesOnlyIfItIsComplete) {
+  const Result complete = play_schedules(searchable(), "--members 2 --budget append=1,get=1");
+  EXPECT_TRUE(complete) << complete;
+  EXPECT_THAT(complete.text, HasSubstr("exhausted: list, append=1 get=1"));
+  const Result cut_short = play_schedules(searchable(), "--states 50");
+  EXPECT_FALSE(cut_short);
+  EXPECT_THAT(cut_short.text, HasSubstr("--budget append=1,get=1,crash=1\n"));
+  EXPECT_THAT(play_schedules(searchable(), "--budget put=1").text, HasSubstr("is not a call"));
+  const auto crashing = searchable([](List&, Call&) { std::abort(); });
+  const Result crash = play_schedules(crashing, "--members 1 --budget get=1");
+  EXPECT_THAT(crash.text, HasSubstr("no_abort"));
+  EXPECT_FALSE(play_file(crashing, crash.file));
+}
+
+TEST_F(Plays, TheScheduleOfASearchIsReplayed) {
+  const auto stale = searchable(get_without_barrier);
+  const Result result = play_schedules(stale, "--members 2 --budget append=1,get=1");
+  ASSERT_FALSE(result);
+  EXPECT_THAT(result.text, HasSubstr("HOLDFAST_REPLAY=holdfast-failures/list.schedule and this"));
+
+  ::setenv("HOLDFAST_REPLAY", result.file.c_str(), 1);
+  for (const Result& again : {play_schedules(stale), play_seeds(stale, 1)}) {
+    EXPECT_FALSE(again);
+    EXPECT_THAT(again.text, ContainsRegex("after event [0-9]+ .*: linearizable"));
+  }
+  Definition other = simulation();
+  other.name = "other";
+  EXPECT_THAT(play_seeds(other, 1).text, HasSubstr("1 seed passed"));
+}
+
+// Returns the number of calls and faults in a plan file.
+std::size_t items_in(const std::string& path) {
+  std::ifstream file(path);
+  std::size_t items = 0;
+  for (std::string line; std::getline(file, line);)
+    items += line.starts_with("operation ") || line.starts_with("fault ") ? 1 : 0;
+  return items;
+}
+
+TEST_F(Plays, AFailureUnderRapidCheckLeavesASmallPlanFile) {
+  const auto dropping = simulation([](List&, Call& call) { call.outcome = Outcome::kOk; });
+  const Result result = play_cases(dropping, any_lines(dropping), 10);
+  ASSERT_FALSE(result);
+  EXPECT_EQ(items_in(result.file), 1);
+  EXPECT_THAT(play_file(dropping, result.file).text, HasSubstr("the failure that was recorded"));
+  EXPECT_TRUE(holds(play_file(simulation(), result.file)));
+
+  EXPECT_FALSE(rc::check([&] {
+    const Result each = play_lines(dropping, *rc::gen::resize(8, any_lines(dropping)));
+    if (!each) RC_FAIL(each.text);
+  }));
+  const std::string file = "holdfast-failures/list-linearizable.plan";
+  EXPECT_EQ(items_in(file), 1);
+  EXPECT_THAT(play_file(dropping, file).text, HasSubstr("the failure that was recorded"));
 }
 
 RC_GTEST_PROP(Lines, ThatRapidCheckDrawsAreSurvived, ()) {

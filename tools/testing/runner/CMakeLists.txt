@@ -1,8 +1,9 @@
 # The simulator's commands and runs, for users' state machines and protocols.
 holdfast_layer(sim_own PARSED tool
-  HEADERS explore.h explore_report.h guard.h numbering.h plays.h program.h
+  HEADERS child_command.h explore.h explore_report.h guard.h numbering.h plays.h program.h
     protocol_program.h protocol_subject.h simulations.h stack.h system_calls.h
   SOURCES
+    child_command.cc
     explore_machine.cc explore_protocol.cc explore_report.cc numbering.cc plays.cc program.cc protocol_program.cc
     protocol_subject.cc simulations.cc stack.cc system_calls.cc
     # Replaces functions of the C library, so the linker takes it for every program that calls one of them.

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tools/testing/gtest.h"
+#include "tools/testing/rapidcheck.h"
 
 namespace holdfast::testing {
 namespace {
@@ -102,6 +103,29 @@ TEST(Releases, EachMistakeIsFoundAndNamed) {
   }
 }
 
+TEST(Releases, GeneratedCasesCompareTheTwoClasses) {
+  const auto correct = till_with(Slip::kNone);
+  EXPECT_TRUE(holds(play_cases(correct, any_lines(correct), 10)));
+  const auto early = till_with(Slip::kAnswersTooEarly);
+  EXPECT_THAT(play_cases(early, any_lines(early), 10).text,
+              HasSubstr("unless command.version is higher"));
+}
+
+TEST(Releases, TheModelCheckerComparesTheTwoClasses) {
+  const std::string flags = "--members 1 --budget pay=1";
+  const Result correct = play_schedules(till_with(Slip::kNone), flags);
+  EXPECT_TRUE(correct) << correct;
+  for (const char* const words : {"exactly_once, upgrades,",
+                                  "the log has version 1",
+                                  "the log has version 2",
+                                  "a few damaged copies"})
+    EXPECT_THAT(correct.text, HasSubstr(words));
+  const auto early = till_with(Slip::kAnswersTooEarly);
+  const Result result = play_schedules(early, flags);
+  EXPECT_THAT(result.text, HasSubstr("unless command.version is higher"));
+  EXPECT_THAT(play_file(early, result.file).text, HasSubstr("unless command.version is higher"));
+}
+
 TEST(Releases, RefusesClassesOfDifferentServices) {
   struct ThirdTill : Till {
     using Till::Till;
@@ -123,6 +147,28 @@ struct Trail {
 
   void restore(Source& in) { in.read(all); }
 };
+
+struct TickingTrail : Trail {
+  void tick(Leader& leader) const {
+    if (all == "a") leader.submit("t");
+  }
+};
+
+TEST(Releases, ASearchSpeaksOfTheUsersConditionsClientsAndTicks) {
+  Simulation<TickingTrail> trail("ticking");
+  trail.client("work", [](Session& s) { s.submit("a"); });
+  trail.always("no_tick", [](const TickingTrail& state) { return state.all != "at"; });
+  EXPECT_THAT(play_schedules(trail, "--members 1 --budget work=1").text,
+              HasSubstr("judged by: no_tick, "));
+  const std::string text = play_schedules(trail, "--members 1 --budget work=1,tick=1").text;
+  for (const char* const words : {"member 1 is contacted by client 1 (work)",
+                                  R"(member 1 answers client 1: submit "a" -> "a")",
+                                  R"(member 1 applies "t" from tick() -> "at")",
+                                  "releases_test.cc:"})
+    EXPECT_THAT(text, HasSubstr(words));
+  for (const char* const words : {"<1>", "commands before and after"})
+    EXPECT_THAT(text, ::testing::Not(HasSubstr(words)));
+}
 
 // Searches for this order of the commands of two clients, and exits with 12 if it is reached.
 void explore_order(const std::string& order, const char* clients = "slow") {
