@@ -9,6 +9,11 @@ holdfast_test(swarm_property_test PROGRAM scenario_tests
   DEPS scenarios
   LIBS rapidcheck rapidcheck_gtest)
 
+holdfast_test(log_properties_test PROGRAM scenario_tests
+  SOURCES log_properties_test.cc
+  DEPS scenarios
+  LIBS rapidcheck)
+
 holdfast_test(shrink_test PROGRAM scenario_tests
   SOURCES shrink_test.cc
   DEPS scenarios

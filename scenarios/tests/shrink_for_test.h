@@ -25,24 +25,32 @@ inline RunResult play_to_violation(const RunPlan& plan) {
   return run(plan, stacks, hooks);
 }
 
-// Returns a smaller plan whose first violation concerns the same property as the first violation of
-// `plan`.  Requires: `plan` fails.
-inline RunPlan shrink_here(const RunPlan& plan) {
-  const RunResult first = play_to_violation(plan);
-  const auto name = first.violations.at(0).property;
+// Returns a smaller plan for which `find` still returns a point of failure.  Requires: it returns
+// one for `plan`.
+inline RunPlan shrink_while(
+    const RunPlan& plan, const std::function<std::optional<FailurePoint>(const RunPlan&)>& find) {
   ShrinkHooks hooks;
-  hooks.first_failing = [name](const ShrinkCandidates& candidates) -> std::optional<ShrinkHit> {
+  hooks.first_failing = [&](const ShrinkCandidates& candidates) -> std::optional<ShrinkHit> {
     for (std::size_t i = 0; i < candidates.count; ++i) {
-      const RunResult result = play_to_violation(candidates.make(i));
-      const auto point = failure_point(result);
-      if (!point || result.violations.front().property != name) continue;
-      if (candidates.events_max && point->event > *candidates.events_max) continue;
+      const auto point = find(candidates.make(i));
+      if (!point || (candidates.events_max && point->event > *candidates.events_max)) continue;
       return ShrinkHit{.index = i, .point = point};
     }
     return std::nullopt;
   };
   hooks.stopped = [] { return false; };
-  return shrink(plan, failure_point(first), hooks);
+  return shrink(plan, find(plan), hooks);
+}
+
+// Returns a smaller plan whose first violation concerns the same property as the first violation of
+// `plan`.  Requires: `plan` fails.
+inline RunPlan shrink_here(const RunPlan& plan) {
+  const auto name = play_to_violation(plan).violations.at(0).property;
+  return shrink_while(plan, [name](const RunPlan& candidate) {
+    const RunResult result = play_to_violation(candidate);
+    const bool is_same = !result.violations.empty() && result.violations.front().property == name;
+    return is_same ? failure_point(result) : std::nullopt;
+  });
 }
 
 }  // namespace holdfast::scenarios

@@ -3,10 +3,7 @@
 // one fault leaves the rest of the run as it was.
 
 #include <algorithm>
-#include <array>
-#include <functional>
 #include <optional>
-#include <span>
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -16,9 +13,8 @@
 
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/plan/plan_file.h"
-#include "scenarios/plan/plan_items.h"
 #include "scenarios/run.h"
-#include "scenarios/tests/shrink_for_test.h"
+#include "scenarios/tests/uniform_for_test.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -28,13 +24,6 @@ using sim::FaultInfo;
 
 constexpr int kNodes = 3;
 constexpr std::int64_t kLengthMs = 2000;
-
-// The distribution ignores RapidCheck's size, because a small size would produce only the first
-// kinds.
-template <typename T>
-rc::Gen<T> uniform(T from, T to_exclusive) {
-  return rc::gen::resize(rc::kNominalSize, rc::gen::inRange<T>(from, to_exclusive));
-}
 
 bool survivable(const FaultInfo& kind) {
   return kind.fault_class != sim::FaultClass::kBeyond;
@@ -132,66 +121,6 @@ RC_GTEST_PROP(SwarmProperty, ARunIsAFunctionOfItsPlan, ()) {
   StackPool first;
   StackPool second;
   RC_ASSERT(run(plan, first).fingerprint == run(plan, second).fingerprint);
-}
-
-// Finds a plan that fails with the planted bug, or returns nullopt.  The plan is shrunk by
-// RapidCheck, and then by the passes of scenarios/plan/shrink.h, which know what a plan means.
-std::optional<RunPlan> find_and_shrink(const std::function<void(RunPlan&)>& plant) {
-  std::optional<RunPlan> smallest;
-  rc::detail::TestParams params;
-  params.seed = 1;
-  params.maxSuccess = 300;
-  params.maxSize = 60;
-  const auto result = rc::detail::checkTestable(
-      [&] {
-        RunPlan plan = draw_plan();
-        plant(plan);
-        StackPool stacks;
-        const RunResult run_result = run(plan, stacks);
-        if (run_result.exit_code != 12) return;
-        if (!smallest || item_count(plan) < item_count(*smallest)) smallest = plan;
-        RC_FAIL(report(run_result));
-      },
-      rc::detail::TestMetadata(),
-      params);
-  rc::detail::FailureResult failure;
-  if (!result.match(failure) || !smallest) return std::nullopt;
-  return shrink_here(*smallest);
-}
-
-// The bug must be found, its shrunk plan must be small, and that plan must pass without the bug.
-void expect_found(const std::function<void(RunPlan&)>& plant,
-                  const std::function<void(RunPlan&)>& repair,
-                  std::size_t at_most) {
-  const std::optional<RunPlan> smallest = find_and_shrink(plant);
-  ASSERT_TRUE(smallest.has_value()) << "the planted bug was not found";
-  EXPECT_LE(item_count(*smallest), at_most);
-  StackPool stacks;
-  EXPECT_EQ(run(*smallest, stacks).exit_code, 12) << "the shrunk plan fails by itself";
-  RunPlan repaired = *smallest;
-  repair(repaired);
-  EXPECT_EQ(run(repaired, stacks).exit_code, 0) << "and only because of what was planted";
-}
-
-// The canary is a planted bug: a member replies before its write is synced.  The minimised failing
-// plan should have little more than the one crash that exposes the bug.
-TEST(SwarmProperty, FindsAndShrinksTheCanary) {
-  expect_found([](RunPlan& plan) { plan.cluster.canary = 1; },
-               [](RunPlan& plan) { plan.cluster.canary = 0; },
-               6);
-}
-
-// In the Mesos log, a coordinator that is refused stays elected and takes the winner's ballot.
-// This bug needs no fault to show, only two coordinators and a client that ignores a refusal.
-TEST(SwarmProperty, FindsAndShrinksBallotTheft) {
-  expect_found(
-      [](RunPlan& plan) {
-        plan.cluster.mesos_compat.d3 = true;
-        plan.cluster.careless_clients = 1;
-        plan.cluster.window = 1;
-      },
-      [](RunPlan& plan) { plan.cluster.mesos_compat.d3 = false; },
-      6);
 }
 
 }  // namespace
