@@ -14,11 +14,13 @@ add_manual_test(references references.py)
 add_manual_test(grpc grpc_page_test.py)
 
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-  add_test(NAME manual_first_service
-    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/first_service_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
-  set_tests_properties(manual_first_service PROPERTIES
-    LABELS real TIMEOUT 900 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
-  holdfast_leave_to_night(installed manual_first_service)
+  foreach(page first_service property_tests_page)
+    add_test(NAME manual_${page}
+      COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${page}_test.py ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
+    set_tests_properties(manual_${page} PROPERTIES
+      LABELS real TIMEOUT 900 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+    holdfast_leave_to_night(installed manual_${page})
+  endforeach()
 endif()
 
 # The pages for users' test programs.  Debian's python3 is the one that has the module yaml.

@@ -3,12 +3,10 @@
 
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 
 import page_testing
-from page_testing import ROOT, blocks_of, check, commands_of, new_shell
+from page_testing import ROOT, blocks_of, check, commands_of, installed_shell
 
 EXAMPLE = ROOT / "tools/examples/tickets"
 # One command of the page compiles two programs, which takes a minute on an idle machine.
@@ -20,20 +18,16 @@ def main():
     text = (ROOT / "docs/start/first-service.md").read_text()
     blocks = blocks_of(text)
     check(2 * len(blocks) == text.count("```") > 0, "every block of the page was found")
-    with tempfile.TemporaryDirectory(prefix="holdfast-installed-") as prefix:
-        subprocess.run(["cmake", "--install", build, "--component", "dev", "--prefix", prefix],
-                       stdout=subprocess.DEVNULL, check=True)
-        with new_shell(pathlib.Path(build) / "bin") as shell:
-            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler} PATH={build}/bin:$PATH")
-            for before, language, block in blocks:
-                if language == "console":
-                    for command, shown in commands_of(block):
-                        print(f"$ {command}", flush=True)
-                        shell.must(command, shown)
-                    continue
-                name = re.fullmatch(r"Save this as `(.+)`:", before)[1]
-                check(block == (EXAMPLE / name).read_text(), f"{name} is that of the example")
-                shell.save(name, block)
+    with installed_shell(pathlib.Path(build), compiler) as shell:
+        for before, language, block in blocks:
+            if language == "console":
+                for command, shown in commands_of(block):
+                    print(f"$ {command}", flush=True)
+                    shell.must(command, shown)
+                continue
+            name = re.fullmatch(r"Save this as `(.+)`:", before)[1]
+            check(block == (EXAMPLE / name).read_text(), f"{name} is that of the example")
+            shell.save(name, block)
 
 
 if __name__ == "__main__":

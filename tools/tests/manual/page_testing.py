@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 import ports
 import unpacked
@@ -132,3 +133,14 @@ def new_shell(programs):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(shell.bash.pid, signal.SIGKILL)
             shell.bash.wait()
+
+
+@contextlib.contextmanager
+def installed_shell(build: pathlib.Path, compiler: str) -> Iterator[Shell]:
+    """A shell in which CMake finds an installation of this build."""
+    with tempfile.TemporaryDirectory(prefix="holdfast-installed-") as prefix:
+        subprocess.run(["cmake", "--install", build, "--component", "dev", "--prefix", prefix],
+                       stdout=subprocess.DEVNULL, check=True)
+        with new_shell(build / "bin") as shell:
+            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler} PATH={build}/bin:$PATH")
+            yield shell
