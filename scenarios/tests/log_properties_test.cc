@@ -81,7 +81,8 @@ Episode draw_fault_of(const std::vector<FaultKind>& kinds, int members) {
   return {.faults = {fault}};
 }
 
-// One member misses many entries.  While it fetches them, another member truncates the log.
+// One member misses many entries, and then gets a new one, so that its copy has a hole.  While it
+// fetches the missing entries, it reads across them, and another member truncates the log.
 Episode draw_truncated_catch_up(int members) {
   const NodeId late = any_member(members);
   const NodeId writer{static_cast<std::uint8_t>(late.value % members + 1)};
@@ -91,7 +92,9 @@ Episode draw_truncated_catch_up(int members) {
       .faults = {{FaultKind::kIsolate, gone, back - gone, late}},
       .operations = {{gone + ms(1), writer, OperationKind::kAppend, 12},
                      {gone + ms(100), writer, OperationKind::kAppend, 12},
+                     {back + ms(1), writer, OperationKind::kAppend, 1},
                      {back + ms(1), late, OperationKind::kCatchUp, 1},
+                     {back + any_ms(1, 60), late, OperationKind::kRead, *uniform(2u, 25u)},
                      {back + any_ms(1, 20), writer, OperationKind::kTruncate, *uniform(1u, 6u)}}};
 }
 
