@@ -120,8 +120,9 @@ std::size_t Story::add(Instant at, std::string text) {
   return add_call(at, 0, false, std::move(text));
 }
 
-std::size_t Story::add_call(Instant at, std::uint64_t call, bool is_last, std::string text) {
-  lines_.push_back({.at = at, .text = std::move(text), .call = call, .is_last = is_last});
+std::size_t Story::add_call(
+    Instant at, std::uint64_t call, bool is_last, std::string text, std::uint64_t client) {
+  lines_.push_back({at, std::move(text), call, is_last, client});
   return lines_.size() - 1;
 }
 
@@ -164,10 +165,18 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
     if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
   } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
     // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
-    // there is one, and only the last kTailLines lines up to there are kept.
+    // there is one.  The last kTailLines lines up to there are kept, and as many earlier ones of
+    // that call's client.
     if (std::ranges::any_of(told, is_shown))
       told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
-    told.erase(told.begin(), told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines}));
+    const std::uint64_t client = is_shown(told.back()) ? told.back()->client : 0;
+    const auto is_of_others = [&](const Line* line) {
+      return client == 0 || line->client != client;
+    };
+    const auto tail = told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines});
+    told.erase(std::remove_if(told.begin(), tail, is_of_others), tail);
+    told.erase(told.begin(),
+               told.end() - std::min(std::ssize(told), std::ptrdiff_t{2 * kTailLines}));
   }
   std::string text;
   for (const Line* line : told) {

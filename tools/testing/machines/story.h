@@ -32,8 +32,10 @@ class Story {
   std::size_t add(Instant at, std::string text);
 
   // Adds a line for an attempt of a call, and returns its index.  `is_last` marks one of the final
-  // calls that check liveness; such a call is left out if other calls demonstrate the failure.
-  std::size_t add_call(Instant at, std::uint64_t call, bool is_last, std::string text);
+  // calls that check liveness; such a call is left out if other calls demonstrate the failure.  If
+  // a call with a `client` demonstrates it, a shortened timeline keeps that client's earlier calls.
+  std::size_t add_call(
+      Instant at, std::uint64_t call, bool is_last, std::string text, std::uint64_t client = 0);
 
   void extend(std::size_t line, const std::string& text) { lines_[line].text += text; }
 
@@ -55,6 +57,7 @@ class Story {
     // The number of the call, or 0 if the line is not about a call.
     std::uint64_t call = 0;
     bool is_last = false;
+    std::uint64_t client = 0;
   };
 
   // A crash that has been scheduled but has not happened yet.  Its line is added when the crash

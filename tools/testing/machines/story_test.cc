@@ -18,5 +18,16 @@ TEST(InQuotes, TheMiddleOfALongTextIsLeftOut) {
   EXPECT_EQ(in_quotes("abcdefgh", 4), R"("ab...gh")");
 }
 
+TEST(Story, AShortenedTimelineKeepsTheCallsOfTheFailingClient) {
+  Story story;
+  story.add_call({}, 1, false, "the first call of client 7", 7);
+  for (std::uint64_t call = 2; call < 40; ++call)
+    story.add_call({}, call, false, "call " + std::to_string(call) + " of client 8", 8);
+  story.add_call({}, 40, false, "the failing call of client 7", 7);
+  const std::string text = story.tell({}, {40});
+  EXPECT_NE(text.find("the first call of client 7"), std::string::npos) << text;
+  EXPECT_EQ(text.find("call 2 of client 8"), std::string::npos) << text;
+}
+
 }  // namespace
 }  // namespace holdfast::testing
