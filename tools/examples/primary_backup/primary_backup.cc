@@ -12,6 +12,7 @@
 #include <optional>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include <holdfast/testing/protocol.h>
 
@@ -83,6 +84,8 @@ class Replica final : public holdfast::testing::ProtocolProcess {
 
   void on_alarm() override { copy(); }
 
+  std::int64_t version() const { return record_.version; }
+
   std::optional<std::string> digest() const override {
     return record_.bytes() + " " + std::to_string(newest_) + " " + std::to_string(acknowledged_);
   }
@@ -127,7 +130,7 @@ std::string progress(JudgeMemory& memory, const Observation& seen) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const holdfast::testing::Protocol protocol{
+  holdfast::testing::Protocol protocol{
       .name = "primary_backup",
       .nodes = 2,
       .make = [](NodeContext& context) { return std::make_unique<Replica>(context); },
@@ -141,5 +144,8 @@ int main(int argc, char** argv) {
       .switches = {"early_answer"},
       .bounds = {.crashes = 2, .alarms = 1, .duplicates = 1},
   };
+  protocol.eventually<Replica>("copies_agree", [](const std::vector<const Replica*>& nodes) {
+    return nodes[0]->version() == nodes[1]->version() ? "" : "the backup lags behind";
+  });
   return holdfast::testing::protocol_main(argc, argv, protocol);
 }

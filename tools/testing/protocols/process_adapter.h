@@ -100,6 +100,9 @@ class ProcessAdapter final : private NodeContext,
 
   bool started() const { return process_ != nullptr; }
 
+  // Returns null until start().
+  const ProtocolProcess* process() const { return process_.get(); }
+
   const std::string& current_role() const { return role_; }
 
   std::string progress_note() { return process_ ? process_->progress_note() : ""; }

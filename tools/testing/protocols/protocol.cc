@@ -68,7 +68,7 @@ std::string check_workload(const Protocol& protocol) {
 }
 
 std::string check_judges(const Protocol& protocol) {
-  if (protocol.judges.empty() && protocol.checks.empty())
+  if (protocol.judges.empty() && protocol.checks.empty() && protocol.end_conditions.empty())
     return "judges and checks: there is none, so no run could fail; add one";
   if (!protocol.checks.empty() && protocol.calls.empty())
     return "checks: they examine calls, and there are none; add some to `calls`";
@@ -84,6 +84,8 @@ std::string check_judges(const Protocol& protocol) {
       return need + "; set the `role` of a call, add such a call, or use another check";
     names.push_back(check.name);
   }
+  for (const EndCondition& condition : protocol.end_conditions)
+    names.push_back(condition.name);
   return check_names("judges and checks", names);
 }
 

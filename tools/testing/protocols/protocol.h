@@ -208,6 +208,12 @@ struct ProtocolBounds {
   int disk_errors = 0;
 };
 
+// See Protocol::eventually().
+struct EndCondition {
+  std::string name;
+  std::function<std::string(const std::vector<const ProtocolProcess*>&)> find;
+};
+
 struct Protocol {
   // The name of the protocol, as a single word.  It is used in the names of output files.
   std::string name;
@@ -252,6 +258,25 @@ struct Protocol {
   std::map<std::string, std::vector<std::string>> value_names = {};
   // A seed has from 10 to this many calls and requests, at most 10,000.
   int calls_max = 400;
+  std::vector<EndCondition> end_conditions = {};
+
+  // Adds a condition that must hold within `settle` after the last requests and calls of a seed,
+  // when no fault is left.  `find` gets the processes of all nodes in the order of their ids, which
+  // must be of the class Node.  It returns what is wrong, or an empty string.  The model checker
+  // does not judge it.
+  template <typename Node>
+  Protocol& eventually(std::string condition_name,
+                       std::function<std::string(const std::vector<const Node*>&)> find) {
+    const auto of_all = [find = std::move(find)](const std::vector<const ProtocolProcess*>& all) {
+      std::vector<const Node*> processes;
+      processes.reserve(all.size());
+      for (const ProtocolProcess* const process : all)
+        processes.push_back(&dynamic_cast<const Node&>(*process));
+      return find(processes);
+    };
+    end_conditions.push_back({std::move(condition_name), of_all});
+    return *this;
+  }
 };
 
 // Returns an empty string if the description is valid, otherwise the first problem and how to fix

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <exception>
 #include <map>
 #include <memory>
 #include <utility>
@@ -246,12 +247,14 @@ class Run final : private sim::NodeFactory {
       callers_.make_last_calls(variant_.servers, [this] {
         const Duration timeout = timeout_of(protocol_);
         const Instant last = last_requests(world_.now(), timeout);
-        world_.at(protocol_.requests.empty() ? last : last + timeout * 10, [this] { end(); });
+        world_.at(protocol_.requests.empty() ? last : last + timeout * 10,
+                  [this] { await_conditions(); });
       });
     });
     if (protocol_.calls.empty()) last_requests(healed + settle / 2, settle / 200);
     world_.at(healed + settle, [this] {
-      if (protocol_.calls.empty() || callers_.unfinished()) end();
+      if (protocol_.calls.empty()) return await_conditions();
+      if (callers_.unfinished()) end();
     });
   }
 
@@ -265,10 +268,44 @@ class Run final : private sim::NodeFactory {
     return at;
   }
 
-  void end() {
+  // Ends the run once the conditions of Protocol::eventually() hold, or their time is over.
+  void await_conditions(Duration waited = {}) {
+    const std::optional<Violation> unmet = unmet_condition();
+    const Duration settle = settle_of(protocol_);
+    if (!unmet || unmet->judge == kNoException || waited >= settle) return end(unmet);
+    const Duration pause = std::max(timeout_of(protocol_), settle / 2000);
+    world_.at(world_.now() + pause, [=, this] { await_conditions(waited + pause); });
+  }
+
+  std::optional<Violation> unmet_condition() const {
+    std::vector<const ProtocolProcess*> processes;
+    std::string wrong;
+    for (const auto& [id, life] : lives_) {
+      processes.push_back(world_.up(id) ? life->process_adapter().process() : nullptr);
+      if (processes.back() == nullptr) wrong = fmt::format("node {} does not stay up", id.value);
+    }
+    for (const EndCondition& condition : protocol_.end_conditions) {
+      try {
+        if (wrong.empty()) wrong = condition.find(processes);
+      } catch (const std::exception& error) {
+        const std::string text =
+            fmt::format("the condition {} threw: {}", condition.name, error.what());
+        return Violation{.judge = std::string(kNoException), .text = text, .at = world_.now()};
+      }
+      if (wrong.empty()) continue;
+      return Violation{.judge = condition.name,
+                       .text = "no fault is left, but " + wrong,
+                       .at = world_.now(),
+                       .at_end = true};
+    }
+    return std::nullopt;
+  }
+
+  void end(const std::optional<Violation>& unmet = std::nullopt) {
     is_over_ = true;
     run_recorder_.check_calls();
     if (const auto stuck = callers_.unfinished()) run_recorder_.object(*stuck, "ended");
+    if (unmet) run_recorder_.object(*unmet, "ended");
     run_recorder_.hear(world_.now(), {NodeId{}, "ended", {}});
   }
 

@@ -101,6 +101,11 @@ class ExplorableProtocol final : public Explorable {
   }
 
   MadeModel model(const ModelSettings& settings) const override {
+    if (protocol_.judges.empty() && protocol_.checks.empty() && !protocol_.end_conditions.empty()) {
+      return tl::unexpected(
+          fmt::format("'{}' has only eventually(), which a search does not judge; add a judge",
+                      protocol_.name));
+    }
     user::Variant variant{protocol_};
     for (const std::string& name : settings.list("with")) {
       const std::string problem = turn_on(variant, name);
@@ -117,6 +122,8 @@ class ExplorableProtocol final : public Explorable {
                           "a lost frame is modelled as one that is never delivered"};
     if (!protocol_.calls.empty())
       model->assumptions.emplace_back("each call has one attempt, and the first key");
+    for (const testing::EndCondition& condition : protocol_.end_conditions)
+      model->assumptions.push_back(condition.name + " is off, because only `run` judges the end");
     model->hidden_state =
         "look for a static, the real clock, an order by address, or state that digest() leaves "
         "out\n";

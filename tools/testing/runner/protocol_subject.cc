@@ -106,6 +106,13 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
   for (const testing::Check& check : protocol.checks)
     properties_.push_back(
         {.name = check.name, .statement = check.statement, .reference = kReference});
+  for (const testing::EndCondition& condition : protocol.end_conditions) {
+    properties_.push_back({.name = condition.name,
+                           .modality = properties::Modality::kEventually,
+                           .failure = properties::FailureClass::kLiveness,
+                           .statement = "the condition holds when the faults have ended",
+                           .reference = kReference});
+  }
   if (!protocol.calls.empty()) {
     properties_.push_back(
         {.name = user::kCallsSucceed,
