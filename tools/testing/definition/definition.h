@@ -34,6 +34,10 @@ enum class Faults : std::uint8_t {
   kClocks,      // Clocks that drift or jump.
   kDiskErrors,  // Failed disk operations, and full or slow disks.
   kWipes,       // Disks that lose all their data.
+  // Only for a service: damaged copies of its commands and questions, and old commands once more.
+  kBadRequests,
+  // Only for a service: the versions below ServiceInfo::newest, and the way up from them.
+  kUpgrades,
 };
 
 struct CallKind {
@@ -96,6 +100,8 @@ struct Definition {
   std::size_t calls_at_a_time = 0;
   // See Simulation::client_for_each_write().
   bool has_client_for_each_write = false;
+  // See Simulation::eventually().  Those of a service are in `service`.
+  std::vector<Invariant> end_conditions = {};
 };
 
 }  // namespace holdfast::testing

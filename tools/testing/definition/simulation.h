@@ -66,22 +66,21 @@ class Simulation {
     return *this;
   }
 
-  // Adds an invariant over the Machine objects (instances) of all running members.  It is checked
-  // each time a member has handled an event.  `find` returns a description of a violation, or an
-  // empty string if the invariant holds.
-  Simulation& always(std::string name,
-                     std::function<std::string(const std::vector<const Machine*>&)> find,
-                     Site site = Site::here()) {
-    definition_.invariants.push_back(
-        {std::move(name),
-         [find = std::move(find)](const std::vector<Instance>& instances) {
-           std::vector<const Machine*> machines;
-           machines.reserve(instances.size());
-           for (const Instance& each : instances)
-             machines.push_back(static_cast<const Machine*>(each.machine));
-           return find(machines);
-         },
-         site});
+  // Gets the Machine objects (instances) of running members.  Returns a description of what is
+  // wrong, or an empty string if the condition holds.
+  using Condition = std::function<std::string(const std::vector<const Machine*>&)>;
+
+  // Adds a condition that must hold each time a member has handled an event.
+  Simulation& always(std::string name, Condition find, Site site = Site::here()) {
+    definition_.invariants.push_back(erased(std::move(name), std::move(find), site));
+    return *this;
+  }
+
+  // Adds a condition that must hold within 30 simulated seconds after the faults have ended.  It
+  // gets the instances of the members that are free of faults then.  The model checker does not
+  // judge it.
+  Simulation& eventually(std::string name, Condition find, Site site = Site::here()) {
+    definition_.end_conditions.push_back(erased(std::move(name), std::move(find), site));
     return *this;
   }
 
@@ -137,6 +136,17 @@ class Simulation {
   operator const Definition&() const { return definition_; }
 
  private:
+  static Invariant erased(std::string name, Condition find, Site site) {
+    const auto of_instances = [find = std::move(find)](const std::vector<Instance>& instances) {
+      std::vector<const Machine*> machines;
+      machines.reserve(instances.size());
+      for (const Instance& each : instances)
+        machines.push_back(static_cast<const Machine*>(each.machine));
+      return find(machines);
+    };
+    return {std::move(name), of_instances, site};
+  }
+
   Simulation& add(std::string name, Role role, To to, Body body) {
     definition_.calls.push_back(
         {std::move(name), role, to, [body = std::move(body)](StateMachine& machine, Call& call) {

@@ -58,8 +58,11 @@ std::string first_problem(const Definition& definition) {
   if (calls.empty())
     problems.emplace_back("it has no calls; add one with write(), read() or call()");
   if (keys.empty()) problems.emplace_back("it has no keys; give keys() at least one");
-  if (definition.checks.empty() && definition.invariants.empty() && !definition.applied)
-    problems.emplace_back("it promises nothing; add check(), always() or standbys_agree()");
+  if (definition.checks.empty() && definition.invariants.empty() && !definition.applied &&
+      definition.end_conditions.empty()) {
+    problems.emplace_back(
+        "it promises nothing; add check(), always(), eventually() or standbys_agree()");
+  }
   std::erase(problems, "");
   return problems.empty() ? "" : problems.front();
 }
@@ -91,6 +94,10 @@ std::string_view words_for(Faults faults) {
       return "errors of disks";
     case Faults::kWipes:
       return "lost disks";
+    case Faults::kBadRequests:
+      return "damaged commands and questions";
+    case Faults::kUpgrades:
+      return "older versions of the service";
   }
   HOLDFAST_UNREACHABLE("category of faults");
 }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "tools/testing/machines/clients.h"
+#include "tools/testing/machines/conditions.h"
 #include "tools/testing/machines/story.h"
 
 namespace holdfast::testing {
@@ -21,6 +22,10 @@ constexpr std::string_view kStandbysAgree = "standbys_agree";
 constexpr Duration kRound = Duration::milliseconds(50);
 constexpr Duration kNoAnswer = Duration::seconds(3);
 constexpr Duration kRecoveryMax = Duration::seconds(30);
+
+std::string at_deadline() {
+  return fmt::format("{} s after the last fault has ended, ", kRecoveryMax.ns() / 1'000'000'000);
+}
 
 class StateMachineRun final : public HostedRun {
  public:
@@ -42,14 +47,10 @@ class StateMachineRun final : public HostedRun {
   void after_event() override {
     HostedRun::after_event();
     if (!definition_.applied && definition_.invariants.empty()) return;
-    instances_.clear();
-    for_each_node(sim::NodeSet::first(cluster_->members()), [&](NodeId id) {
-      if (const StateMachine* const machine = machine_of(id))
-        instances_.push_back({id, cluster_->node(id)->coordinating(), machine});
-    });
+    find_instances(sim::NodeSet::first(cluster_->members()));
     if (definition_.applied) compare_states();
     for (const Invariant& invariant : definition_.invariants) {
-      if (std::string wrong = invariant.find(instances_); !wrong.empty())
+      if (std::string wrong = evaluate(invariant, instances_); !wrong.empty())
         object(invariant.name, NodeId{}, std::move(wrong), invariant.site);
     }
   }
@@ -62,7 +63,7 @@ class StateMachineRun final : public HostedRun {
     const History& history = clients_->history();
     for (const Check& check : definition_.checks) {
       if (determinism_guard_) determinism_guard_->before_check(definition_.keys.size());
-      auto objection = check.find(history);
+      auto objection = evaluate(check, history);
       if (!objection) continue;
       if (objection->is_undecided) {
         why_undecided_ = fmt::format("the check {} cannot decide\n{}", check.name, objection->text);
@@ -97,8 +98,10 @@ class StateMachineRun final : public HostedRun {
 
   void on_death(NodeId id) override { clients_->on_death(id); }
 
+  void find_instances(sim::NodeSet members);
   void compare_states();
   void next_round();
+  bool judge_end();
   std::string laggard() const;
   void give_up(const Task* task);
 
@@ -112,6 +115,14 @@ class StateMachineRun final : public HostedRun {
   Instant deadline_;
   bool is_over_ = false;
 };
+
+void StateMachineRun::find_instances(sim::NodeSet members) {
+  instances_.clear();
+  for_each_node(members, [&](NodeId id) {
+    if (const StateMachine* const machine = machine_of(id))
+      instances_.push_back({id, cluster_->node(id)->coordinating(), machine});
+  });
+}
 
 void StateMachineRun::compare_states() {
   for (const Instance& instance : instances_) {
@@ -170,15 +181,30 @@ void StateMachineRun::next_round() {
       task.due = cluster_->world().now() + kRound * 4;
     });
   }
-  is_over_ = open == nullptr && laggard().empty();
-  if (!is_over_ && world.now() >= deadline_) give_up(open);
+  if (open == nullptr && laggard().empty()) {
+    is_over_ = judge_end();
+  } else if (world.now() >= deadline_) {
+    give_up(open);
+  }
   if (!is_over_) world.at(world.now() + kRound, [this] { next_round(); });
+}
+
+// Returns false while the run has to wait for a condition of eventually().
+bool StateMachineRun::judge_end() {
+  find_instances(*core_);
+  for (const Invariant& condition : definition_.end_conditions) {
+    const std::string wrong = evaluate(condition, instances_);
+    if (wrong.empty()) continue;
+    if (cluster_->world().now() < deadline_) return false;
+    object(condition.name, NodeId{}, at_deadline() + wrong, condition.site);
+  }
+  return true;
 }
 
 // Among the members whose faults have ended, looks for one that is down or has applied fewer
 // entries than another.  Returns a text that names it, or an empty string.
 std::string StateMachineRun::laggard() const {
-  if (!definition_.applied) return "";
+  if (!definition_.applied && definition_.end_conditions.empty()) return "";
   std::optional<std::pair<Position, NodeId>> least;
   std::optional<std::pair<Position, NodeId>> most;
   std::string down;
@@ -188,7 +214,7 @@ std::string StateMachineRun::laggard() const {
       down = fmt::format("member {} does not stay up", id.value);
       return;
     }
-    const std::pair here(definition_.applied(*machine).next, id);
+    const std::pair here(definition_.applied ? definition_.applied(*machine).next : Position{}, id);
     least = std::min(least.value_or(here), here);
     most = std::max(most.value_or(here), here);
   });
@@ -202,8 +228,7 @@ std::string StateMachineRun::laggard() const {
 
 void StateMachineRun::give_up(const Task* task) {
   is_over_ = true;
-  const std::string when =
-      fmt::format("{} s after the last fault has ended, ", kRecoveryMax.ns() / 1'000'000'000);
+  const std::string when = at_deadline();
   if (task == nullptr) return object(kRecovers, NodeId{}, when + laggard(), Site::here());
   const NodeId member = task->kind->role == Role::kRead ? task->member : NodeId{};
   const std::uint64_t latest = clients_->latest_at(member, task->kind->name, task->key);
@@ -228,6 +253,13 @@ std::vector<PropertyInfo> properties_of(const Definition& definition) {
   for (const Invariant& invariant : definition.invariants) {
     all.push_back({.name = invariant.name,
                    .statement = "the condition holds for the running instances after every step",
+                   .reference = kPage});
+  }
+  for (const Invariant& condition : definition.end_conditions) {
+    all.push_back({.name = condition.name,
+                   .modality = properties::Modality::kEventually,
+                   .failure = properties::FailureClass::kLiveness,
+                   .statement = "the condition holds for the instances when the faults have ended",
                    .reference = kPage});
   }
   all.push_back({.name = kStandbysAgree,

@@ -341,6 +341,12 @@ class ExplorableMachine final : public Explorable {
           "simulation, with everything in the object that its future depends on",
           definition_.name));
     }
+    if (!definition_.end_conditions.empty() && definition_.checks.empty() &&
+        definition_.invariants.empty() && !definition_.applied) {
+      return tl::unexpected(fmt::format(
+          "'{}' has only eventually(), which a search does not judge; add check() or always()",
+          definition_.name));
+    }
     const std::string version = settings.get(kServiceVersion, "later");
     if (version != "later" && (version != "earlier" || !before_finish_)) {
       return tl::unexpected(

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "scenarios/explore/log_node_factory.h"
+#include "tools/testing/machines/conditions.h"
 #include "tools/testing/machines/explore/packing.h"
 #include "tools/testing/machines/explore/reports.h"
 
@@ -296,7 +297,7 @@ std::string Oracle::check_history(const std::string& calls) const {
   ++reached_.histories;
   const testing::History history = Ledger(calls).history(setup_);
   for (const testing::Check& check : setup_.definition->checks) {
-    const std::optional<testing::Objection> objection = check.find(history);
+    const std::optional<testing::Objection> objection = evaluate(check, history);
     if (!objection) continue;
     verdict->second = fmt::format(
         "{}{}: {}", objection->is_undecided ? kUnmodelled : "", check.name, objection->text);
@@ -311,7 +312,7 @@ std::string Oracle::check_instances(const Memory& memory) const {
   for (const auto& [node, name] : memory.instances)
     instances.push_back(node_factory_.instance(name));
   for (const testing::Invariant& invariant : setup_.definition->invariants) {
-    const std::string problem = invariant.find(instances);
+    const std::string problem = evaluate(invariant, instances);
     if (!problem.empty()) return fmt::format("{}: {}", invariant.name, problem);
   }
   return {};
