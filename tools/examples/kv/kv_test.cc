@@ -53,6 +53,6 @@ int main(int argc, char** argv) {
     s.expect(s.submit("cas key one").starts_with("error"), "a bad command is refused");
   });
   kv.client("watch_marks", watch_marks).check("no_lost_update", loses_no_update);
-  kv.upgrades_from<first_release::Store>().mutate_commands();
+  kv.upgrades_from<first_release::Store>();
   return main_of(argc, argv, {kv});
 }

@@ -41,6 +41,9 @@ bool fences(const AppliedCommands& commands) {
 int main(int argc, char** argv) {
   Simulation<Queue> queue("queue");
   queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
-  queue.check("fenced", fences).mutate_commands();
+  queue.check("fenced", fences);
+  // A worker may crash with a lease, which must not keep its job from the others for ever.
+  queue.eventually("leases_end",
+                   [](const Queue& state) { return state.query("").ends_with(" 0 leased"); });
   return main_of(argc, argv, {queue});
 }

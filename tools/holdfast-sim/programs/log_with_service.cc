@@ -10,6 +10,7 @@
 #include "scenarios/catalog/swarm.h"
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
+#include "tools/testing/services/service_properties.h"
 #include "tools/testing/services/service_run.h"
 #include "tools/testing/services/simulated_service.h"
 #include "tools/testing/services/simulation.h"
@@ -66,7 +67,8 @@ struct Chain : FirstChain {
 };
 
 testing::Definition chain_definition(testing::Simulation<Chain>& chain) {
-  chain.upgrades_from<FirstChain>();
+  // Bad requests reach only copies of the class, so they would not test the library.
+  chain.upgrades_from<FirstChain>().without(testing::Faults::kBadRequests);
   chain.client("write", [](testing::Session& session) {
     for (std::uint64_t left = 1 + session.draw(3); left > 0; --left)
       session.submit("write " + std::to_string(session.number()));

@@ -39,8 +39,8 @@ class DeterminismGuard {
   // A check of the history may compute for longer than a step, since it searches each key.
   virtual void before_check(std::size_t keys) = 0;
 
-  // Sets a line for the report of a crash, which has no timeline.
-  virtual void set_last_words(std::string line) = 0;
+  // Describes the latest call of a service for the report of a crash, which has no timeline.
+  virtual void set_last_call(std::string call) = 0;
 };
 
 class HostedRun : public scenarios::StateMachines {

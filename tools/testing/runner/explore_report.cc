@@ -46,13 +46,22 @@ Texts judges_of(const testing::ServiceDefinition& service) {
                                       testing::kExactlyOnce})
     names.emplace_back(name);
   if (compares_releases(service)) names.emplace_back(testing::kUpgrades);
+  if (service.gets_bad_requests()) names.emplace_back(testing::kSurvives);
+  if (service.type.has_report) names.emplace_back(testing::kReports);
   return names;
+}
+
+std::string unjudged_end(const std::string& condition) {
+  return condition + " is off, because only `run` judges the end";
 }
 
 Texts gaps_of(const testing::ServiceDefinition& service) {
   Texts all{
       "each client draws one fixed sequence, and at most a few damaged copies of a command are "
-      "tried; `run` tries far more inputs"};
+      "tried; `run` tries far more inputs",
+      "the class reads no clock, file or environment variable; `run` checks that"};
+  for (const testing::ServiceDefinition::Condition& condition : service.end_conditions)
+    all.push_back(unjudged_end(condition.name));
   if (service.earlier) {
     all.push_back(fmt::format(
         "the log has version {}, and every member runs the later class; `run` also tests the roll",
@@ -178,6 +187,8 @@ Texts assumptions_of(const checker::Setup& setup) {
     if (is_idle(check, setup))
       all.push_back(check.name + " is off, because --budget lacks a write or a read for it");
   }
+  for (const testing::Invariant& condition : setup.definition->end_conditions)
+    all.push_back(unjudged_end(condition.name));
   if (setup.definition->service)
     std::ranges::move(gaps_of(*setup.definition->service), std::back_inserter(all));
   return all;

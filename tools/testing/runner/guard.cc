@@ -1,5 +1,6 @@
 #include "tools/testing/runner/guard.h"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -9,6 +10,7 @@
 #include <cstring>
 #include <ctime>
 #include <exception>
+#include <new>
 #include <string_view>
 #include <typeinfo>
 #include <utility>
@@ -17,6 +19,7 @@
 #include <dlfcn.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sys/auxv.h>
 #include <sys/eventfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -30,12 +33,15 @@
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/runner/stack.h"
 #include "tools/testing/runner/system_calls.h"
+#include "tools/testing/services/running_code.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the sanitizer's name
 extern "C" __attribute__((weak)) int __asan_report_present();
 
 namespace holdfast::tools {
 namespace {
+
+using testing::RunningCode;
 
 // One event handler of the user's code may use this much processor time before it counts as an
 // endless loop.  A busy machine or a pause in a debugger does not use up processor time.
@@ -77,10 +83,7 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
     return options.is_protocol ? to_protocol : to_machine;
   };
   if (escape == Escape::kClock && options.allows_clock) return nullptr;
-  const bool uses_machine = escape == Escape::kSleep || escape == Escape::kProcess ||
-                            escape == Escape::kSocket || escape == Escape::kFile ||
-                            escape == Escape::kOther;
-  if (uses_machine && options.allows_machine) return nullptr;
+  if (escape == Escape::kLook) return nullptr;
   if (options.is_service && escape != Escape::kOther) return objection_to_service(escape);
   switch (escape) {
     case Escape::kClock:
@@ -121,6 +124,7 @@ const char* objection_to(Escape escape, const GuardOptions& options) {
           "The state machine writes or removes a real file, which no simulated crash can damage.  "
           "Use host.files().\n",
           "The protocol changes a real file.  Use save(), or test the code as a Program.\n");
+    case Escape::kLook:
     case Escape::kOther:
       return "The code under test would reach the real machine.  Make this call outside the run.\n";
     case Escape::kSignal:
@@ -201,9 +205,18 @@ class Guard final : public testing::DeterminismGuard {
     after_event();
   }
 
-  void set_last_words(std::string line) override { last_words_ = std::move(line); }
+  void set_last_call(std::string call) override { last_call_ = std::move(call); }
 
-  bool forbids_clock() const { return !options_.allows_clock; }
+  // report() may read the clock, because it gets no time, and no answer depends on it.
+  bool forbids_clock() const {
+    return !options_.allows_clock && running_->kind != RunningCode::Kind::kReport;
+  }
+
+  // Runs on the run's thread, and does not return if the running code must not call `function`,
+  // which reads a fact of the machine.  `argument` may be null.
+  void refuse_look(std::string_view function, const char* argument) {
+    if (const char* const text = objection_to_look(function, argument)) stop(text, 0);
+  }
 
   // Runs on the run's thread, and does not return if `escape` is forbidden.
   void refuse(Escape escape) {
@@ -237,7 +250,10 @@ class Guard final : public testing::DeterminismGuard {
 
   void start_thread();
   void supervise();
+  const char* objection_to_look(std::string_view function, const char* argument);
+  const char* objection_to_call(const HeldCall& call);
   void answer_call();
+  void say_last_call() const;
   void look(Step& step, Wait wait);
   void object(const char* text);
   [[noreturn]] void report(std::string_view text) const;
@@ -256,19 +272,25 @@ class Guard final : public testing::DeterminismGuard {
   std::atomic<std::uint64_t> steps_ = 0;
   std::atomic<std::int64_t> seconds_max_ = kStepSecondsMax;
   std::uint64_t steps_here_ = 0;
+  // The watching thread reads this only while the run's thread waits for it.
+  const RunningCode* running_ = nullptr;
   const std::type_info* thrown_type_ = nullptr;
   Stack thrown_at_;
   bool is_uncaught_ = false;
   // These fields say why and where the run's thread was stopped, and are valid in State::kStopped.
   // After the report, the process raises `signal_`, or exits if that is 0.
   std::string_view stop_text_;
-  std::string last_words_;
+  std::string last_call_;
   Stack stopped_at_;
   int signal_ = 0;
 
   // The watching thread writes these fields before it sends kStopSignal.
   std::atomic<const char*> objection_ = nullptr;
   std::string_view refused_call_;
+  // Either thread writes this, just before the run stops.
+  std::array<char, 600> look_text_{};
+  // True if the next call of the kind Escape::kLook is the allocator's.
+  bool free_reads_next_ = false;
 };
 
 // --- the run's thread
@@ -277,7 +299,8 @@ void* Guard::thread_main(void* guard) {
   Guard& self = *static_cast<Guard*>(guard);
   real::use_signal_stack();
   self.thread_id_ = ::gettid();
-  self.listener_ = hold_system_calls();
+  self.running_ = &testing::running_code;
+  self.listener_ = hold_system_calls(self.options_.is_service ? Looks::kHeld : Looks::kFree);
   static bool has_warned = false;
   if (self.listener_ < 0 && !std::exchange(has_warned, true)) {
     std::fprintf(stderr,
@@ -331,11 +354,32 @@ void Guard::on_terminate() {
   std::abort();
 }
 
+// Returns null if the running code may make that call.
+const char* Guard::objection_to_look(std::string_view function, const char* argument) {
+  if (options_.allows_environment || running_->kind != RunningCode::Kind::kDeterministic)
+    return nullptr;
+  std::array<char, 200> quoted{};
+  if (argument != nullptr) std::snprintf(quoted.data(), quoted.size(), "\"%.190s\"", argument);
+  std::ranges::replace_if(
+      quoted, [](char c) { return c != '\0' && (c < ' ' || c > '~'); }, '?');
+  std::snprintf(look_text_.data(),
+                look_text_.size(),
+                "The service calls %.*s(%s), whose result may differ between machines.\nSend that "
+                "value in a command.  If no answer depends on it, read it in main(), or use\n"
+                "Simulation::allow_environment().\n",
+                static_cast<int>(function.size()),
+                function.data(),
+                quoted.data());
+  return look_text_.data();
+}
+
 // --- the watching thread
 
 void Guard::watch(const std::function<void()>& run) {
   // The first stack trace loads the unwinder, which a signal handler could not do.
   this_stack();
+  // Otherwise the first gmtime() would read the time zone, although its result is the same in all.
+  ::tzset();
   std::array<struct sigaction, kHandledSignals.size()> before{};
 
   struct sigaction action {};
@@ -397,16 +441,30 @@ void Guard::supervise() {
   if (const char* const text = objection_) report(text);
 }
 
+const char* Guard::objection_to_call(const HeldCall& call) {
+  if (!call.escape || (call.escape == Escape::kClock && !forbids_clock())) return nullptr;
+  if (call.escape != Escape::kLook) return objection_to(*call.escape, options_);
+  // The C library has an empty path in fstat() of an open file.  Within free(), it may open one
+  // file and read it.
+  const std::string_view path = call.path == nullptr ? "none" : call.path;
+  const bool is_of_free = path == "/proc/sys/vm/overcommit_memory";
+  if (std::exchange(free_reads_next_, is_of_free) || is_of_free || path.empty()) return nullptr;
+  // The first objection has its text in the same buffer.
+  if (const char* const first = objection_) return first;
+  return objection_to_look(system_call_name(call.number), call.path);
+}
+
 void Guard::answer_call() {
   const auto call = receive_call(listener_, thread_id_);
   if (!call) return;
-  const char* const text = call->escape ? objection_to(*call->escape, options_) : nullptr;
+  const char* const text = objection_to_call(*call);
   // Reading the clock is allowed under AddressSanitizer, whose allocator makes this system call.
   const bool is_of_sanitizer =
       call->number == SYS_clock_gettime && __asan_report_present != nullptr;
   if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting())
     return allow_call(listener_, *call);
-  if (objection_ == nullptr) refused_call_ = system_call_name(call->number);
+  if (objection_ == nullptr && call->escape != Escape::kLook)
+    refused_call_ = system_call_name(call->number);
   object(text);
   // The system call is made to fail, not left blocked.  The C library blocks signals while it
   // starts a thread, so the signal that stops the caller may arrive only after the call returns.
@@ -431,13 +489,28 @@ void Guard::object(const char* text) {
   ::pthread_kill(thread_, kStopSignal);
 }
 
+// The test calls several functions of the class to check one, so the two may differ.
+void Guard::say_last_call() const {
+  const std::string_view function = running_->name;
+  if (!last_call_.starts_with(function) || (function.empty() && !last_call_.empty())) {
+    say("This has happened ");
+    say(function.empty() ? "outside the service's class" : "in ");
+    say(function);
+    say(".\n");
+  }
+  if (last_call_.empty()) return;
+  say("The last call of the service was ");
+  say(last_call_);
+  say(".\n");
+}
+
 void Guard::report(std::string_view text) const {
   say(text);
   if (!refused_call_.empty())
     for (const std::string_view part : {{"The system call "}, refused_call_, {" was refused.\n"}})
       say(part);
   if (state_ != State::kStopped) ::_exit(kExitCrash);
-  say(last_words_);
+  say_last_call();
   if (options_.prints_stack) say(stack_text(stopped_at_));
   // crash_text() allocates memory.  It is skipped if the thread was stopped in fork() (the system
   // call clone), which holds all locks of the allocator.
@@ -484,6 +557,24 @@ void before(Escape escape) {
   if (guard_here != nullptr) guard_here->refuse(escape);
 }
 
+void before_look(std::string_view function, const char* argument = nullptr) {
+  if (guard_here != nullptr) guard_here->refuse_look(function, argument);
+}
+
+// The empty name stands for the locale of the environment.
+void before_locale(std::string_view function, const char* name) {
+  if (name != nullptr && *name == '\0') before_look(function, name);
+}
+
+// This does not forward to the C library, because allocators call getenv() before dlsym() works.
+char* find_variable(std::string_view name) {
+  for (char** entry = ::environ; entry != nullptr && *entry != nullptr; ++entry) {
+    if (std::strncmp(*entry, name.data(), name.size()) == 0 && (*entry)[name.size()] == '=')
+      return *entry + name.size() + 1;
+  }
+  return nullptr;
+}
+
 void before_throw(const std::type_info* type) {
   if (guard_here != nullptr) guard_here->on_throw(type);
 }
@@ -521,11 +612,66 @@ HOLDFAST_GUARDED(guarded_lrand48, "lrand48", before(Escape::kRandom), long, (), 
 HOLDFAST_GUARDED(guarded_mrand48, "mrand48", before(Escape::kRandom), long, (), ())
 HOLDFAST_GUARDED(guarded_random_device, "_ZNSt13random_device9_M_getvalEv", before(Escape::kRandom),
                  unsigned, (void* device), (device))
+HOLDFAST_GUARDED(guarded_tzset, "tzset", before_look("tzset"), void, (), ())
+HOLDFAST_GUARDED(guarded_localtime, "localtime", before_look("localtime"), void*,
+                 (void* time), (time))
+HOLDFAST_GUARDED(guarded_localtime_r, "localtime_r", before_look("localtime_r"), void*,
+                 (void* time, void* out), (time, out))
+HOLDFAST_GUARDED(guarded_mktime, "mktime", before_look("mktime"), long, (void* time), (time))
+HOLDFAST_GUARDED(guarded_timelocal, "timelocal", before_look("timelocal"), long,
+                 (void* time), (time))
+HOLDFAST_GUARDED(guarded_ctime, "ctime", before_look("ctime"), char*, (void* time), (time))
+HOLDFAST_GUARDED(guarded_ctime_r, "ctime_r", before_look("ctime_r"), char*,
+                 (void* time, char* out), (time, out))
+HOLDFAST_GUARDED(guarded_setlocale, "setlocale", before_locale("setlocale", name), char*,
+                 (int category, const char* name), (category, name))
+HOLDFAST_GUARDED(guarded_newlocale, "newlocale", before_locale("newlocale", name), void*,
+                 (int mask, const char* name, void* base), (mask, name, base))
 // exit() is caught here and not at its system call, because it destroys static objects first.
 HOLDFAST_GUARDED(guarded_exit, "exit", before(Escape::kExit), void, (int code), (code))
 HOLDFAST_GUARDED(guarded_throw, "__cxa_throw", before_throw(type), void,
                  (void* object, const std::type_info* type, void (*destroy)(void*)),
                  (object, type, destroy))
 // clang-format on
+
+// Allocators may call the following functions while they start, so these do not need dlsym().
+[[gnu::weak]] char* guarded_getenv(const char* name) __asm__("getenv");
+[[gnu::weak]] char* guarded_secure_getenv(const char* name) __asm__("secure_getenv");
+[[gnu::weak]] int guarded_getpid() __asm__("getpid");
+[[gnu::weak]] int guarded_gettid() __asm__("gettid");
+
+char* guarded_getenv(const char* name) {
+  before_look("getenv", name);
+  return find_variable(name);
+}
+
+char* guarded_secure_getenv(const char* name) {
+  before_look("secure_getenv", name);
+  return ::getauxval(AT_SECURE) == 0 ? find_variable(name) : nullptr;
+}
+
+int guarded_getpid() {
+  before_look("getpid");
+  return static_cast<int>(::syscall(SYS_getpid));
+}
+
+int guarded_gettid() {
+  before_look("gettid");
+  return static_cast<int>(::syscall(SYS_gettid));
+}
+
+// This is operator new.  It fills a service's memory, so that objects of the class differ if they
+// read what they have not written.  A static C++ library has no other definition to forward to.
+[[gnu::weak]] void* guarded_new(std::size_t bytes) __asm__("_Znwm");
+
+void* guarded_new(std::size_t bytes) {
+  constexpr std::size_t kFilledBytesMax = 64 << 10;
+  static const auto next = reinterpret_cast<decltype(&guarded_new)>(hidden("_Znwm"));
+  void* const memory = next != nullptr ? next(bytes) : std::malloc(std::max<std::size_t>(bytes, 1));
+  if (memory == nullptr) throw std::bad_alloc();
+  if (testing::running_code.kind != RunningCode::Kind::kOfTest)
+    std::memset(memory, testing::running_code.fill, std::min(bytes, kFilledBytesMax));
+  return memory;
+}
 
 }  // namespace holdfast::tools

@@ -3,12 +3,13 @@
 // Detects when a user's code does something that the simulation cannot control: it blocks, runs
 // without ever waiting, ends the process, starts a thread, reads the real clock, draws random
 // numbers, uses a socket or a real file, or makes any other system call that reaches outside the
-// process.  The guard then ends the process, and reports what the code did and where.
+// process.  The guard then ends the process, and reports what the code did and where.  A service
+// must not even read a file, the environment or another fact of its machine.
 //
 // The run has a thread of its own.  The calling thread watches that thread's progress, and decides
-// on its system calls (system_calls.h).  Clocks and some random numbers need no system call, so the
-// test program replaces the C library's functions for them.  Outside a run, and on other threads,
-// the replacements only forward to the C library.
+// on its system calls (system_calls.h).  Clocks, the environment and some random numbers need no
+// system call, so the test program replaces the C library's functions for them.  Outside a run, and
+// on other threads, the replacements only forward to the C library.
 
 #include <functional>
 #include <memory>
@@ -26,8 +27,8 @@ struct GuardOptions {
   bool is_protocol = false;
   // True for a plain class (docs/test/services.md), which gets other advice.
   bool is_service = false;
-  // If true, the code may sleep, and use real files, sockets, processes and other system calls.
-  bool allows_machine = false;
+  // If true, a service may read files, the environment and other facts of its machine.
+  bool allows_environment = false;
   // A stack takes long to print, so the runs that shrinking tries print none.
   bool prints_stack = true;
   // Optional.  Returns the last text that a dying process prints.  It gets the place of the crash,

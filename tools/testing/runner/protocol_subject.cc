@@ -75,7 +75,7 @@ std::vector<scenarios::ObservationCount> observations_of(
       counts.push_back({name, times, times > 0, required.contains(name)});
   // A protocol without calls is checked only through the observations that its nodes emit.  So if
   // it requires no particular observation, the added row "anything" requires at least one.
-  if (protocol.timeout && protocol.calls.empty() && required.empty()) {
+  if (protocol.calls.empty() && required.empty()) {
     scenarios::ObservationCount any{
         .name = "anything", .runs = !counts.empty(), .is_required = true};
     for (const scenarios::ObservationCount& count : counts)
@@ -236,9 +236,6 @@ user::RunSummary ProtocolSubject::play(const RunPlan& plan,
   const auto guard = make_guard(
       {.allows_clock = protocol_.may_read_real_clock,
        .is_protocol = true,
-       // A protocol with neither `timeout` nor `calls` may use real files, sockets and sleeps.  It
-       // may be written for release 0.2.0, which lacked both fields and allowed that.
-       .allows_machine = !protocol_.timeout && protocol_.calls.empty(),
        .prints_stack = !hooks.until_violation,
        .crash_text = [&](const std::string& place) { return crash_text(*recorder, place); }});
   GuardedEvents events(*guard, hooks.events);

@@ -7,6 +7,7 @@
 #include "tools/testing/definition/check_needs.h"
 #include "tools/testing/runner/guard.h"
 #include "tools/testing/services/simulated_service.h"
+#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {
@@ -32,8 +33,10 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
   // thousands of runs.
   static const std::uint64_t digest = program_digest();
   const auto guard_of = [](const testing::Definition& definition) {
+    const testing::ServiceDefinition* const service = definition.service.get();
     return make_guard({.allows_clock = definition.may_read_real_clock,
-                       .is_service = definition.service != nullptr});
+                       .is_service = service != nullptr,
+                       .allows_environment = service != nullptr && service->may_read_environment});
   };
   std::vector<std::unique_ptr<testing::Simulated>> subjects;
   std::set<std::string> names;

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstddef>
 #include <cstdio>
+#include <iterator>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,7 +33,7 @@ struct Rule {
 
 using enum Escape;
 
-// For some of these, escape_of() also looks at the arguments.  A call that is in neither list
+// For some of these, escape_of() also looks at the arguments.  A call that is in no list
 // is Escape::kOther.
 // clang-format off
 constexpr Rule kRules[] = {
@@ -60,22 +61,36 @@ constexpr Rule kRules[] = {
 #endif
 };
 
-// The user's code may always make these system calls.  They change only the process itself, read,
-// or use a descriptor that the test program has opened.  A call that blocks is detected separately.
+// The system calls of the kind kLook, each with the index of its argument that is a path.
+struct Look {
+  int number;
+  std::optional<std::size_t> path = {};
+};
+
+constexpr Look kLooks[] = {
+    {SYS_newfstatat, 1}, {SYS_statx, 1}, {SYS_statfs, 0}, {SYS_faccessat, 1}, {SYS_faccessat2, 1},
+    {SYS_readlinkat, 1}, {SYS_getcwd}, {SYS_getppid}, {SYS_getuid}, {SYS_geteuid}, {SYS_getgid},
+    {SYS_getegid}, {SYS_uname}, {SYS_getrusage}, {SYS_getcpu}, {SYS_sched_getaffinity},
+#ifdef __x86_64__
+    {SYS_stat, 0}, {SYS_lstat, 0}, {SYS_access, 0}, {SYS_readlink, 0},
+#endif
+};
+
+// The user's code may always make these system calls.  They change only the process itself, serve
+// the C library, or use a descriptor that the test program has opened.  A call that blocks is
+// detected separately.
 constexpr int kHarmless[] = {
     SYS_futex, SYS_mmap, SYS_munmap, SYS_mprotect, SYS_madvise, SYS_mremap, SYS_brk, SYS_mincore,
     SYS_mlock, SYS_munlock, SYS_membarrier, SYS_memfd_create,
     SYS_write, SYS_writev, SYS_pwrite64, SYS_fsync, SYS_fdatasync, SYS_ftruncate, SYS_msync,
     SYS_sendto, SYS_sendmsg, SYS_flock, SYS_close, SYS_lseek, SYS_fcntl, SYS_dup, SYS_dup3,
     SYS_pipe2, SYS_eventfd2, SYS_epoll_create1, SYS_epoll_ctl, SYS_fadvise64,
-    SYS_fstat, SYS_newfstatat, SYS_statx, SYS_statfs, SYS_fstatfs, SYS_faccessat, SYS_faccessat2,
-    SYS_readlinkat, SYS_getdents64, SYS_getcwd,
+    SYS_fstat, SYS_fstatfs, SYS_getdents64,
     SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_sigaltstack, SYS_restart_syscall,
-    SYS_getpid, SYS_getppid, SYS_gettid, SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid,
-    SYS_uname, SYS_sysinfo, SYS_getrusage, SYS_getrlimit, SYS_getcpu, SYS_clock_getres,
-    SYS_sched_yield, SYS_sched_getaffinity, SYS_prctl, SYS_rseq, SYS_wait4, SYS_exit,
+    SYS_getpid, SYS_gettid, SYS_sysinfo, SYS_getrlimit, SYS_clock_getres,
+    SYS_sched_yield, SYS_prctl, SYS_rseq, SYS_wait4, SYS_exit,
 #ifdef __x86_64__
-    SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_pipe, SYS_dup2, SYS_pause,
+    SYS_pipe, SYS_dup2, SYS_pause,
 #endif
 };
 // clang-format on
@@ -95,8 +110,21 @@ std::uint64_t flags_at(std::uint64_t address) {
 }
 
 std::optional<Escape> escape_of_open(std::uint64_t flags) {
-  if ((flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY) return std::nullopt;
+  if ((flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY) return kLook;
   return kFile;
+}
+
+// Requires: the call is an Escape::kLook.
+const char* path_of(const seccomp_data& call) {
+  std::optional<std::size_t> index;
+  if (call.nr == SYS_openat || call.nr == SYS_openat2) index = 1;
+#ifdef __x86_64__
+  if (call.nr == SYS_open) index = 0;
+#endif
+  const Look* const look = std::ranges::find(kLooks, call.nr, &Look::number);
+  if (look != std::end(kLooks)) index = look->path;
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes arguments as numbers
+  return index ? reinterpret_cast<const char*>(call.args[*index]) : nullptr;
 }
 
 std::optional<Escape> escape_of(const seccomp_data& call) {
@@ -104,7 +132,7 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
     case SYS_read:
     case SYS_readv:
     case SYS_pread64:
-      if (!is_random_device(static_cast<int>(call.args[0]))) return std::nullopt;
+      if (!is_random_device(static_cast<int>(call.args[0]))) return kLook;
       break;
 #ifdef __x86_64__
     case SYS_open:
@@ -133,6 +161,7 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
     default:
       break;
   }
+  if (std::ranges::count(kLooks, call.nr, &Look::number) != 0) return kLook;
   const Rule* const rule = std::ranges::find(kRules, call.nr, &Rule::number);
   return rule == std::end(kRules) ? kOther : rule->escape;
 }
@@ -163,10 +192,13 @@ std::string_view system_call_name(long number) {
   return "unknown";
 }
 
-int hold_system_calls() {
+int hold_system_calls(Looks looks) {
+  std::vector<int> free(std::begin(kHarmless), std::end(kHarmless));
+  if (looks == Looks::kFree)
+    std::ranges::transform(kLooks, std::back_inserter(free), &Look::number);
   std::vector<sock_filter> filter{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
-  auto to_last = static_cast<std::uint8_t>(std::size(kHarmless));
-  for (const int harmless : kHarmless) {
+  auto to_last = static_cast<std::uint8_t>(free.size());
+  for (const int harmless : free) {
     const auto number = static_cast<std::uint32_t>(harmless);
     filter.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, to_last--, 0));
   }
@@ -183,7 +215,8 @@ std::optional<HeldCall> receive_call(int listener, pid_t thread) {
   seccomp_notif held{};
   if (::ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &held) != 0) return std::nullopt;
   if (static_cast<pid_t>(held.pid) != thread) return HeldCall{.id = held.id};
-  return HeldCall{.id = held.id, .number = held.data.nr, .escape = escape_of(held.data)};
+  const std::optional<Escape> escape = escape_of(held.data);
+  return HeldCall{held.id, held.data.nr, escape, escape == kLook ? path_of(held.data) : nullptr};
 }
 
 void allow_call(int listener, const HeldCall& call) {

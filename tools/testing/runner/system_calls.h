@@ -23,6 +23,8 @@ enum class Escape : std::uint8_t {
   kFile,
   kSignal,
   kExit,
+  // It reads a file, or another fact of the machine.  Only a service must not do that.
+  kLook,
   // Any other system call that is not known to stay within the process.
   kOther,
 };
@@ -30,15 +32,20 @@ enum class Escape : std::uint8_t {
 // Returns a name such as "openat", or "unknown".
 std::string_view system_call_name(long number);
 
+enum class Looks : std::uint8_t { kFree, kHeld };
+
 // From now on, each system call of this thread that may be an Escape waits for an answer.  Returns
-// the descriptor on which those calls arrive, or -1 with errno set.
-int hold_system_calls();
+// the descriptor on which those calls arrive, or -1 with errno set.  With Looks::kFree, most
+// calls of the kind Escape::kLook do not wait.
+int hold_system_calls(Looks looks);
 
 struct HeldCall {
   std::uint64_t id = 0;
   int number = 0;
   // Not set if the call is harmless, or comes from a child process.
   std::optional<Escape> escape = {};
+  // The file of an Escape::kLook, or null.  It is valid until the call is answered.
+  const char* path = nullptr;
 };
 
 // Receives a call once `listener` is readable.  Returns nullopt if a signal has withdrawn the call.

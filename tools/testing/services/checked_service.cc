@@ -7,24 +7,18 @@
 
 #include <fmt/format.h>
 
+#include "protocol/service/service_worker.h"
+
+#include "tools/testing/machines/conditions.h"
+#include "tools/testing/machines/hosted_run.h"
 #include "tools/testing/machines/story.h"
-#include "tools/testing/services/damaged_commands.h"
 
 namespace holdfast::testing {
 namespace {
 
-constexpr std::uint64_t kInventedStartMs = 1'800'000'000'000;
-constexpr std::uint64_t kDayMs = 86'400'000;
+using protocol_service::ServiceCall;
 
-Command command_of(const AppliedCommand& applied) {
-  return {applied.bytes,
-          applied.position,
-          applied.time_ms,
-          applied.client == 0,
-          applied.version,
-          applied.resumed_ms,
-          applied.caller};
-}
+constexpr std::uint64_t kInventedStartMs = 1'800'000'000'000;
 
 // Calls tick() at `time_ms`, with the other values of `like`.
 Leader tick_of(ServiceObject& object, const Leader& like, std::uint64_t time_ms) {
@@ -40,7 +34,45 @@ std::string submitted_text(const Leader& leader) {
   return text.empty() ? "nothing" : text;
 }
 
+// Names the usual causes of a difference.  `text` shows the two results.
+std::string_view hint_for(std::string_view property, const std::string& text) {
+  if (property == kUpgrades) return "";
+  if (property == kReadsOnly) return "; look for a `mutable` field or a static variable";
+  if (text.find(in_quotes({&UserObject::kGone, 1}).substr(1, 4)) != std::string::npos)
+    return "; look for a std::string_view of a command or a question that is kept after its call";
+  if (property == kDeterministic) {
+    return "; look for a static variable, an address, a variable without an initial value, or a "
+           "kept std::string_view of a command";
+  }
+  return "; look for a field or an index that save() or restore() leaves out, a `mutable` cache, a "
+         "variable without an initial value, or a result that depends on the order of an unordered "
+         "container";
+}
+
 }  // namespace
+
+Command command_of(const AppliedCommand& applied) {
+  return {applied.bytes,
+          applied.position,
+          applied.time_ms,
+          applied.client == 0,
+          applied.version,
+          applied.resumed_ms,
+          applied.caller};
+}
+
+std::optional<std::string> objection_of(const ServiceDefinition::Condition& condition,
+                                        const UserObject& object,
+                                        const AppliedCommands& commands,
+                                        std::string_view if_false) {
+  const std::string name = "the test's condition " + condition.name;
+  const RunningScope scope({name});
+  bool holds = false;
+  const std::string thrown =
+      exception_in(condition.site, [&] { holds = condition.holds(object.inner(), commands); });
+  if (holds) return std::nullopt;
+  return thrown.empty() ? std::string(if_false) : thrown;
+}
 
 std::string Tagged::encode() const {
   return fmt::format("{} {} {}", first, second, bytes);
@@ -64,10 +96,23 @@ CheckedService::CheckedService(const ServiceDefinition& service,
     : service_(service),
       observer_(observer),
       release_(release),
-      served_(type_of(service, release).make()),
-      later_(service.type.make()),
-      earlier_(service.earlier ? service.earlier->make() : nullptr),
+      served_(type_of(service, release), UserObject::Memory::kDirty),
+      unsaved_(type_of(service, release)),
+      later_(std::make_unique<UserObject>(service.type)),
+      earlier_(service.earlier ? std::make_unique<UserObject>(*service.earlier) : nullptr),
       version_(service.type.info.oldest) {}
+
+// The library blames `function` for any exception of `body`, which also calls other functions.  So
+// their exceptions are reported here first.
+void CheckedService::blaming(std::string_view function, const std::function<void()>& body) const {
+  try {
+    body();
+  } catch (const CallFailed& failed) {
+    if (failed.function == function) throw;
+    observer_.object(kKeepsRunning, failed.text(), Site::here());
+    throw std::runtime_error("in the test's check of that call, " + failed.text());
+  }
+}
 
 void CheckedService::enter_version(std::uint32_t version) {
   version_ = version;
@@ -79,9 +124,9 @@ void CheckedService::enter_version(std::uint32_t version) {
 // Returns a new object restored from a snapshot of the model, the reference object that has applied
 // every command.  Reports a violation and returns null if restore() throws, or if the copy saves
 // another state.
-std::unique_ptr<ServiceObject> CheckedService::copy_of_model() const {
+std::unique_ptr<UserObject> CheckedService::copy_of_model() const {
   const SavedValues state = saved(model());
-  std::unique_ptr<ServiceObject> copy = type_of(service_, release_).make();
+  auto copy = std::make_unique<UserObject>(type_of(service_, release_));
   try {
     state.restore_into(*copy);
   } catch (const std::exception& error) {
@@ -108,14 +153,7 @@ bool CheckedService::differ(std::string_view property,
                        other.state.text_beside(one.state));
   }
   if (text.empty()) return false;
-  if (property == kDeterministic)
-    text += "; look for a static variable, an address, or a field without an initial value";
-  if (property == kRestores) {
-    text +=
-        "; look for a field that save() or restore() leaves out, a `mutable` cache, or an answer "
-        "that depends on the order of an unordered container";
-  }
-  observer_.object(property, text, Site::here());
+  observer_.object(property, text.append(hint_for(property, text)), Site::here());
   return true;
 }
 
@@ -133,7 +171,7 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
   std::uint64_t due = early + kDayMs;
   if (!observer_.has_open_command()) return due;
   const auto count_at = [&](std::uint64_t ms) {
-    return tick_of(*served_, Leader(ms, version_), ms).commands().size();
+    return tick_of(model(), Leader(ms, version_), ms).commands().size();
   };
   const std::size_t all = count_at(due);
   if (count_at(early) >= all) return due;
@@ -145,24 +183,27 @@ std::uint64_t CheckedService::invented_time_of_tick() const {
 }
 
 // Checks the user's invariants, also on `restored`, a copy restored from a snapshot.  If save()
-// omits a field that only the invariants read, no command's answer would reveal that.
-void CheckedService::check_conditions(const ServiceObject* restored) const {
+// omits a field that only the invariants read, no command's answer would reveal that.  Returns true
+// if all hold.
+bool CheckedService::check_conditions(const UserObject* restored) const {
   const AppliedCommand& last = commands_.back();
+  bool all_hold = true;
   for (const ServiceDefinition::Condition& condition : service_.conditions) {
-    const bool holds = condition.holds(*later_, commands_);
-    if (holds && (restored == nullptr || condition.holds(*restored, commands_))) continue;
-    const std::string when = fmt::format("after {} -> {}; save() writes {}",
-                                         in_quotes(last.bytes),
-                                         in_quotes(last.answer),
-                                         saved(*later_).text_beside({}));
-    observer_.object(
-        holds ? kRestores : condition.name,
-        holds ? fmt::format("{} holds for an object, but not for one that was restored from it, {}",
-                            condition.name,
-                            when)
-              : "the condition is false " + when,
-        condition.site);
+    const auto wrong = objection_of(condition, *later_, commands_, "the condition is false");
+    if (!wrong && (restored == nullptr || !objection_of(condition, *restored, commands_, "")))
+      continue;
+    all_hold = false;
+    const std::string what = wrong.value_or(
+        condition.name + " holds for an object, but not for one that was restored from it,");
+    observer_.object(wrong ? std::string_view(condition.name) : kRestores,
+                     fmt::format("{} after {} -> {}; save() writes {}",
+                                 what,
+                                 in_quotes(last.bytes),
+                                 in_quotes(last.answer),
+                                 saved(*later_).text_beside({})),
+                     condition.site);
   }
+  return all_hold;
 }
 
 void CheckedService::check_order(const AppliedCommand& applied) const {
@@ -200,11 +241,11 @@ void CheckedService::apply_to_other_release(const AppliedCommand& applied,
 }
 
 // Returns an object of the release `reader` that is restored from the model of `writer`, or null.
-std::unique_ptr<ServiceObject> CheckedService::restored_by(Release reader, Release writer) const {
+std::unique_ptr<UserObject> CheckedService::restored_by(Release reader, Release writer) const {
   const auto name = [](Release release) {
     return release == Release::kEarlier ? "earlier" : "later";
   };
-  std::unique_ptr<ServiceObject> copy = type_of(service_, reader).make();
+  auto copy = std::make_unique<UserObject>(type_of(service_, reader));
   const std::string what =
       fmt::format("the {} class restores a snapshot of version {} from the {} one",
                   name(reader),
@@ -238,7 +279,7 @@ void CheckedService::compare_snapshots(const std::string& after) const {
              {"", saved(*later_)}))
     return;
   if (restored_by(Release::kEarlier, Release::kLater) == nullptr) return;
-  const std::unique_ptr<ServiceObject> copy = restored_by(Release::kLater, Release::kEarlier);
+  const std::unique_ptr<UserObject> copy = restored_by(Release::kLater, Release::kEarlier);
   const std::uint32_t next = service_.type.info.newest;
   if (copy == nullptr || next == version_) return;
   differ(kUpgrades,
@@ -251,35 +292,6 @@ void CheckedService::compare_snapshots(const std::string& after) const {
              next),
          {"", saved_of(*later_, next)},
          {"", saved_of(*copy, next)});
-}
-
-// The earlier release is not tested, because its program cannot be corrected any more.
-void CheckedService::try_damaged_copies(const AppliedCommand& applied) const {
-  constexpr std::uint64_t kCopies = 8;
-  const SavedValues state = saved(*later_);
-  for (std::uint64_t i = 0; i < kCopies; ++i) {
-    const std::uint64_t seed =
-        mix(mix(applied.time_ms, hash_bytes(applied.bytes)), applied.position + i);
-    AppliedCommand damaged = applied;
-    damaged.bytes = damaged_command(
-        applied.bytes, commands_.empty() ? "" : commands_[seed % commands_.size()].bytes, seed);
-    const std::string call = "apply() of the damaged command " + in_quotes(damaged.bytes, 240);
-    const std::unique_ptr<ServiceObject> copy = service_.type.make();
-    try {
-      state.restore_into(*copy);
-    } catch (const std::exception&) {
-      return;
-    }
-    observer_.serves(applied.client, call);
-    try {
-      copy->apply(command_of(damaged));
-      saved(*copy);
-    } catch (const std::exception& error) {
-      return observer_.object(
-          kSurvives, fmt::format("{} throws {}", call, in_quotes(error.what(), 200)), Site::here());
-    }
-  }
-  observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
 }
 
 std::string CheckedService::apply(const Command& command) {
@@ -299,27 +311,41 @@ std::string CheckedService::apply(const Command& command) {
   applied.resumed_ms = command.resumed_ms;
   applied.caller = command.caller;
   enter_version(command.version);
-  observer_.serves(applied.client, "apply() of " + in_quotes(applied.bytes));
-  const std::string after = "after " + in_quotes(applied.bytes);
   check_order(applied);
+  blaming(ServiceCall::kApply, [&] { apply_to_all(std::move(applied)); });
+  if (observer_.applied) observer_.applied(commands_);
+  return Tagged{commands_.size(), 0, commands_.back().answer}.encode();
+}
+
+void CheckedService::apply_to_all(AppliedCommand applied) {
   const bool is_new = observer_.is_new(commands_.size() + 1);
-  if (is_new && service_.mutates_commands && !command.is_from_tick) try_damaged_copies(applied);
-  const std::unique_ptr<ServiceObject> copy = copy_of_model();
-  const auto effect_on = [&](ServiceObject& object) {
+  if (is_new && commands_.empty()) try_other_calls(applied, "before the first command");
+  const std::string call = "apply() of " + in_quotes(applied.bytes);
+  const std::string after = "after " + in_quotes(applied.bytes);
+  observer_.serves(applied.client, call);
+  const std::unique_ptr<UserObject> copy = copy_of_model();
+  const SavedValues before = is_new ? saved(*later_) : SavedValues();
+  const auto effect_on = [&](UserObject& object) {
     std::string answer = object.apply(command_of(applied));
     return Effect{std::move(answer), saved(object)};
   };
   const Effect expected = effect_on(model());
-  const Effect served = effect_on(*served_);
+  if (is_new) disturb(applied);
+  observer_.serves(applied.client, call);
+  const Effect served = effect_on(served_);
+  const std::string unsaved = unsaved_.apply(command_of(applied));
+  const std::string two = after + ", two objects that got the same commands";
   const bool is_wrong =
-      (!was_restored_ &&
-       differ(
-           kDeterministic, after + ", two objects that got the same commands", expected, served)) ||
-      (copy != nullptr &&
-       differ(kRestores,
-              after + ", an object, and one that was restored from it just before,",
-              expected,
-              effect_on(*copy))) ||
+      (!was_restored_ && differ(kDeterministic, two, expected, served)) ||
+      differ(kReadsOnly,
+             two + ", of which only the first was saved in between,",
+             {expected.answer},
+             {unsaved}) ||
+      copy == nullptr ||
+      differ(kRestores,
+             after + ", an object, and one that was restored from it just before,",
+             expected,
+             effect_on(*copy)) ||
       differ(kRestores,
              after + ", an object, and one that was restored from a snapshot,",
              expected,
@@ -330,30 +356,39 @@ std::string CheckedService::apply(const Command& command) {
   commands_.push_back(std::move(applied));
   // The invariants are checked on a copy restored just now, so that a mistake in restore() shows at
   // the command that exposes it, not at the next one.
-  check_conditions(is_wrong || release_ == Release::kEarlier ? nullptr : copy_of_model().get());
-  if (observer_.applied) observer_.applied(commands_);
-  return Tagged{commands_.size(), 0, served.answer}.encode();
+  const bool all_hold =
+      check_conditions(is_wrong || release_ == Release::kEarlier ? nullptr : copy_of_model().get());
+  if (!is_new || is_wrong || !all_hold) return;
+  try_other_calls(commands_.back(), after);
+  try_bad_commands(before, commands_.back());
 }
 
 std::string CheckedService::query(std::string_view question) const {
   const Tagged request = Tagged::decode(question);
   if (request.first == 0) return Tagged{commands_.size()}.encode();
   observer_.serves(request.first, "query() of " + in_quotes(request.bytes));
-  const SavedValues before = saved(*served_);
-  const std::string answer = served_->query(request.bytes);
-  const std::string asked = "the query " + in_quotes(request.bytes);
-  if (!differ(kReadsOnly,
-              "before and after " + asked + ", the calls of save()",
-              {"", before},
-              {"", saved(*served_)})) {
-    if (const std::unique_ptr<ServiceObject> copy = copy_of_model()) {
-      differ(kRestores,
-             "to " + asked + ", an object, and a new one that was restored from its state,",
-             {answer},
-             {copy->query(request.bytes)});
-    }
+  if (observer_.questions != nullptr) observer_.questions->push_back(request.bytes);
+  Tagged answer{commands_.size()};
+  blaming(ServiceCall::kQuery, [&] { answer.bytes = answer_query(request.bytes); });
+  return answer.encode();
+}
+
+std::string CheckedService::answer_query(const std::string& question) const {
+  const SavedValues before = saved(served_);
+  std::string answer = served_.query(question);
+  const std::string asked = "the query " + in_quotes(question);
+  if (differ(kReadsOnly,
+             "before and after " + asked + ", the calls of save()",
+             {"", before},
+             {"", saved(served_)}))
+    return answer;
+  if (const std::unique_ptr<UserObject> copy = copy_of_model()) {
+    differ(kRestores,
+           "to " + asked + ", an object, and a new one that was restored from its state,",
+           {answer},
+           {copy->query(question)});
   }
-  return Tagged{commands_.size(), 0, answer}.encode();
+  return answer;
 }
 
 // Ticks are compared too, because no answer shows that restore() fails to rebuild a field which
@@ -375,42 +410,57 @@ void CheckedService::compare_ticks(const Leader& served) const {
   if (!(was_restored_ ? agrees(kRestores, kRestored, served)
                       : agrees(kDeterministic, "another one that got the same commands", served)))
     return;
-  if (const std::unique_ptr<ServiceObject> copy = copy_of_model())
+  if (const std::unique_ptr<UserObject> copy = copy_of_model())
     agrees(kRestores, kRestored, tick_of(*copy, served, served.time_ms()));
 }
 
 void CheckedService::tick(Leader& leader) {
   observer_.serves(0, "tick()");
-  const SavedValues before = saved(*served_);
-  const Leader own = tick_of(
-      *served_, leader, observer_.invents_time ? invented_time_of_tick() : leader.time_ms());
-  if (!differ(kReadsOnly,
-              "before and after tick(), the calls of save()",
-              {"", before},
-              {"", saved(*served_)}))
-    compare_ticks(own);
-  for (const std::string& command : own.commands())
-    leader.submit(observer_.invents_time ? Tagged{0, own.time_ms(), command}.encode() : command);
+  blaming(ServiceCall::kTick, [&] {
+    const SavedValues before = saved(served_);
+    const Leader own = tick_of(
+        served_, leader, observer_.invents_time ? invented_time_of_tick() : leader.time_ms());
+    if (!differ(kReadsOnly,
+                "before and after tick(), the calls of save()",
+                {"", before},
+                {"", saved(served_)}))
+      compare_ticks(own);
+    for (const std::string& command : own.commands())
+      leader.submit(observer_.invents_time ? Tagged{0, own.time_ms(), command}.encode() : command);
+  });
 }
 
 void CheckedService::save(Sink& out) const {
-  out.write(commands_, *served_);
+  out.write(commands_, served_);
 }
 
-void CheckedService::restore(Source& in) {
-  observer_.serves(0, "restore()");
-  in.read(commands_, *served_);
-  was_restored_ = true;
+// A static variable may have changed since these commands were first applied.
+void CheckedService::replay_commands() {
   for (const AppliedCommand& applied : commands_) {
     enter_version(applied.version);
     later_->apply(command_of(applied));
     if (earlier_ != nullptr) earlier_->apply(command_of(applied));
+    const std::string answer = unsaved_.apply(command_of(applied));
+    if (answer == applied.answer || service_.earlier) continue;
+    differ(kDeterministic,
+           "to " + in_quotes(applied.bytes) + ", an object, and one that gets its commands later,",
+           {applied.answer},
+           {answer});
   }
-  enter_version(in.version());
-  differ(kRestores,
-         "an object that got all commands, and one that was restored from a snapshot,",
-         {"", saved(model())},
-         {"", saved(*served_)});
+}
+
+void CheckedService::restore(Source& in) {
+  observer_.serves(0, "restore()");
+  blaming(ServiceCall::kRestore, [&] {
+    in.read(commands_, served_);
+    was_restored_ = true;
+    replay_commands();
+    enter_version(in.version());
+    differ(kRestores,
+           "an object that got all commands, and one that was restored from a snapshot,",
+           {"", saved(model())},
+           {"", saved(served_)});
+  });
 }
 
 ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release) {

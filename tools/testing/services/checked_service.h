@@ -1,11 +1,12 @@
 #pragma once
 
 // In tests, the library runs a CheckedService in place of the user's object.  It passes each call
-// to three objects of the user's class, and compares them:
+// to several objects of the user's class, and compares them:
 //
-//   the served one   gets the calls of production;
+//   the served one   gets the calls of production, and has dirty memory (user_object.h);
 //   the model        gets every command from the first on, and is never restored or queried; its
 //                    tick() says what the others must submit;
+//   the unsaved one  gets nothing but the commands;
 //   a copy           is restored from the model before each call.
 //
 // Its snapshots include all commands, from which a restore builds the model again.  If the test has
@@ -14,11 +15,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "tools/testing/services/metric_rules.h"
 #include "tools/testing/services/saved_values.h"
 #include "tools/testing/services/simulation.h"
+#include "tools/testing/services/user_object.h"
 
 namespace holdfast::testing {
 
@@ -30,6 +35,16 @@ inline constexpr std::string_view kLinearizable = "linearizable";
 inline constexpr std::string_view kExpected = "clients_expect";
 inline constexpr std::string_view kUpgrades = "upgrades";
 inline constexpr std::string_view kSurvives = "survives_bad_commands";
+inline constexpr std::string_view kReports = "reports_metrics";
+
+Command command_of(const AppliedCommand& applied);
+
+// Returns nullopt if the condition holds.  Otherwise it returns the objection, which is `if_false`
+// unless the condition throws.
+std::optional<std::string> objection_of(const ServiceDefinition::Condition& condition,
+                                        const UserObject& object,
+                                        const AppliedCommands& commands,
+                                        std::string_view if_false);
 
 // A request or an answer of a CheckedService: a user's bytes behind two numbers.  For a request
 // these are its client and its sequence number; one with the client 0 does not reach the user's
@@ -62,6 +77,8 @@ class CheckedService final : public ServiceObject {
     // Returns true if no machine has applied this number of commands yet.  The slow checks run only
     // then.
     std::function<bool(std::size_t commands)> is_new = [](std::size_t) { return true; };
+    // Collects the questions of the clients of all machines, unless it is null.
+    std::vector<std::string>* questions = nullptr;
   };
 
   // Both must outlive this object.
@@ -84,34 +101,74 @@ class CheckedService final : public ServiceObject {
     SavedValues state = {};
   };
 
+  // A call that changes nothing, in words, and its result.
+  struct Reading {
+    std::string call;
+    std::string result;
+  };
+
+  static constexpr std::uint64_t kDayMs = 86'400'000;
+
   SavedValues saved(const ServiceObject& object) const { return saved_of(object, version_); }
 
   // The model of the served class.
-  ServiceObject& model() const { return release_ == Release::kEarlier ? *earlier_ : *later_; }
+  UserObject& model() const { return release_ == Release::kEarlier ? *earlier_ : *later_; }
 
+  // checked_service.cc
+  void blaming(std::string_view function, const std::function<void()>& body) const;
   void enter_version(std::uint32_t version);
-  std::unique_ptr<ServiceObject> copy_of_model() const;
+  std::unique_ptr<UserObject> copy_of_model() const;
   void check_order(const AppliedCommand& applied) const;
+  void apply_to_all(AppliedCommand applied);
+  std::string answer_query(const std::string& question) const;
   void apply_to_other_release(const AppliedCommand& applied, const std::string& answer);
   void compare_snapshots(const std::string& after) const;
-  std::unique_ptr<ServiceObject> restored_by(Release reader, Release writer) const;
-  void try_damaged_copies(const AppliedCommand& applied) const;
+  std::unique_ptr<UserObject> restored_by(Release reader, Release writer) const;
   bool differ(std::string_view property,
               const std::string& how,
               const Effect& one,
               const Effect& other) const;
-  void check_conditions(const ServiceObject* restored) const;
+  bool check_conditions(const UserObject* restored) const;
   void compare_ticks(const Leader& served) const;
+  void replay_commands();
   std::uint64_t last_time() const;
   std::uint64_t invented_time_of_tick() const;
+
+  // checked_service_trials.cc
+  void disturb(const AppliedCommand& like) const;
+  void try_bad_commands(const SavedValues& state, const AppliedCommand& applied) const;
+  bool try_command(const SavedValues& state,
+                   const AppliedCommand& command,
+                   std::string_view property,
+                   const std::string& call) const;
+  bool try_sequel(UserObject& object,
+                  const AppliedCommand& last,
+                  std::string_view property,
+                  const std::string& after) const;
+  std::vector<std::string> questions_for(const AppliedCommand& last) const;
+  std::vector<Reading> readings_of(UserObject& object,
+                                   const std::vector<std::string>& questions,
+                                   const AppliedCommand& last,
+                                   const std::string& when) const;
+  bool readings_differ(std::string_view property,
+                       const std::string& when,
+                       std::string_view who,
+                       const std::vector<Reading>& one,
+                       const std::vector<Reading>& other) const;
+  void try_readings(UserObject& copy, const AppliedCommand& last, const std::string& when);
+  void try_reports(const UserObject& copy, const AppliedCommand& last, const std::string& when);
+  void try_later_tick(const AppliedCommand& last, const std::string& when);
+  void try_other_calls(const AppliedCommand& last, const std::string& when);
 
   const ServiceDefinition& service_;
   const Observer& observer_;
   const Release release_;
-  std::unique_ptr<ServiceObject> served_;
+  UserObject served_;
+  UserObject unsaved_;
   // The models.  The earlier one is null unless its release supports the version.
-  std::unique_ptr<ServiceObject> later_;
-  std::unique_ptr<ServiceObject> earlier_;
+  std::unique_ptr<UserObject> later_;
+  std::unique_ptr<UserObject> earlier_;
+  MetricRules metric_rules_;
   // The version of the last command or snapshot.
   std::uint32_t version_;
   AppliedCommands commands_;
@@ -119,7 +176,7 @@ class CheckedService final : public ServiceObject {
 };
 
 // Returns the user's class.  An earlier one without `info` gets the name of the later one, because
-// a test has to rename it to have both.
+// a test has to rename it to have both.  The library does not call report(); CheckedService does.
 ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release);
 
 ServiceType checked_type(const ServiceDefinition& service,

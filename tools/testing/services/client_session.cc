@@ -91,7 +91,8 @@ void ClientSession::begin_request(std::string_view name, const std::string& text
   const std::string line = fmt::format("client {} ({}): {} {}", number_, kind_, name, text);
   request_ = records_.latest[number_] = ++records_.requests;
   traced_ = calls_.asked(line);
-  line_ = records_.story.add_call(now, request_, false, line);
+  const bool is_last = records_.healed_at && kind_ == kOwnClient;
+  line_ = records_.story.add_call(now, request_, is_last, line, number_);
   floor_ = records_.acknowledged;
   records_.open[request_] = now;
 }
@@ -122,6 +123,7 @@ void ClientSession::submit_poison() {
 Tagged ClientSession::send(Tagged command, const std::string& text) {
   const std::string_view name = command.first == 0 ? "" : "submit";
   begin_request("submit", text);
+  records_.submit_lines[number_] = line_;
   const Position after{records_.commands.empty() ? 0 : records_.commands.back().position};
   // Half of the clients choose their own keys.  The client library numbers the commands of the
   // rest.
@@ -300,6 +302,10 @@ Tagged ClientSession::ask(const Tagged& question,
     throw ClientEnd{};
   }
   Tagged tagged = Tagged::decode(answer->answer);
+  if (tagged.first != 0 && tagged.first <= records_.commands.size()) {
+    const std::uint64_t position = records_.commands[tagged.first - 1].position;
+    records_.story.extend(line_, fmt::format(" after position {}", position));
+  }
   end_request(name, Outcome::kOk, in_quotes(tagged.bytes));
   seen_ = *answer;
   seen_for_ = question.bytes;

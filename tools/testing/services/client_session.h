@@ -22,6 +22,8 @@ namespace holdfast::testing {
 inline constexpr std::string_view kSnapshotCall = "snapshot";
 inline constexpr std::string_view kBarrierCall = "barrier";
 inline constexpr std::string_view kTickCall = "tick";
+// The kind of the clients that the test starts by itself.
+inline constexpr const char* kOwnClient = "the test's own";
 inline constexpr std::string_view kWatches = "watches_see_changes";
 
 // Thrown to end a client's function.
@@ -58,6 +60,8 @@ struct ClientRecords {
   std::map<std::uint64_t, Instant> open = {};
   // The latest request of each client.
   std::map<std::uint64_t, std::uint64_t> latest = {};
+  // The line in the story of each client's latest command.
+  std::map<std::uint64_t, std::size_t> submit_lines = {};
 
   void count(std::string_view name, Outcome outcome);
 };

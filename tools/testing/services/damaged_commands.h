@@ -1,6 +1,6 @@
 #pragma once
 
-// Derives damaged commands from those of a test's clients, for Simulation::mutate_commands().
+// Derives damaged commands and questions from those of a test's clients.
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,6 @@
 #include "tools/testing/services/service_run.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -15,7 +14,9 @@
 
 #include "scenarios/backups/backup.h"
 #include "tools/testing/services/client_session.h"
+#include "tools/testing/services/end_conditions.h"
 #include "tools/testing/services/service_operator.h"
+#include "tools/testing/services/service_properties.h"
 
 namespace holdfast::testing {
 namespace {
@@ -34,13 +35,6 @@ std::string last_of(const AppliedCommands& commands) {
 using protocol_service::Replicator;
 using scenarios::ClientCalls;
 using scenarios::OperationKind;
-
-constexpr std::string_view kSameCommands = "standbys_agree";
-constexpr std::string_view kCompacts = "compacts";
-constexpr std::string_view kWholeBackups = "backups_restore";
-constexpr std::string_view kCallers = "callers";
-constexpr std::string_view kResumes = "outage_is_told";
-constexpr std::string_view kTokensRise = "tokens_rise";
 
 constexpr Duration kLook = Duration::milliseconds(50);
 // A time without a coordinator counts as an outage if it exceeds the setting by this much.
@@ -110,11 +104,12 @@ class ServiceRun final : public HostedRun {
         service_(service),
         options_(options),
         former_(former),
-        observer_{
-            .object = std::bind_front(&ServiceRun::object_to_class, this),
-            .applied = std::bind_front(&ServiceRun::on_applied, this),
-            .serves = std::bind_front(&ServiceRun::on_call, this),
-            .is_new = [this](std::size_t count) { return count > records_->commands.size(); }},
+        observer_{.object = std::bind_front(&ServiceRun::object_to_class, this),
+                  .applied = std::bind_front(&ServiceRun::on_applied, this),
+                  .serves = std::bind_front(&ServiceRun::on_call, this),
+                  .is_new = [this](std::size_t count) { return count > records_->commands.size(); },
+                  .questions = &questions_},
+        end_conditions_(service),
         programs_(service, options, observer_, [this](auto property, NodeId id, std::string text) {
           object(property, id, std::move(text), Site::here());
         }) {
@@ -173,8 +168,7 @@ class ServiceRun final : public HostedRun {
 
   void on_call(std::uint64_t client, const std::string& call) {
     served_client_ = client;
-    if (determinism_guard_)
-      determinism_guard_->set_last_words("The last call of the service was " + call + ".\n");
+    if (determinism_guard_) determinism_guard_->set_last_call(call);
   }
 
   void object_to_class(std::string_view property, std::string text, Site site) {
@@ -198,12 +192,15 @@ class ServiceRun final : public HostedRun {
   void back_up(ClientCalls& calls, NodeId first);
   void look();
   std::string lack_of_compaction() const;
-  void give_up(std::string_view property, const std::string& why);
+  void judge_end();
+  void give_up(std::string_view property, const std::string& why, Site site = Site::here());
 
   const ServiceDefinition& service_;
   const scenarios::ClusterOptions& options_;
   const FormerCluster* const former_;
+  std::vector<std::string> questions_;
   const CheckedService::Observer observer_;
+  EndConditions end_conditions_;
   Programs programs_;
   std::optional<ClientRecords> records_;
   std::optional<ServiceOperator> operator_;
@@ -244,7 +241,7 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
                                  std::bind_front(&Programs::judge_answer, &programs_),
                                  std::bind_front(&Programs::poison_position, &programs_)});
   const auto start = [this](const scenarios::Operation& operation, auto body) {
-    start_client("the test's own", operation, [body](ClientSession& session) {
+    start_client(kOwnClient, operation, [body](ClientSession& session) {
       run_client([&] { body(session); });
     });
   };
@@ -280,10 +277,12 @@ void ServiceRun::on_applied(const AppliedCommands& commands) {
   if (commands.size() == all.size() + 1) {
     all.push_back(last);
     check_new(last);
-    if (last.client != 0) return;
+    const std::string at = fmt::format(" at position {}", last.position);
+    if (last.client != 0) return story_.extend(records_->submit_lines.at(last.client), at);
     records_->count(kTickCall, Outcome::kOk);
-    story_.add(cluster_->world().now(),
-               fmt::format("tick: submit {} -> {}", in_quotes(last.bytes), in_quotes(last.answer)));
+    story_.add(
+        cluster_->world().now(),
+        fmt::format("tick: submit {}{} -> {}", in_quotes(last.bytes), at, in_quotes(last.answer)));
   } else if (const AppliedCommand& first = all.at(commands.size() - 1); first != last) {
     const auto text_of = [](const AppliedCommand& one) {
       return fmt::format("{} at position {} in version {} -> {}",
@@ -522,7 +521,8 @@ void ServiceRun::on_event(const sim::TraceEvent& event) {
 }
 
 // Checks periodically that the service recovers once the faults have ended.  The clients must
-// finish, then one command and a query at every member must succeed, and the log must be truncated.
+// finish, then one command and a query at every member must succeed, the log must be truncated,
+// and the test's conditions for the end must hold.
 void ServiceRun::look() {
   sim::World& world = cluster_->world();
   if (running_ > 0 && !needs_repair()) waits_since_ = world.now();
@@ -539,7 +539,7 @@ void ServiceRun::look() {
       operator_->repair();
     }
   } else if (running_ == 0 && !has_probed_) {
-    start_client("the test's own", {.at = {}, .node = NodeId{1}}, [this](ClientSession& session) {
+    start_client(kOwnClient, {.at = {}, .node = NodeId{1}}, [this](ClientSession& session) {
       run_client([&] {
         session.probe_submit();
         for_each_node(sim::NodeSet::first(cluster_->members()),
@@ -548,11 +548,20 @@ void ServiceRun::look() {
       has_probed_ = true;
     });
   } else if (running_ == 0 && !operator_->experiment()) {
-    const std::string lack = lack_of_compaction();
-    is_over_ = lack.empty();
-    if (!is_over_ && world.now() >= waits_since_ + kAnswerMax) give_up(kCompacts, lack);
+    judge_end();
   }
   if (!is_over_) world.at(world.now() + kLook, [this] { look(); });
+}
+
+void ServiceRun::judge_end() {
+  const std::string lack = lack_of_compaction();
+  // After a violation the class is known to be wrong, and may not even get through the commands.
+  const bool is_sound = cluster_->judge_set().verdict().clean();
+  const auto unmet = is_sound ? end_conditions_.first_unmet(records_->commands) : std::nullopt;
+  is_over_ = lack.empty() && !unmet;
+  if (is_over_ || cluster_->world().now() < waits_since_ + kAnswerMax) return;
+  if (!lack.empty()) return give_up(kCompacts, lack);
+  if (unmet) give_up(unmet->condition.name, unmet->text, unmet->condition.site);
 }
 
 // Returns "" if the coordinator has no snapshot or truncation left to make.
@@ -575,7 +584,7 @@ std::string ServiceRun::lack_of_compaction() const {
   return fmt::format("the log is not truncated to position {}", wanted.value);
 }
 
-void ServiceRun::give_up(std::string_view property, const std::string& why) {
+void ServiceRun::give_up(std::string_view property, const std::string& why, Site site) {
   is_over_ = true;
   if (!cluster_->has_quorums(sim::NodeSet::first(cluster_->members()))) {
     cluster_->demand_complete_rescue();
@@ -585,7 +594,7 @@ void ServiceRun::give_up(std::string_view property, const std::string& why) {
   object(property,
          {},
          fmt::format("no fault is left, but after {} s {}", kAnswerMax.ns() / 1'000'000'000, why),
-         Site::here());
+         site);
 }
 
 void ServiceRun::finish() {
@@ -643,102 +652,7 @@ std::vector<scenarios::CallCount> ServiceRun::call_counts() const {
   return all;
 }
 
-// The name, the statement and the impact of properties that no class can break.
-constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
-    {kOldFormat,
-     "a service writes only entries of release 0.3.0 until the upgrade is finished",
-     "the way back is closed early"},
-    {kNoticed,
-     "a machine that contradicts a check is not ready, and a snapshot has the state of a quorum",
-     "one wrong machine answers clients, or replaces the state of all"},
-    {kNotSuspended,
-     "a machine with a correct program never differs",
-     "a sound machine is suspended"},
-    {kSkipDecides,
-     "no answer lacks a command that a member has applied, although others skip it",
-     "an acknowledged command is lost"},
-    {kRightProgram,
-     "the program of another service never applies, answers or saves, and one without a service "
-     "never takes part",
-     "the wrong program destroys the state"},
-    {kWatches,
-     "a watch sees a lasting change, and never an older state",
-     "a client waits forever, or acts on an old answer"},
-    {kOneMember, "a slow query runs on one machine only", "one question stops the cluster"},
-    {kKeepsReserve,
-     "a snapshot is not written into the reserve of a disk",
-     "each snapshot causes an election"},
-    {kCallers, "the caller of a command is its sender", "a client gets the rights of another"},
-    {kResumes,
-     "a command after an outage has a resumed_ms from after its start",
-     "an outage ends all leases"},
-    {kTokensRise,
-     "positions go on rising after a restore that raises them",
-     "a fencing token or an id is given out twice"}};
-
 }  // namespace
-
-std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& service) {
-  std::vector<properties::PropertyInfo> all;
-  const auto add = [&](std::string_view name, std::string_view statement, std::string_view impact) {
-    all.push_back({.name = name,
-                   .statement = statement,
-                   .reference = "docs/test/services.md",
-                   .impact = impact});
-  };
-  const auto add_goal =
-      [&](std::string_view name, std::string_view statement, std::string_view impact) {
-        add(name, statement, impact);
-        all.back().modality = properties::Modality::kEventually;
-        all.back().failure = properties::FailureClass::kLiveness;
-      };
-  constexpr std::string_view kDiverges =
-      "machines hold different states, and give different answers";
-  for (const ServiceDefinition::Condition& condition : service.conditions)
-    add(condition.name, "the condition holds after every command", "");
-  add(kExpected, "clients get answers, and what they expect of them holds", "");
-  add(kDeterministic, "the same commands give the same answers and the same state", kDiverges);
-  add(kRestores,
-      "an object that is restored from save() behaves like the original",
-      "the state changes when a machine restarts");
-  add(kReadsOnly, "query() and tick() do not change the state", kDiverges);
-  add(kKeepsRunning,
-      "a service stops only after an error of its disk",
-      "the same command stops every member, also after a restart");
-  add(kSameCommands, "all machines apply the same commands in the same order", kDiverges);
-  add(kExactlyOnce,
-      "a client's commands are applied at most once, in their order, and not at all after a "
-      "refusal",
-      "a command takes effect twice, or against the client's knowledge");
-  add(kLinearizable,
-      "an answer includes every command that was answered before its request",
-      "a client misses an acknowledged command");
-  add(kWholeBackups,
-      "a backup has all commands, or a whole snapshot",
-      "the backup cannot be restored");
-  if (service.earlier) {
-    add(kUpgrades,
-        "at shared versions, both classes answer alike and restore each other's snapshots",
-        "machines are suspended or stop during the upgrade, or cannot go back");
-  }
-  if (service.mutates_commands) {
-    add(kSurvives,
-        "apply() answers damaged commands, and does not throw",
-        "one bad command stops every member");
-  }
-  // A test may have given one of these names to a condition of its own.  Both then share it.
-  for (const auto& [name, statement, impact] : kLibraryProperties) {
-    if (std::ranges::count(service.conditions, name, &ServiceDefinition::Condition::name) == 0)
-      add(name, statement, impact);
-  }
-  add_goal(kRecovers,
-           "when the faults have ended, every member and listener answers",
-           "clients get no answer until an operator steps in");
-  add_goal(kCompacts,
-           "when the faults have ended, snapshots are written and the log is truncated",
-           "the disks fill up");
-  return all;
-}
 
 scenarios::RunResult run_service(const ServiceRunning& how,
                                  const scenarios::RunPlan& plan,

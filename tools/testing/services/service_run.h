@@ -6,16 +6,12 @@
 #include <functional>
 #include <memory>
 #include <span>
-#include <vector>
 
 #include "scenarios/run.h"
 #include "tools/testing/machines/hosted_run.h"
 #include "tools/testing/services/simulation.h"
 
 namespace holdfast::testing {
-
-// The names are views of strings in `service`, which must outlive them.
-std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& service);
 
 struct ServiceRunning {
   const ServiceDefinition& service;

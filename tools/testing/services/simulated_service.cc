@@ -11,6 +11,7 @@
 
 #include "tools/testing/services/client_session.h"
 #include "tools/testing/services/service_operator.h"
+#include "tools/testing/services/service_properties.h"
 #include "tools/testing/services/service_run.h"
 
 namespace holdfast::testing {
@@ -101,9 +102,18 @@ void draw_releases(scenarios::RunPlan& plan) {
 }
 
 std::string problem_of_releases(const ServiceDefinition& service) {
-  if (!service.earlier) return "";
-  const ServiceInfo earlier = type_of(service, CheckedService::Release::kEarlier).info;
   const ServiceInfo& later = service.type.info;
+  const bool is_declined = std::ranges::count(service.without, Faults::kUpgrades) != 0;
+  if (!service.earlier) {
+    if (later.oldest == later.newest || is_declined) return "";
+    return fmt::format(
+        "the class supports the versions {0} to {1}, but only {1} would be tested; name the "
+        "earlier class in upgrades_from(), or say without(Faults::kUpgrades)",
+        later.oldest,
+        later.newest);
+  }
+  if (is_declined) return "it has upgrades_from() and without(Faults::kUpgrades); remove one";
+  const ServiceInfo earlier = type_of(service, CheckedService::Release::kEarlier).info;
   if (earlier.name != later.name) {
     return fmt::format(
         "the earlier class is the service {}, and the later one {}; give both one info.name",
@@ -144,6 +154,13 @@ SimulatedService::SimulatedService(const Definition& definition,
                                    std::uint64_t code_digest)
     : Simulated(definition, std::move(make_determinism_guard), code_digest) {
   properties_ = properties_of(*definition.service);
+}
+
+std::vector<std::string> SimulatedService::left_out() const {
+  std::vector<std::string> all = Simulated::left_out();
+  if (definition().service->may_read_environment)
+    all.emplace_back("the ban on reading files and the environment");
+  return all;
 }
 
 scenarios::RunPlan SimulatedService::quiet_plan() const {
@@ -187,8 +204,7 @@ scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
   const bool has_version_1 =
       service.type.info.oldest == 1 && (!service.earlier || service.earlier->info.oldest == 1);
   if (has_version_1 && sometimes("format", 25, 1, 1) != 0) plan.cluster.first_format = kFormat3;
-  // A class without `info` may be older than raised positions, and expect small ones.
-  if (plan.cluster.first_format >= kFormat4 && service.type.has_info)
+  if (plan.cluster.first_format >= kFormat4)
     settings.restored_entries = sometimes("restored", 12, 1, 1);
   redraw(plan, plan);
   return plan;

@@ -20,6 +20,7 @@ class SimulatedService final : public Simulated {
                    MakeDeterminismGuard make_determinism_guard,
                    std::uint64_t code_digest);
 
+  std::vector<std::string> left_out() const override;
   scenarios::RunPlan quiet_plan() const override;
   scenarios::RunPlan draw(const scenarios::Scenario& scenario,
                           std::uint64_t seed,

@@ -3,6 +3,7 @@
 // The builder with which a user describes the test of a service: what its clients do, and what must
 // always hold.  See docs/test/services.md.
 
+#include <algorithm>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -125,7 +126,10 @@ struct ServiceDefinition {
   std::vector<Faults> without = {};
   bool may_read_real_clock = false;
   std::optional<ServiceType> earlier = {};
-  bool mutates_commands = false;
+  std::vector<Condition> end_conditions = {};
+  bool may_read_environment = false;
+
+  bool gets_bad_requests() const { return std::ranges::count(without, Faults::kBadRequests) == 0; }
 };
 
 Definition definition_of(const ServiceDefinition& service);
@@ -159,24 +163,29 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
     return client("client" + std::to_string(service_.clients.size() + 1), std::move(body), site);
   }
 
+  using OfState = std::function<bool(const Service&)>;
+  using OfStateAndCommands = std::function<bool(const Service&, const AppliedCommands&)>;
+
   // Adds a condition on the state, which must hold after every command.
-  Simulation& always(std::string name,
-                     std::function<bool(const Service&)> holds,
-                     Site site = Site::here()) {
-    const auto of_state = [holds](const Service& state, const AppliedCommands&) {
-      return holds(state);
-    };
-    return always(std::move(name), of_state, site);
+  Simulation& always(std::string name, OfState holds, Site site = Site::here()) {
+    return always(std::move(name), with_commands(std::move(holds)), site);
   }
 
   // The same for a condition that also needs all commands and answers so far.
-  Simulation& always(std::string name,
-                     std::function<bool(const Service&, const AppliedCommands&)> holds,
-                     Site site = Site::here()) {
-    const auto of_both = [holds](const ServiceObject& object, const AppliedCommands& commands) {
-      return holds(static_cast<const ServiceObjectOf<Service>&>(object).service(), commands);
-    };
-    service_.conditions.push_back({std::move(name), of_both, site});
+  Simulation& always(std::string name, OfStateAndCommands holds, Site site = Site::here()) {
+    service_.conditions.push_back(erased(std::move(name), std::move(holds), site));
+    return changed();
+  }
+
+  // Adds a condition that must hold within 30 simulated seconds after the faults and the clients
+  // have ended.  Only tick() changes the state in that time.  The model checker does not judge it.
+  Simulation& eventually(std::string name, OfState holds, Site site = Site::here()) {
+    return eventually(std::move(name), with_commands(std::move(holds)), site);
+  }
+
+  // The same for a condition that also needs all commands and answers, of which there may be none.
+  Simulation& eventually(std::string name, OfStateAndCommands holds, Site site = Site::here()) {
+    service_.end_conditions.push_back(erased(std::move(name), std::move(holds), site));
     return changed();
   }
 
@@ -200,13 +209,6 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
     return changed();
   }
 
-  // Also gives damaged copies of the clients' commands to a copy of the object, which is then
-  // discarded.  That copy must not throw or crash.
-  Simulation& mutate_commands() {
-    service_.mutates_commands = true;
-    return changed();
-  }
-
   // These two are as for a state machine (tools/testing/definition/simulation.h).
   Simulation& without(Faults faults) {
     service_.without.push_back(faults);
@@ -218,10 +220,33 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
     return changed();
   }
 
+  // Allows the class to read files, environment variables, the time zone and other facts of its
+  // machine.  Use this only for code on which no answer depends, such as a logging library.
+  Simulation& allow_environment() {
+    service_.may_read_environment = true;
+    return changed();
+  }
+
   // NOLINTNEXTLINE(google-explicit-constructor): so that any Simulation converts to a Definition.
   operator const Definition&() const { return definition_; }
 
  private:
+  static OfStateAndCommands with_commands(OfState holds) {
+    return [holds = std::move(holds)](const Service& state, const AppliedCommands&) {
+      return holds(state);
+    };
+  }
+
+  static ServiceDefinition::Condition erased(std::string name,
+                                             OfStateAndCommands holds,
+                                             Site site) {
+    const auto of_object = [holds = std::move(holds)](const ServiceObject& object,
+                                                      const AppliedCommands& commands) {
+      return holds(static_cast<const ServiceObjectOf<Service>&>(object).service(), commands);
+    };
+    return {std::move(name), of_object, site};
+  }
+
   Simulation& changed() {
     definition_ = definition_of(service_);
     return *this;

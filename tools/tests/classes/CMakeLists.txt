@@ -2,7 +2,8 @@ holdfast_schedule_tests()
 
 # Services as plain classes, in the simulator and in the model checker.
 holdfast_test(classes_test PROGRAM testing_tests
-  SOURCES leases_test.cc library_test.cc releases_test.cc replicator_test.cc unusual_logs_test.cc users_bugs_test.cc
+  SOURCES hidden_bugs_test.cc leases_test.cc library_test.cc releases_test.cc replicator_test.cc unusual_logs_test.cc
+    users_bugs_test.cc
   DEPS sim_own)
 set_tests_properties(classes_test PROPERTIES LABELS sim TIMEOUT 900)
 

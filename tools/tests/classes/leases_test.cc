@@ -77,7 +77,7 @@ TEST(Leases, WhatTickSubmitsIsComparedWithARestoredCopy) {
   const Result result = play_seeds(lease_with(LeaseBug::kIndexNotRebuilt), 20);
   ASSERT_FALSE(result.passed);
   EXPECT_THAT(result.text, ::testing::HasSubstr("restore_undoes_save"));
-  EXPECT_THAT(result.text, ::testing::HasSubstr("tick() submits \"expire\" for an object, but"));
+  EXPECT_THAT(result.text, ::testing::ContainsRegex("in tick.*\"expire\" and \"\".*an index"));
   EXPECT_EXIT(explore_lease(LeaseBug::kIndexNotRebuilt), ::testing::ExitedWithCode(12), "");
 }
 

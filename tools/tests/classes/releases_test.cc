@@ -84,7 +84,7 @@ Simulation<Till> till_with(Slip slip) {
     const std::string before = s.query("");
     s.expect(std::stoll(s.watch("", before)) > std::stoll(before), "the sum rises");
   });
-  return till.upgrades_from<FirstTill>().mutate_commands();
+  return till.upgrades_from<FirstTill>();
 }
 
 TEST(Releases, TheCorrectUpgradePasses) {

@@ -92,6 +92,8 @@ Simulation<Stock> stock_with(Bug bug) {
       s.expect(!is_enough || answer != "short", "it was enough");
   });
   stock.client([](Session& s) { s.submit("some"); });
+  // A damaged command would make the class throw before that client does.
+  if (bug == Bug::kThrows) stock.without(Faults::kBadRequests);
   stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
   stock.always("remembers", [](const Stock& state, const AppliedCommands& all) {
     return state.has_sold() || !all.back().answer.starts_with("order");
@@ -134,22 +136,22 @@ TEST_P(UsersBug, IsFoundWithAShortTimeline) {
       << result.text;
 }
 
-INSTANTIATE_TEST_SUITE_P(All,
-                         UsersBug,
-                         ::testing::Values(std::pair(Bug::kReadsClock, "Use Command::time_ms"),
-                                           std::pair(Bug::kStaticCounter, "deterministic"),
-                                           std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
-                                           std::pair(Bug::kCheckedFieldNotSaved,
-                                                     "remembers holds for an object, but not"),
-                                           std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
-                                           std::pair(Bug::kFieldNotRestored,
-                                                     "reads only 2 of the 3 values"),
-                                           std::pair(Bug::kQueryChanges, "reads_only"),
-                                           std::pair(Bug::kStaleCache, "to the query"),
-                                           std::pair(Bug::kTickChanges, "before and after tick()"),
-                                           std::pair(Bug::kThrows, "apply() failed: stoi"),
-                                           std::pair(Bug::kOverdraws, "never_negative"),
-                                           std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
+INSTANTIATE_TEST_SUITE_P(
+    All,
+    UsersBug,
+    ::testing::Values(std::pair(Bug::kReadsClock, "Use Command::time_ms"),
+                      std::pair(Bug::kStaticCounter, "deterministic"),
+                      std::pair(Bug::kFieldNotSaved, "restore_undoes_save"),
+                      std::pair(Bug::kCheckedFieldNotSaved,
+                                "remembers holds for an object, but not"),
+                      std::pair(Bug::kFieldsSwapped, "restore_undoes_save"),
+                      std::pair(Bug::kFieldNotRestored, "reads only 2 of the 3 values"),
+                      std::pair(Bug::kQueryChanges, "reads_only"),
+                      std::pair(Bug::kStaleCache, "a `mutable` cache"),
+                      std::pair(Bug::kTickChanges, "tick(), the calls of save()"),
+                      std::pair(Bug::kThrows, "apply() failed: stoi"),
+                      std::pair(Bug::kOverdraws, "never_negative"),
+                      std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
 
 }  // namespace
 }  // namespace holdfast::testing

@@ -20,6 +20,8 @@ API = "docs/reference/compatibility.md"
 # The first column of their tables has names.
 TABLES = [f"docs/reference/{page}.md"
           for page in ("commands", "configuration", "holdfast-sim", "log-events", "metrics")]
+# The changelog tells users to remove these calls.
+REMOVED_CALLS = re.compile(r"\.mutate_commands\(\)")
 FOR_USERS = ["docs/operate", "docs/program", "docs/reference", "docs/start", "docs/test"]
 
 
@@ -127,7 +129,7 @@ def test_the_cpp_examples_and_names_compile(old, programs, tmp_path):
             f"using {space}::{name};\n" for name in kept)
     for path, text in sources.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / path).write_text(text)
+        (tmp_path / path).write_text(REMOVED_CALLS.sub("", text))
     # Only the long tests install RocksDB.
     units = [path for path in sources if path.endswith(".cc") and "rocksdb" not in path]
     done = subprocess.run(["g++", "-std=c++20", "-fsyntax-only", "-isystem",

@@ -1,19 +1,28 @@
 // A service, a state machine and a protocol with the mistakes that the pages in docs/test/ promise
-// to report.  $RUNS_AS is `service`, `machine` or `protocol`, and $MISTAKE names the mistake.
+// to report.  $RUNS_AS is `service`, `machine` or `protocol`, and $MISTAKE names the mistake.  A
+// service makes it in apply(), or in the function that $FUNCTION names.
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <clocale>
 #include <cstdlib>
+#include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <future>
+#include <iomanip>
+#include <locale>
 #include <memory>
 #include <mutex>
 #include <random>
+#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include <holdfast/testing/protocol.h>
 #include <holdfast/testing/simulation.h>
@@ -32,13 +41,17 @@ using namespace holdfast::testing;
 
 constexpr std::size_t kTooManyBytes = (1 << 20) + 1;
 
-bool is_set(const char* variable, std::string_view value) {
-  const char* const text = std::getenv(variable);
-  return text != nullptr && text == value;
+std::string variable(const char* name, const char* otherwise = "") {
+  const char* const text = std::getenv(name);
+  return text != nullptr ? text : otherwise;
 }
 
+// These are read at the start, because a service must not read the environment.
+const std::string kMistake = variable("MISTAKE");
+const std::string kFunction = variable("FUNCTION", "apply");
+
 bool makes(std::string_view mistake) {
-  return is_set("MISTAKE", mistake);
+  return kMistake == mistake;
 }
 
 void throw_at(std::string_view mistake) {
@@ -68,32 +81,71 @@ void leave_the_simulation() {
   if (makes("future")) std::promise<void>().get_future().wait();
 }
 
+void look_at_the_machine() {
+  const std::time_t time = 0;
+  std::tm parts{};
+  std::array<char, 64> name{};
+  if (makes("variable") || makes("allowed_variable")) variable("FEE");
+  if (makes("finds_file")) static_cast<void>(std::filesystem::exists("/etc/fees"));
+  if (makes("time_zone")) ::localtime_r(&time, &parts);
+  if (makes("local_date")) std::mktime(&parts);
+  if (makes("locale")) std::locale("").name();
+  if (makes("c_locale")) std::setlocale(LC_ALL, "");
+  if (makes("host_name")) ::gethostname(name.data(), name.size());
+  if (makes("process_id")) ::getpid();
+  if (!makes("universal_time")) return;
+  std::ostringstream() << std::put_time(::gmtime_r(&time, &parts), "%F %T");
+  ::timegm(&parts);
+}
+
+void err_in(std::string_view function) {
+  if (function != kFunction) return;
+  leave_the_simulation();
+  look_at_the_machine();
+}
+
 class Counter {
  public:
+  Counter() { err_in("constructor"); }
+
+  ~Counter() { err_in("destructor"); }
+
   std::string apply(const holdfast::Command& command) {
-    leave_the_simulation();
+    err_in("apply");
     is_due_ = !command.is_from_tick;
     count_ += makes("static_state") ? next_static_number() : 1;
     return std::string(makes("large_answer") ? kTooManyBytes : 1, 'a');
   }
 
-  std::string query(std::string_view /*question*/) const {
+  std::string query(std::string_view question) const {
+    err_in("query");
+    if (makes("odd_question") && !question.empty()) std::abort();
     throw_at("query_throws");
     return makes("large_query_answer") ? std::string(kTooManyBytes, 'a') : std::to_string(count_);
   }
 
   void tick(holdfast::Leader& leader) const {
+    err_in("tick");
     throw_at("tick_throws");
     if (!is_due_ || makes("idle_tick")) return;
     leader.submit(std::to_string(makes("static_tick") ? next_static_number() : 0));
   }
 
+  void report(holdfast::ServiceMetrics& metrics) const {
+    err_in("report");
+    if (count_ > 0) throw_at("report_throws");
+    if (count_ > 0 && makes("report_crashes")) std::abort();
+    metrics.counter("count_total", "", count_);
+  }
+
   void save(holdfast::Sink& out) const {
+    err_in("save");
     if (count_ > 0) throw_at("save_throws");
     out.write(count_, is_due_);
   }
 
   void restore(holdfast::Source& in) {
+    err_in("restore");
     throw_at("restore_throws");
     in.read(count_, is_due_);
   }
@@ -112,15 +164,25 @@ int run_service(int argc, char** argv) {
     if (makes("endless_client")) s.sleep_for(Duration::seconds(3600));
   });
   if (makes("allowed_clock")) counter.allow_real_clock();
+  if (makes("allowed_variable")) counter.allow_environment();
+  counter.always("mine", [](const Counter& /*counter*/) {
+    err_in("condition");
+    throw_at("condition_throws");
+    return true;
+  });
   return main_of(argc, argv, {counter});
 }
 
 struct Machine final : holdfast::StateMachine {
   explicit Machine(holdfast::Host& its_host) : host(its_host) {}
 
-  void run() override {}
+  void run() override {
+    host.scheduler().sleep_for(Duration::seconds(makes("never_warm") ? 3600 : 10));
+    is_warm = true;
+  }
 
   holdfast::Host& host;
+  bool is_warm = false;
 };
 
 int write_in_the_middle(holdfast::Files& files, const std::string& folder) {
@@ -154,10 +216,21 @@ bool hide_seccomp() {
 }
 
 int run_machine(int argc, char** argv) {
-  if (is_set("SECCOMP", "no") && !hide_seccomp()) return 1;
+  if (variable("SECCOMP") == "no" && !hide_seccomp()) return 1;
   Simulation<Machine> machine("machine");
   machine.write("put", put).digest([](const Machine& /*machine*/) { return ""; });
-  machine.standbys_agree([](const Machine& /*machine*/) { return Applied{}; });
+  if (!makes("slowly_warm"))
+    machine.standbys_agree([](const Machine& /*machine*/) { return Applied{}; });
+  if (makes("condition_throws")) {
+    machine.always("mine", [](const std::vector<const Machine*>& all) {
+      return all.at(9)->is_warm ? "" : "it is cold";
+    });
+  }
+  if (makes("never_warm") || makes("slowly_warm")) {
+    machine.eventually("warm", [](const std::vector<const Machine*>& all) {
+      return std::ranges::all_of(all, &Machine::is_warm) ? "" : "an instance is cold";
+    });
+  }
   return main_of(argc, argv, {machine});
 }
 
@@ -169,10 +242,12 @@ class ListKeeper final : public ProtocolProcess {
   void start() override {
     if (!makes("no_role") && !makes("silent")) context_.role("keeper");
     if (makes("busy")) on_timer("");
+    if (makes("slowly_warm")) context_.set_timer("warm", Duration::seconds(100));
   }
 
   void on_timer(const std::string& name) override {
-    context_.set_timer(name, Duration::microseconds(3));
+    is_warm_ = name == "warm";
+    if (!is_warm_) context_.set_timer(name, Duration::microseconds(3));
   }
 
   void on_frame(const holdfast::Frame& /*frame*/) override {}
@@ -197,9 +272,12 @@ class ListKeeper final : public ProtocolProcess {
 
   std::optional<std::string> digest() const override { return list_; }
 
+  bool is_warm() const { return is_warm_; }
+
  private:
   NodeContext& context_;
   std::string list_;
+  bool is_warm_ = false;
 };
 
 std::optional<Objection> find_own(const History& history) {
@@ -220,13 +298,18 @@ int run_protocol(int argc, char** argv) {
       .judges = {{.name = "disks", .check = judge_disks}}};
   protocol.wipes = makes("wiped") ? 1 : 0;
   protocol.may_read_real_clock = makes("allowed_clock");
-  // A Protocol with neither `timeout` nor `calls` is allowed short real sleeps.  The mistake
-  // "long_sleep" sets neither, to test that a long sleep is still reported.
-  if (!makes("long_sleep")) protocol.timeout = Duration::milliseconds(100);
-  if (makes("long_sleep") || makes("silent")) {
+  if (makes("never_warm") || makes("slowly_warm") || makes("condition_throws")) {
+    protocol.eventually<ListKeeper>("warm", [](const std::vector<const ListKeeper*>& all) {
+      throw_at("condition_throws");
+      return all.front()->is_warm() ? "" : "node 1 is cold";
+    });
+  }
+  if (makes("slowly_warm")) protocol.judges.clear();
+  if (makes("long_sleep") || makes("silent") || makes("slowly_warm")) {
     protocol.requests = {{.name = "act"}};
     return protocol_main(argc, argv, protocol);
   }
+  protocol.timeout = Duration::milliseconds(100);
   protocol.calls = {{"add", Role::kWrite}, {"get", Role::kRead}};
   protocol.keys = {"a"};
   protocol.checks = {nothing_lost(), {"own", "the mistake is not made", find_own}};
@@ -237,6 +320,6 @@ int run_protocol(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (is_set("RUNS_AS", "service")) return run_service(argc, argv);
-  return is_set("RUNS_AS", "machine") ? run_machine(argc, argv) : run_protocol(argc, argv);
+  if (variable("RUNS_AS") == "service") return run_service(argc, argv);
+  return variable("RUNS_AS") == "machine" ? run_machine(argc, argv) : run_protocol(argc, argv);
 }

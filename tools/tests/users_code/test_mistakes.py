@@ -5,12 +5,21 @@ import re
 
 import pytest
 
+from page_testing import ROOT
+
 ESCAPES = {"abort": "has aborted", "future": "waits for a (lock|mutex)", "random": "draws a",
            "thread": "a thread", "socket": "a (real )?socket", "writes_file": "a (real )?file",
            "exit": "ends the process", "sleep": "sleeps", "other_call": "setsid was refused"}
+# What only a service must not read, and the call that the report names.
+LOOKS = {"reads_file": r'open\w*\("/proc/self/comm"\)', "finds_file": r'\w*stat\w*\("/etc/fees"\)',
+         "variable": r'getenv\("FEE"\)', "time_zone": "localtime_r", "local_date": "mktime",
+         "locale": r'getenv\("LC_ALL"\)', "c_locale": "setlocale", "host_name": "uname",
+         "process_id": "getpid"}
 # The mistakes of a service that both `run` and `explore` find.
 OF_SERVICE = {"static_state": "deterministic.*save", "static_tick": r"deterministic.*tick\(\)",
               "restore_throws": "restore_undoes_save.*restore_throws",
+              "report_throws": "reports_metrics.*report_throws",
+              "condition_throws": r"mine.*mistakes.cc:\d+ throws",
               "client_throws": "clients_expect.*client_throws",
               "query_throws": "clients_expect.*query_throws",
               "large_command": "clients_expect.*bytes", "large_answer": "clients_expect.*bytes",
@@ -47,7 +56,52 @@ def test_code_that_leaves_the_simulation_fails(expect, subject, tmp_path):
     expect(subject, "clock", ONE_SEED, 10, "reads the real clock")
     if subject != "machine":
         expect(subject, "allowed_clock", ONE_SEED, 0)
-    expect(subject, "reads_file", ONE_SEED, 0)
+    if subject != "service":
+        expect(subject, "reads_file", ONE_SEED, 0)
+
+
+def test_a_service_must_not_look_at_its_machine(expect):
+    for mistake, call in LOOKS.items():
+        expect("service", mistake, SHORT_SEED, 10, f"The service calls {call}.*apply")
+    expect("service", "universal_time", SHORT_SEED, 0)
+    expect("service", "allowed_variable", "run --seed 1 --seeds 1 --sim-time 1s", 0,
+           "the ban on reading files and the environment")
+
+
+def test_every_function_of_a_service_is_watched(expect, monkeypatch):
+    # A member reaches the user's class only through ServiceObject, so a new function shows here.
+    header = (ROOT / "protocol/service/service_class.h").read_text()
+    functions = set(re.findall(r"virtual \S+ (\w+)\(", header)) | {"constructor", "destructor"}
+    assert {"apply", "report"} < functions
+    for function in sorted(functions - {"report"}):
+        monkeypatch.setenv("FUNCTION", function)
+        expect("service", "variable", SHORT_SEED, 10,
+               rf'getenv\("FEE"\).*(happened in|service was) (the )?{function}')
+    monkeypatch.setenv("FUNCTION", "condition")
+    expect("service", "abort", SHORT_SEED, 10, "happened in the test's condition mine")
+    # No answer depends on report(), so it may look, but it must not act.
+    monkeypatch.setenv("FUNCTION", "report")
+    for mistake in ("clock", "reads_file", "variable"):
+        expect("service", mistake, SHORT_SEED, 0)
+    expect("service", "socket", SHORT_SEED, 10, r"was report\(\)")
+    for command in (SHORT_SEED, SEARCH):
+        expect("service", "report_crashes", command, 10, "no_abort")
+        expect("service", "odd_question", command, 10, "no_abort")
+
+
+@pytest.mark.parametrize("subject", ["machine", "protocol"])
+def test_conditions(expect, subject, tmp_path):
+    expect(subject, "slowly_warm", ONE_SEED, 0)
+    expect(subject, "never_warm", ONE_SEED, 11, r"warm \(liveness\).*is cold")
+    search = "explore" if subject == "protocol" else "explore --members 1 --budget put=1"
+    expect(subject, "slowly_warm", search, 2, "has only eventually")
+    expect(subject, "never_warm", search + " --json found.json", 0)
+    assert "warm is off" in (tmp_path / "found.json").read_text()
+    if subject == "protocol":
+        expect(subject, "condition_throws", ONE_SEED, 10, "the condition warm threw")
+        return
+    for command in (ONE_SEED, search):
+        expect(subject, "condition_throws", command, 12, r"mine.*mistakes.cc:\d+ throws")
 
 
 def test_seeds_of_a_service(expect):
@@ -96,7 +150,7 @@ def test_a_protocol(expect):
             ("silent", 15, "no node reported anything")):
         expect("protocol", mistake, SEEDS, code, words)
     expect("protocol", "busy", "run --seed 1 --seeds 1 --sim-time 60s", 14, "its events ran out")
-    expect("protocol", "long_sleep", ONE_SEED, 10, "A step is blocked")
+    expect("protocol", "long_sleep", ONE_SEED, 10, "sleeps in real time")
 
 
 def test_search_of_a_protocol(expect):

@@ -1,0 +1,24 @@
+#pragma once
+
+// Judges the results of one object's report().  A real member leaves out a sample whose names are
+// not allowed, and Prometheus misreads a counter that falls.
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "protocol/service/service_metrics.h"
+
+namespace holdfast::testing {
+
+class MetricRules {
+ public:
+  // Returns what is wrong with the object's next report, or an empty string.
+  std::string judge(const ServiceMetrics& metrics);
+
+ private:
+  // The last sample of each counter, by its name and labels.
+  std::map<std::pair<std::string, ServiceMetrics::Labels>, ServiceMetrics::Sample> counters_;
+};
+
+}  // namespace holdfast::testing

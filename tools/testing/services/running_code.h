@@ -1,0 +1,45 @@
+#pragma once
+
+// Says which function of a service runs on this thread.  The guard of a run (runner/guard.h) reads
+// this to decide what the code may do, and to name the function in its report.
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+namespace holdfast::testing {
+
+struct RunningCode {
+  enum class Kind : std::uint8_t {
+    kOfTest,
+    // A function that must give the same result on every machine.
+    kDeterministic,
+    // report(), which may look at its machine.
+    kReport,
+  };
+
+  // Such as "apply()".  It is empty outside the class and the conditions.
+  std::string_view name = {};
+  Kind kind = Kind::kOfTest;
+  // The byte with which new memory is filled for the class.
+  unsigned char fill = 0;
+};
+
+// lint: allow(thread_local) the replaced functions of the C library can reach nothing else
+inline constinit thread_local RunningCode running_code;
+
+// Sets `running_code` while it exists.
+class RunningScope {
+ public:
+  explicit RunningScope(const RunningCode& code) : outer_(std::exchange(running_code, code)) {}
+
+  ~RunningScope() { running_code = outer_; }
+
+  RunningScope(const RunningScope&) = delete;
+  RunningScope& operator=(const RunningScope&) = delete;
+
+ private:
+  const RunningCode outer_;
+};
+
+}  // namespace holdfast::testing
