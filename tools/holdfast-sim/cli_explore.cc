@@ -100,7 +100,8 @@ void add_limits(CLI::App& explore, ExploreCommand& command) {
       [&command](const auto& flag, const auto& text) {
         command.limits.real_ns = duration_of(flag, text).ns();
       },
-      "stop after this much real time; without it, each search of your own code stops after 2m")
+      "stop after this much real time; without it, each search of your own code stops after "
+      "2m of processor time")
       ->type_name("T");
   explore
       .add_option_function<std::uint64_t>(

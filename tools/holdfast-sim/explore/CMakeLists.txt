@@ -10,7 +10,7 @@ holdfast_layer(sim_explore PARSED tool
 holdfast_rest_is_for_developers()
 
 holdfast_test(sim_explore_test PROGRAM simulator_tests
-  SOURCES estimate_test.cc gaps_test.cc guard_test.cc DEPS sim_explore)
+  SOURCES estimate_test.cc gaps_test.cc guard_test.cc watch_test.cc DEPS sim_explore)
 target_compile_definitions(simulator_tests
   PRIVATE HOLDFAST_GAPS_DIR="${PROJECT_SOURCE_DIR}/scenarios/explore/gaps"
           HOLDFAST_MUTANTS_SCHEDULES_DIR="${PROJECT_SOURCE_DIR}/scenarios/explore/mutants")

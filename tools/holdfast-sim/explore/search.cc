@@ -25,6 +25,7 @@ namespace {
 using explore::Ending;
 
 // A user's budget can be too large by many orders of magnitude, and a test must end nevertheless.
+// The limit is on processor time, so that a busy machine does not change the verdict.
 constexpr Duration kTimeOfUsersSearch = Duration::seconds(120);
 
 int usage(const std::string& problem, std::string_view command = "explore") {
@@ -252,7 +253,7 @@ class Exploration {
     if (command_.states == 0 && command_.resume.empty()) command_.states = model_->default_states;
     if (command_.limits.bytes == 0) command_.limits.bytes = model_->default_megabytes * 1'000'000;
     if (command_.limits.real_ns == 0 && model_->is_users_code)
-      command_.limits.real_ns = kTimeOfUsersSearch.ns();
+      command_.limits.processor_ns = kTimeOfUsersSearch.ns();
     Resumed resumed(command_.resume, subject_json(*model_, command_.settings));
     if (!resumed.problem().empty()) return usage(resumed.problem());
     std::optional<ExploreWatch> watch(std::in_place, model_->name, command_.limits);

@@ -1,6 +1,7 @@
 #include "tools/holdfast-sim/explore/watch.h"
 
 #include <chrono>
+#include <ctime>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,10 @@ namespace holdfast::tools {
 namespace {
 
 constexpr std::int64_t kSecondNs = 1'000'000'000;
+
+std::int64_t processor_ns() {
+  return std::int64_t{std::clock()} * (kSecondNs / CLOCKS_PER_SEC);
+}
 
 std::int64_t now_ns() {
   return std::chrono::steady_clock::now().time_since_epoch().count();
@@ -44,6 +49,7 @@ ExploreWatch::ExploreWatch(std::string name, Limits limits)
     : name_(std::move(name)),
       limits_(limits),
       began_ns_(now_ns()),
+      processor_began_ns_(processor_ns()),
       next_line_ns_(began_ns_ + 2 * kSecondNs) {}
 
 std::int64_t ExploreWatch::real_ns() const {
@@ -59,6 +65,8 @@ bool ExploreWatch::go_on(const explore::Progress& progress) {
   }
   if (interrupt_signal() != 0) stopped_by_ = "interrupted";
   if (limits_.real_ns > 0 && now - began_ns_ > limits_.real_ns) stopped_by_ = "the time is up";
+  if (limits_.processor_ns > 0 && processor_ns() - processor_began_ns_ > limits_.processor_ns)
+    stopped_by_ = "the time is up";
   if (limits_.bytes > 0 && progress.bytes > limits_.bytes) stopped_by_ = "the memory is used up";
   return stopped_by_.empty();
 }

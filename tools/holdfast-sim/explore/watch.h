@@ -14,10 +14,11 @@ namespace holdfast::tools {
 
 class ExploreWatch {
  public:
-  // The limits of real time and of memory.  0 means no limit.
+  // The limits of real time, memory and processor time.  0 means no limit.
   struct Limits {
     std::int64_t real_ns = 0;
     std::uint64_t bytes = 0;
+    std::int64_t processor_ns = 0;
   };
 
   explicit ExploreWatch(std::string name) : ExploreWatch(std::move(name), Limits{}) {}
@@ -41,6 +42,7 @@ class ExploreWatch {
   Limits limits_;
   ProgressLine line_;
   std::int64_t began_ns_;
+  std::int64_t processor_began_ns_;
   std::int64_t next_line_ns_;
   std::string stopped_by_;
 };
