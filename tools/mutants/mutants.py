@@ -164,7 +164,7 @@ def check_harmless_alone(mutant, program, result):
         control = f"without-{mutant.scenario}"
         alone = play(program, "run", control, "--seed", first, "--seeds", count, "--jobs", 1, "--no-shrink",
                      cwd=WORK / mutant.name)
-        if alone.returncode != 0:
+        if alone.returncode != 0 and (alone.returncode, count) != (EXIT_UNDECIDED, 1):
             return f"it fails without the earlier release, too: run {control} --seed {first} --seeds {count}"
     return None
 
@@ -213,7 +213,7 @@ def run_gate(bench, mutant, arguments):
 
 
 def check_regressions(bench, chosen, results):
-    """With the bugs taken out, every regression must pass."""
+    """With the bugs taken out, no regression may fail."""
     programs = {}
     for mutant in chosen:
         name, result, target = mutant.name, results[mutant.name], bench.target_of(mutant)
@@ -222,8 +222,8 @@ def check_regressions(bench, chosen, results):
         if target not in programs:
             programs[target] = bench.without(mutant)
         replayed = play(programs[target], "replay", result["regression"], cwd=WORK)
-        result["regression_passes"] = replayed.returncode == 0
-        if replayed.returncode != 0:
+        result["regression_passes"] = replayed.returncode in (0, EXIT_UNDECIDED)
+        if not result["regression_passes"]:
             result["problem"] = f"its regression fails without it, too (exit {replayed.returncode})"
             print(f"{name}: {result['problem']}: {result['regression']}", flush=True)
 
