@@ -69,11 +69,15 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
   return paths;
 }
 
+std::string undecided_comment(const SeedRecord& record) {
+  return "# Undecided: " + record.note.substr(0, record.note.find('\n')) + "\n";
+}
+
 bool is_unexpectedly_undecided(const std::string& what, const SeedRecord& record) {
   if (record.failed() || record.figures.outcome != scenarios::RunOutcome::kUndecided) return false;
   if (std::error_code ignored; !std::filesystem::is_regular_file(what, ignored)) return true;
   const std::string text = read_text(what, kPlanBytesMax).value_or("");
-  return text.find("# Undecided: " + record.note + "\n") == std::string::npos;
+  return text.find(undecided_comment(record)) == std::string::npos;
 }
 
 std::vector<std::string> changed_files(const scenarios::Recording& recorded,

@@ -40,8 +40,11 @@ std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,
                             const SeedRecord& record);
 
+// Returns the line by which a plan file says that its run is meant to be undecided like this one.
+std::string undecided_comment(const SeedRecord& record);
+
 // Returns true if the run is undecided, and so has tested nothing, unless `what` is a plan file
-// that expects this with the comment "# Undecided: " and the run's reason.
+// that has its undecided_comment().
 bool is_unexpectedly_undecided(const std::string& what, const SeedRecord& record);
 
 // Returns the real files that the run has opened with other contents than the recorded run did.

@@ -302,6 +302,10 @@ int replay_command(const ReplayCommand& command) {
     print_result(*record, subject_of(file->plan));
     print_text("{}", left_out_text(subject_of(file->plan), name_of(file->plan.world.profile)));
   }
+  if (!quiet && is_undecided && !sim::parse_unsigned(command.what)) {
+    print_text("so the file tests nothing; if you expect that, add this line to it:\n{}",
+               undecided_comment(*record));
+  }
   if (!quiet && whole && file->recording) {
     for (const std::string& path : changed_files(*file->recording, *record))
       print_text("{} has changed since the run was recorded, so this is another run\n", path);

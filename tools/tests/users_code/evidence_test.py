@@ -69,9 +69,11 @@ def undecided(folder):
     # A kept failure that has become undecided no longer guards against its bug.
     expect_exit(call("run", "--seed", 1, "--no-shrink", cwd=folder, env=environment("text")), 12)
     file = next(folder.glob("holdfast-failures/*.plan"))
-    expect_exit(run("replay", file), 14)
+    expect_exit(replayed := run("replay", file), 14)
     expect_exit(kept := run("run", "--first", file.parent, "--budget", "1ns"), 14)
     check("0 passed, 0 failed (0 of them quarantined), 1 undecided" in kept.stdout, "kept", kept)
+    file.write_text(re.search(r"^# Undecided: .*\n", replayed.stdout, re.M)[0] + file.read_text())
+    expect_exit(run("replay", file), 0)
 
 
 def idle_check(folder):
