@@ -46,7 +46,7 @@ jobs:
           fetch-depth: 2
       - name: Build
         id: build
-        run: ./dev build
+        run: ./dev build release holdfast-sim
       - name: Failures of earlier runs of this branch
         uses: actions/cache/restore@v4
         with:
@@ -103,7 +103,7 @@ jobs:
       - uses: actions/checkout@v4
       - name: Build
         id: build
-        run: ./dev build
+        run: ./dev build release holdfast-sim
       - name: Play a shard
         run: |
           seeds=200000
@@ -129,7 +129,7 @@ jobs:
       - uses: actions/checkout@v4
       - name: Build
         id: build
-        run: ./dev build
+        run: ./dev build release holdfast-sim
       - uses: actions/download-artifact@v4
         with:
           path: shards

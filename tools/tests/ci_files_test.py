@@ -55,7 +55,7 @@ class Workflow:
     """Enough of GitHub's runner for the steps of our workflow."""
 
     # What a step with these ids does is not done here: the machine and the program are there.
-    SET_UP = {"packages": "apt-get ", "build": "./dev build"}
+    SET_UP = {"packages": "apt-get ", "build": "./dev build release holdfast-sim"}
 
     def __init__(self, folder):
         self.content = yaml.safe_load((CI / "github-actions.yml").read_text())
