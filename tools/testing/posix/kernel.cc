@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 
 #include "tools/testing/posix/kernel/call_names.h"
+#include "tools/testing/posix/kernel/files/copies.h"
 #include "tools/testing/posix/kernel/pipes.h"
 
 namespace holdfast::posix {
@@ -44,24 +45,11 @@ bool is_never_delayed(long number) {
 
 // Returns true for the calls by which a process changes files, or speaks to others.
 bool is_write(long number) {
-  constexpr std::array kWrites{SYS_write,
-                               SYS_writev,
-                               SYS_pwrite64,
-                               SYS_pwritev,
-                               SYS_sendto,
-                               SYS_sendmsg,
-                               SYS_fsync,
-                               SYS_fdatasync,
-                               SYS_rename,
-                               SYS_renameat,
-                               SYS_renameat2,
-                               SYS_link,
-                               SYS_linkat,
-                               SYS_unlink,
-                               SYS_unlinkat,
-                               SYS_mkdir,
-                               SYS_mkdirat,
-                               SYS_ftruncate};
+  constexpr std::array kWrites{SYS_write,     SYS_writev,    SYS_pwrite64, SYS_pwritev,
+                               SYS_sendto,    SYS_sendmsg,   SYS_sendfile, SYS_copy_file_range,
+                               SYS_fsync,     SYS_fdatasync, SYS_rename,   SYS_renameat,
+                               SYS_renameat2, SYS_link,      SYS_linkat,   SYS_unlink,
+                               SYS_unlinkat,  SYS_mkdir,     SYS_mkdirat,  SYS_ftruncate};
   return std::ranges::count(kWrites, number) != 0;
 }
 
@@ -113,7 +101,8 @@ Instant Kernel::step(const Message& input) {
   if (input.kind == Message::Kind::kCall) calls_.push_back(input);
   for (const std::shared_ptr<Process>& process : threads_.processes())
     if (input.kind == Message::Kind::kSignal && process->takes_signals)
-      signals_.send(*process, static_cast<int>(input.numbers[1]), Process::kFirstId);
+      signals_.send(*process,
+                    signal_info(static_cast<int>(input.numbers[1]), SI_USER, Process::kFirstId));
   tcp_.on_time();
   signals_.on_time();
   // Some runtimes sleep for microseconds, fifty times in a row.  A step for each sleep would take
@@ -168,6 +157,7 @@ long Kernel::answer(const SystemCall& call) {
   if (result == kNotModelled) result = polling_.answer(call);
   if (result == kNotModelled) result = signals_.answer(call);
   if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
+  if (result == kNotModelled) result = answer_about_copies(call, descriptors_);
   if (result == kNotModelled) result = names_.answer(call);
   if (result == kNotModelled) result = attributes_.answer(call);
   if (result == kNotModelled) result = sockets_.answer(call);
@@ -189,18 +179,18 @@ void Kernel::perform(const SystemCall& call) {
   SpinWatch::end(call.context->uc_mcontext);
   if (threads_.current().must_end) throw Threads::Ended();
   greg_t& result = call.context->uc_mcontext.gregs[REG_RAX];
-  bool was_interrupted = false;
+  std::optional<Threads::Interrupted> interruption;
   if (call.number == SYS_rt_sigreturn) {
     signals_.return_from_handler(call);
   } else {
     try {
       result = answer(call);
-    } catch (const Threads::Interrupted&) {
+    } catch (const Threads::Interrupted& how) {
       result = -EINTR;
-      was_interrupted = true;
+      interruption = how;
     }
   }
-  signals_.deliver(call, was_interrupted);
+  signals_.deliver(call, interruption);
 }
 
 void Kernel::on_system_call(const SystemCall& call) {

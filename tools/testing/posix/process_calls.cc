@@ -23,6 +23,12 @@ int shell_status_of(int status) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+siginfo_t info_about_end(int child, int status) {
+  siginfo_t info = signal_info(SIGCHLD, WIFEXITED(status) ? CLD_EXITED : CLD_KILLED, child);
+  info.si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+  return info;
+}
+
 }  // namespace
 
 long ProcessCalls::answer(const SystemCall& call) {
@@ -153,12 +159,7 @@ long ProcessCalls::describe_child(int kind, int id, siginfo_t* info, int options
   int status = 0;
   const long child = await_child(kind == P_PID ? id : -1, options, status);
   if (child < 0 || info == nullptr) return std::min(child, 0L);
-  *info = {};
-  if (child == 0) return 0;
-  info->si_signo = SIGCHLD;
-  info->si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
-  info->si_pid = static_cast<int>(child);
-  info->si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+  *info = child == 0 ? siginfo_t{} : info_about_end(static_cast<int>(child), status);
   return 0;
 }
 
@@ -188,7 +189,7 @@ void ProcessCalls::end_thread() {
     if (each->parent == self.id) each->parent = 0;
     if (each->id != self.parent || each->is_first()) continue;
     if (each->actions[SIGCHLD].handler == 1) self.parent = 0;
-    parts_.signals.send(*each, SIGCHLD, self.id);
+    parts_.signals.send(*each, info_about_end(self.id, *self.status));
   }
   threads_.processes().remove_if(
       [](const auto& each) { return each->has_ended && each->parent == 0; });

@@ -6,11 +6,13 @@
 #include <thread>
 
 #include <asm/prctl.h>
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <poll.h>
 #include <sched.h>
 #include <spawn.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -88,8 +90,6 @@ void ask_about_machine() {
                call(SYS_sched_get_priority_max, SCHED_FIFO));
   for (const long number : {SYS_clone3,
                             SYS_statx,
-                            SYS_sendfile,
-                            SYS_copy_file_range,
                             SYS_io_uring_setup,
                             SYS_membarrier,
                             SYS_get_mempolicy,
@@ -107,6 +107,8 @@ void ask_about_threads() {
   std::uintptr_t storage = 0;
   HOLDFAST_ASK(call(SYS_futex, &word, FUTEX_WAIT, 0));
   HOLDFAST_ASK(call(SYS_futex, &word, FUTEX_WAIT, 1, &moment));
+  const timespec wrong{0, 1'000'000'000};
+  HOLDFAST_ASK(call(SYS_futex, &word, FUTEX_WAIT, 1, &wrong));
   HOLDFAST_ASK(call(SYS_futex, &word, FUTEX_WAKE, 1));
   HOLDFAST_ASK(call(SYS_gettid) == call(SYS_getpid) && call(SYS_set_tid_address) == ::getpid());
   HOLDFAST_ASK(call(SYS_arch_prctl, ARCH_GET_FS, &storage) == 0 && storage == ::pthread_self());
@@ -149,6 +151,22 @@ void ask_about_signals() {
   handle(SIGUSR2, SA_ONSTACK);
   HOLDFAST_ASK(call(SYS_sigaltstack, &stack) + ::raise(SIGUSR2));
   HOLDFAST_ASK(handler_frame > other.data() && handler_frame < other.data() + other.size());
+}
+
+void ask_about_queued_signals() {
+  for (const int signal : {SIGRTMIN, SIGUSR2}) {
+    handle(signal);
+    const std::uint64_t one = 1UL << (signal - 1);
+    call(SYS_rt_sigprocmask, SIG_BLOCK, &one, nullptr, 8);
+    HOLDFAST_ASK(::kill(::getpid(), signal) + ::kill(::getpid(), signal) + ::raise(signal));
+    call(SYS_rt_sigprocmask, SIG_UNBLOCK, &one, nullptr, 8);
+    HOLDFAST_ASK(handled);
+  }
+  const std::uint64_t none = 0;
+  const timespec wrong{0, -1};
+  const itimerval wrong_timer{{}, {0, 1'000'000}};
+  HOLDFAST_ASK(call(SYS_rt_sigtimedwait, &none, nullptr, &wrong, 8));
+  HOLDFAST_ASK(call(SYS_setitimer, ITIMER_REAL, &wrong_timer));
 }
 
 void ask_about_timers() {
@@ -221,6 +239,21 @@ void ask_about_children() {
   HOLDFAST_ASK(std::system("/bin/true && exit 5"));
 }
 
+void ask_about_ends() {
+  sigset_t ends;
+  ::sigemptyset(&ends);
+  ::sigaddset(&ends, SIGCHLD);
+  ::sigprocmask(SIG_BLOCK, &ends, nullptr);
+  const int child = start_child("exit", 7);
+  siginfo_t info{};
+  HOLDFAST_ASK(::sigwaitinfo(&ends, &info) == SIGCHLD && info.si_pid == child);
+  HOLDFAST_ASK(info.si_code * 100 + info.si_status + status_of(child));
+  const int killed = start_child("pause", 0);
+  signalfd_siginfo told{};
+  HOLDFAST_ASK(::kill(killed, SIGKILL) + ::read(::signalfd(-1, &ends, 0), &told, sizeof told));
+  HOLDFAST_ASK(told.ssi_code * 100 + told.ssi_status + status_of(killed));
+}
+
 }  // namespace
 
 int act_as_child(const std::string& deed, int number) {
@@ -229,6 +262,7 @@ int act_as_child(const std::string& deed, int number) {
   if (deed == "group") return static_cast<int>(call(SYS_setpgid));
   if (deed == "write") return ::write(number, "abc", 3) == 3 ? 0 : errno;
   if (deed == "lock") return ::lockf(::open("inherited", O_RDWR), F_TLOCK, 0) == 0 ? 0 : errno;
+  if (deed == "pause") return ::pause();
   if (deed != "wait") return number;
   // The pipe is closed only when both threads have ended.
   std::thread(::pause).detach();
@@ -240,8 +274,10 @@ void ask_about_processes() {
                          ask_about_machine,
                          ask_about_threads,
                          ask_about_signals,
+                         ask_about_queued_signals,
                          ask_about_timers,
-                         ask_about_children})
+                         ask_about_children,
+                         ask_about_ends})
     ask();
 }
 

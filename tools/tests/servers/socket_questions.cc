@@ -1,4 +1,6 @@
-// Questions about pipes, sockets on loopback, and waiting for them.
+// Questions about pipes, sockets on loopback, waiting for them, and copies between descriptors.
+
+#include <csignal>
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -7,6 +9,8 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
+#include <sys/time.h>
 #include <sys/timerfd.h>
 
 #include "tools/tests/servers/questions.h"
@@ -20,8 +24,8 @@ int tcp(int flags = 0) {
   return static_cast<int>(call(SYS_socket, AF_INET, SOCK_STREAM | flags, 0));
 }
 
-long at_port(long number, int socket, int port) {
-  const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}};
+long at_port(long number, int socket, int port, in_addr_t host = INADDR_LOOPBACK) {
+  const sockaddr_in address{AF_INET, htons(port), {htonl(host)}};
   return call(number, socket, &address, sizeof address);
 }
 
@@ -94,6 +98,94 @@ void ask_about_waiting() {
   HOLDFAST_ASK(call(SYS_timerfd_gettime, timer, &soon) + soon.it_value.tv_nsec);
 }
 
+void ask_about_wrong_waits() {
+  const int counter = ::eventfd(1, 0);
+  const int epoll = ::epoll_create1(0);
+  epoll_event plain{EPOLLIN, {}};
+  epoll_event exclusive{EPOLLIN | EPOLLEXCLUSIVE, {}};
+  epoll_event once{EPOLLIN | EPOLLEXCLUSIVE | EPOLLONESHOT, {}};
+  for (const char* const device : {"/dev/null", "/dev/zero", "/dev/urandom", "/dev/random"})
+    HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_ADD, ::open(device, O_RDONLY), &plain));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_ADD, counter, &once));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_ADD, counter, &plain));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_MOD, counter, &exclusive));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_DEL, counter, nullptr));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_ADD, counter, &exclusive));
+  HOLDFAST_ASK(::epoll_ctl(epoll, EPOLL_CTL_MOD, counter, &plain));
+  for (timespec wrong : {timespec{0, 1'000'000'000}, {0, -1}, {-1, 0}}) {
+    const itimerspec setting{{}, wrong};
+    HOLDFAST_ASK(call(SYS_ppoll, nullptr, 0, &wrong));
+    HOLDFAST_ASK(call(SYS_pselect6, 0, nullptr, nullptr, nullptr, &wrong));
+    HOLDFAST_ASK(call(SYS_epoll_pwait2, epoll, &plain, 1, &wrong));
+    HOLDFAST_ASK(::timerfd_settime(::timerfd_create(CLOCK_MONOTONIC, 0), 0, &setting, nullptr));
+  }
+  timeval negative{0, -1};
+  HOLDFAST_ASK(call(SYS_select, 0, nullptr, nullptr, nullptr, &negative));
+}
+
+void ask_about_addresses() {
+  const in_addr_t other = INADDR_LOOPBACK + 1;
+  const int first = tcp();
+  const int second = tcp();
+  HOLDFAST_ASK(at_port(SYS_bind, first, 0, other) + ::listen(first, 9));
+  const int port = port_of(first);
+  HOLDFAST_ASK(at_port(SYS_connect, tcp(), port, other + 1));
+  HOLDFAST_ASK(at_port(SYS_bind, tcp(), port, INADDR_ANY));
+  HOLDFAST_ASK(at_port(SYS_bind, second, port, other + 1) + ::listen(second, 9));
+  HOLDFAST_ASK(at_port(SYS_connect, tcp(), port, other + 1) + await(second, POLLIN));
+  HOLDFAST_ASK(await(first, POLLIN, 0));
+  HOLDFAST_ASK(::close(second) + at_port(SYS_connect, tcp(), port, other) + await(first, POLLIN));
+}
+
+void ask_about_accepted() {
+  const int listener = tcp(SOCK_NONBLOCK);
+  const int client = tcp();
+  HOLDFAST_ASK(at_port(SYS_bind, listener, 0) + ::listen(listener, 9));
+  HOLDFAST_ASK(at_port(SYS_connect, client, port_of(listener)) + await(listener, POLLIN));
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlimit few{3, files.rlim_max};
+  HOLDFAST_ASK(::setrlimit(RLIMIT_NOFILE, &few) + ::accept(listener, nullptr, nullptr));
+  HOLDFAST_ASK(::creat("unmade", 0644));
+  HOLDFAST_ASK(::setrlimit(RLIMIT_NOFILE, &files) + await(listener, POLLIN, 0));
+  HOLDFAST_ASK(::access("unmade", F_OK));
+  const int server = ::accept(listener, nullptr, nullptr);
+  off_t at = 1;
+  HOLDFAST_ASK(call(SYS_sendfile, server, file_with("sent", "abcd"), &at, 9) * 10);
+  HOLDFAST_ASK(::recv(client, bytes, 3, MSG_WAITALL) + bytes[0] + at * 1000);
+
+  struct sigaction restarting = {};
+  restarting.sa_handler = [](int) {};
+  restarting.sa_flags = SA_RESTART;
+  const timeval patience{1000, 0};
+  const itimerval often{{0, 20'000}, {0, 20'000}};
+  const itimerval off{};
+  ::sigaction(SIGALRM, &restarting, nullptr);
+  ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  HOLDFAST_ASK(::setitimer(ITIMER_REAL, &often, nullptr));
+  HOLDFAST_ASK(::recv(client, bytes, 1, 0));
+  ::setitimer(ITIMER_REAL, &off, nullptr);
+}
+
+void ask_about_copies() {
+  const int from = file_with("from", "abcdef");
+  const int to = file_with("to");
+  const int appended = ::open("to", O_WRONLY | O_APPEND);
+  off_t read_at = 4;
+  off_t write_at = 5;
+  HOLDFAST_ASK(::lseek(from, 0, SEEK_SET) + call(SYS_sendfile, to, from, nullptr, 2));
+  HOLDFAST_ASK(call(SYS_copy_file_range, from, nullptr, to, nullptr, 1));
+  HOLDFAST_ASK(call(SYS_copy_file_range, from, &read_at, to, &write_at, 9));
+  HOLDFAST_ASK(call(SYS_copy_file_range, from, &read_at, to, &write_at, 9));
+  HOLDFAST_ASK(read_at * 10 + write_at);
+  HOLDFAST_ASK(::lseek(from, 0, SEEK_CUR) * 10 + ::lseek(to, 0, SEEK_CUR));
+  HOLDFAST_ASK(::pread(to, bytes, 9, 0) == 7 && std::memcmp(bytes, "abc\0\0ef", 7) == 0);
+  HOLDFAST_ASK(call(SYS_copy_file_range, from, nullptr, appended, nullptr, 1));
+  HOLDFAST_ASK(call(SYS_copy_file_range, from, nullptr, tcp(), nullptr, 1));
+  HOLDFAST_ASK(call(SYS_sendfile, appended, from, nullptr, 1));
+  HOLDFAST_ASK(call(SYS_sendfile, to, appended, nullptr, 1));
+}
+
 void ask_about_options() {
   const int socket = tcp();
   HOLDFAST_ASK(get(socket, SOL_SOCKET, SO_TYPE) + get(socket, SOL_SOCKET, SO_DOMAIN) * 10);
@@ -154,8 +246,14 @@ void ask_about_connections() {
 }  // namespace
 
 void ask_about_sockets() {
-  for (const auto ask :
-       {ask_about_pipes, ask_about_waiting, ask_about_options, ask_about_connections})
+  for (const auto ask : {ask_about_pipes,
+                         ask_about_waiting,
+                         ask_about_wrong_waits,
+                         ask_about_addresses,
+                         ask_about_accepted,
+                         ask_about_copies,
+                         ask_about_options,
+                         ask_about_connections})
     ask();
 }
 

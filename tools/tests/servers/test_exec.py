@@ -60,7 +60,7 @@ def test_fork_is_named_and_can_fail(simulator):
 
 @pytest.mark.parametrize("server, words", [
     ('["cat", "/missing"]', r"node 1 last prints .*/missing: No such file.*\n.*last ends .* 1"),
-    ('["redis-server", "--bind", "127.0.0.1"]', "node 1 last refuses .* only loopback may call"),
+    ('["redis-server", "--bind", "127.0.0.1"]', "node 1 last refuses .* listens at 127.0.0.1:6379"),
 ], ids=["ends", "loopback"])
 def test_a_server_that_never_answers_is_explained(simulator, server, words):
     text = f'[nodes]\nrun = {server}\n[calls.act]\nrun = ["redis-cli", "-h", "node1", "ping"]'

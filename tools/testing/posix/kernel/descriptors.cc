@@ -20,7 +20,10 @@ struct Device final : Description {
 
   long write(std::string_view bytes) override { return std::ssize(bytes); }
 
+  bool can_wait() const override { return has_queue; }
+
   MachineCalls* random = nullptr;
+  bool has_queue = false;
   bool gives_zeros = false;
 };
 
@@ -90,6 +93,7 @@ std::shared_ptr<Description> Descriptors::device(const char* path) {
   if (!is_random && name != "/dev/null" && name != "/dev/zero") return nullptr;
   auto device = std::make_shared<Device>();
   device->random = is_random ? &machine_ : nullptr;
+  device->has_queue = name == "/dev/random";
   device->gives_zeros = name == "/dev/zero";
   return device;
 }
@@ -147,11 +151,16 @@ long Descriptors::answer_about_messages(const SystemCall& call) {
   return receive(a[0], parts, a[2]);
 }
 
-long Descriptors::add(const std::shared_ptr<Description>& description, int flags, int least) {
+int Descriptors::lowest_free(int least) const {
   while (find(least))
     ++least;
+  return static_cast<rlim_t>(least) < machine_.limit_of(RLIMIT_NOFILE).rlim_cur ? least : -EMFILE;
+}
+
+long Descriptors::add(const std::shared_ptr<Description>& description, int flags, int least) {
+  least = lowest_free(least);
+  if (least < 0) return least;
   const auto at = static_cast<std::size_t>(least);
-  if (at >= machine_.limit_of(RLIMIT_NOFILE).rlim_cur) return -EMFILE;
   table().resize(std::max(table().size(), at + 1));
   table()[at] = {description, (flags & O_CLOEXEC) != 0};
   description->flags |= flags & O_NONBLOCK;
@@ -190,9 +199,14 @@ long Descriptors::duplicate(int from, int to, int flags) {
 
 bool Descriptors::await(const Description& description, unsigned event) {
   if ((description.flags & O_NONBLOCK) != 0) return false;
-  return threads_.wait(
-      [&] { return (description.events() & (event | POLLERR | POLLHUP)) != 0; },
-      threads_.now() + (event == POLLIN ? description.read_timeout : description.write_timeout));
+  const Duration timeout = event == POLLIN ? description.read_timeout : description.write_timeout;
+  try {
+    return threads_.wait([&] { return (description.events() & (event | POLLERR | POLLHUP)) != 0; },
+                         threads_.now() + timeout);
+  } catch (Threads::Interrupted& interruption) {
+    interruption.may_restart = timeout == Duration::max();
+    throw;
+  }
 }
 
 long Descriptors::receive_some(Description& from, std::span<char> to, int flags) {
@@ -245,7 +259,7 @@ long Descriptors::send(int descriptor, std::span<const iovec> parts, int flags) 
       const long put = to->write(std::string_view(bytes).substr(total));
       if (put == -EAGAIN && blocks && await(*to, POLLOUT)) continue;
       if (put == -EPIPE && total == 0 && (flags & MSG_NOSIGNAL) == 0)
-        threads_.current().pending |= signal_bit(SIGPIPE);
+        threads_.current().pending.add(signal_info(SIGPIPE, SI_USER, threads_.process().id));
       if (put < 0 && total == 0) return put;
       if (put > 0) total += static_cast<std::size_t>(put);
       if (put <= 0 || !blocks || to->type() == S_IFREG) break;

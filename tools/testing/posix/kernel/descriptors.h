@@ -37,6 +37,9 @@ class Description {
 
   virtual mode_t type() const { return S_IFCHR; }
 
+  // Returns false if epoll refuses the description, because it is always ready.
+  virtual bool can_wait() const { return type() != S_IFREG && type() != S_IFDIR; }
+
   // Returns the number of bytes that a socket has taken, and its peer has not acknowledged.
   virtual std::size_t unsent() const { return 0; }
 
@@ -73,6 +76,9 @@ class Descriptors {
 
   // Returns the new descriptor.  Of `flags`, O_NONBLOCK and O_CLOEXEC count.
   long add(const std::shared_ptr<Description>& description, int flags, int least = 0);
+
+  // Returns the descriptor that add() would take, or -EMFILE.
+  int lowest_free(int least = 0) const;
 
   // Opens a device such as /dev/null.  Returns null for any other path, or if `path` is null.
   std::shared_ptr<Description> device(const char* path);

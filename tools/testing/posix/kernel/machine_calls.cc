@@ -59,11 +59,9 @@ long MachineCalls::answer(const SystemCall& call) {
       return set_limit(a[0], a[1], nullptr);
     case SYS_prlimit64:
       return set_limit(a[1], a[2], a[3]);
-    // Libraries try these calls, and fall back to older ones after ENOSYS.
+    // The C library replaces these calls by older ones after ENOSYS.
     case SYS_clone3:
     case SYS_statx:
-    case SYS_sendfile:
-    case SYS_copy_file_range:
       return -ENOSYS;
     case SYS_io_uring_setup:
     case SYS_membarrier:

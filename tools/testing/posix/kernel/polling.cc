@@ -78,6 +78,7 @@ struct Timer final : Description {
     const itimerspec old{timespec_of(interval),
                          timespec_of(due == Instant::never() ? Duration() : due - threads.now())};
     if (wanted != nullptr) {
+      if (!is_valid(&wanted->it_value) || !is_valid(&wanted->it_interval)) return -EINVAL;
       interval = duration_of(&wanted->it_interval);
       const bool stops = duration_of(&wanted->it_value) == Duration();
       arm(stops ? Instant::never() : threads.deadline_of(clock, how, &wanted->it_value));
@@ -110,16 +111,19 @@ long Polling::answer(const SystemCall& call) {
     case SYS_poll:
       return poll(a[0], a[1], from_milliseconds(a[2]));
     case SYS_ppoll:
+      if (!is_valid(a[2])) return -EINVAL;
       threads_.block_during_call(a[3]);
       return poll(a[0], a[1], duration_of(static_cast<timespec*>(a[2])));
     case SYS_select: {
       timeval* const left = a[4];
+      if (left != nullptr && (left->tv_sec < 0 || left->tv_usec < 0)) return -EINVAL;
       timespec time = timespec_of(duration_of(left));
       const long result = select(a[0], {{a[1], a[2], a[3]}}, left != nullptr ? &time : nullptr);
       if (left != nullptr) *left = {time.tv_sec, time.tv_nsec / 1000};
       return result;
     }
     case SYS_pselect6:
+      if (!is_valid(a[4])) return -EINVAL;
       if (const SignalSet* const* const signals = a[5]) threads_.block_during_call(*signals);
       return select(a[0], {{a[1], a[2], a[3]}}, a[4]);
     case SYS_timerfd_create:
@@ -138,6 +142,7 @@ long Polling::answer(const SystemCall& call) {
     case SYS_epoll_ctl:
       return change_epoll(a[0], a[1], a[2], a[3]);
     case SYS_epoll_pwait2:
+      if (!is_valid(a[3])) return -EINVAL;
       threads_.block_during_call(a[4]);
       return wait_at_epoll(a[0], a[1], a[2], duration_of(static_cast<timespec*>(a[3])));
     case SYS_epoll_pwait:
@@ -202,7 +207,14 @@ long Polling::change_epoll(int descriptor, int operation, int watched, const epo
   if (!epoll || !open) return open && descriptors_.find(descriptor) ? -EINVAL : -EBADF;
   if (const auto inner = descriptors_.find<Epoll>(watched); inner && inner->has(*epoll))
     return inner == epoll ? -EINVAL : -ELOOP;
-  if (open->type() == S_IFREG || open->type() == S_IFDIR) return -EPERM;
+  if (!open->can_wait()) return -EPERM;
+  if (operation != EPOLL_CTL_DEL && (event->events & EPOLLEXCLUSIVE) != 0) {
+    constexpr unsigned kAllowed =
+        EPOLLEXCLUSIVE | EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET;
+    if (operation == EPOLL_CTL_MOD || (event->events & ~kAllowed) != 0 ||
+        descriptors_.find<Epoll>(watched))
+      return -EINVAL;
+  }
   std::list<Interest>& interests = epoll->interests;
   interests.remove_if([](const Interest& each) { return each.description.expired(); });
   const auto found = std::ranges::find_if(interests, [&](const Interest& each) {
@@ -210,6 +222,7 @@ long Polling::change_epoll(int descriptor, int operation, int watched, const epo
   });
   if (operation == EPOLL_CTL_ADD && found != interests.end()) return -EEXIST;
   if (operation != EPOLL_CTL_ADD && found == interests.end()) return -ENOENT;
+  if (operation == EPOLL_CTL_MOD && (found->wanted.events & EPOLLEXCLUSIVE) != 0) return -EINVAL;
   if (operation != EPOLL_CTL_ADD) interests.erase(found);
   if (operation != EPOLL_CTL_DEL) interests.push_back({watched, open, *event});
   return 0;

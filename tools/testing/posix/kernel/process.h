@@ -3,7 +3,10 @@
 // The state that the threads of one process share.  The first process of a machine is the test
 // program itself.  The others run executables, within the address space of the first.
 
+#include <algorithm>
 #include <array>
+#include <bit>
+#include <csignal>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -16,6 +19,8 @@
 
 #include "protocol/env/time.h"
 
+#include "tools/testing/posix/kernel/system_call.h"
+
 namespace holdfast::posix {
 
 class AddressSpace;
@@ -27,6 +32,45 @@ using SignalSet = std::uint64_t;
 constexpr SignalSet signal_bit(int signal) {
   return SignalSet{1} << (signal - 1);
 }
+
+// `sender` is the id of a process.
+inline siginfo_t signal_info(int signal, int code, int sender) {
+  siginfo_t info{};
+  info.si_signo = signal;
+  info.si_code = code;
+  info.si_pid = sender;
+  info.si_uid = kUserId;
+  return info;
+}
+
+// The signals that a thread or a process has not taken yet.  Real-time signals queue up, and each
+// other signal is pending at most once.
+class PendingSignals {
+ public:
+  SignalSet set() const { return set_; }
+
+  void add(const siginfo_t& info) {
+    constexpr int kFirstRealTime = 32;
+    if (info.si_signo >= kFirstRealTime || (set_ & signal_bit(info.si_signo)) == 0)
+      queue_.push_back(info);
+    set_ |= signal_bit(info.si_signo);
+  }
+
+  // Removes the lowest of the wanted signals.  `si_signo` is 0 if there is none.
+  siginfo_t take(SignalSet wanted) {
+    if ((set_ & wanted) == 0) return {};
+    const int signal = std::countr_zero(set_ & wanted) + 1;
+    const auto first = std::ranges::find(queue_, signal, &siginfo_t::si_signo);
+    const siginfo_t info = *first;
+    queue_.erase(first);
+    if (std::ranges::count(queue_, signal, &siginfo_t::si_signo) == 0) set_ &= ~signal_bit(signal);
+    return info;
+  }
+
+ private:
+  SignalSet set_ = 0;
+  std::vector<siginfo_t> queue_;
+};
 
 struct Process {
   struct Slot {
@@ -66,8 +110,7 @@ struct Process {
   int parent = 0;
   // True from vfork() until execve() or the end.
   bool borrows_memory = false;
-  SignalSet pending = 0;
-  std::array<int, kSignalsMax + 1> senders = {};
+  PendingSignals pending = {};
   Instant alarm = Instant::never();
   Duration alarm_interval = {};
   // As in ProgramContext::Command.

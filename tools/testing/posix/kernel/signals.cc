@@ -1,7 +1,6 @@
 #include "tools/testing/posix/kernel/signals.h"
 
 #include <algorithm>
-#include <bit>
 #include <csignal>
 #include <cstring>
 
@@ -82,13 +81,15 @@ struct Signals::Reader final : Description {
     const signalfd_siginfo result{.ssi_signo = static_cast<unsigned>(info.si_signo),
                                   .ssi_code = info.si_code,
                                   .ssi_pid = static_cast<unsigned>(info.si_pid),
-                                  .ssi_uid = kUserId};
+                                  .ssi_uid = kUserId,
+                                  .ssi_status = info.si_status};
     return static_cast<long>(bytes_of(result).copy(to.data(), to.size()));
   }
 
   unsigned events() const override {
     const std::shared_ptr<Process> own = process.lock();
-    const SignalSet pending = (own ? own->pending : 0) | signals.threads_.current().pending;
+    const SignalSet pending =
+        (own ? own->pending.set() : 0) | signals.threads_.current().pending.set();
     return (pending & wanted) != 0 ? POLLIN : 0;
   }
 
@@ -125,7 +126,7 @@ long Signals::answer(const SystemCall& call) {
     case SYS_tgkill:
       return kill_thread(a[1], a[2]);
     case SYS_rt_sigpending:
-      return store(a[0], (self.pending | self.process->pending) & self.blocked);
+      return store(a[0], self.all_pending() & self.blocked);
     case SYS_rt_sigsuspend:
       threads_.block_during_call(a[0]);
       return threads_.wait([] { return false; });
@@ -161,7 +162,7 @@ long Signals::kill(int id, int signal) {
   for (const std::shared_ptr<Process>& each : threads_.processes()) {
     if (id > 0 ? each->id != id : each->group != (id == 0 ? self.group : -id)) continue;
     if (each->is_first() && !self.is_first()) return -EPERM;
-    if (signal != 0) send(*each, signal, self.id);
+    if (signal != 0) send(*each, signal_info(signal, SI_USER, self.id));
     result = 0;
   }
   return result;
@@ -175,18 +176,18 @@ long Signals::kill_thread(int id, int signal) {
   if (signal == 0) return 0;
   if ((signal_bit(signal) & kStopping) != 0) return kNotModelled;
   if (!is_ignored(*thread->process, signal) || (thread->blocked & signal_bit(signal)) != 0)
-    thread->pending |= signal_bit(signal);
+    thread->pending.add(signal_info(signal, SI_TKILL, thread->process->id));
   return 0;
 }
 
-void Signals::send(Process& to, int signal, int sender) {
+void Signals::send(Process& to, const siginfo_t& info) {
+  const int signal = info.si_signo;
   if (signal == SIGKILL) return threads_.end_process(to, SIGKILL);
   const auto blocks = [&](const Threads::Thread& thread) {
     return thread.process.get() == &to && (thread.blocked & signal_bit(signal)) != 0;
   };
   if (is_ignored(to, signal) && std::ranges::none_of(threads_.all(), blocks)) return;
-  to.pending |= signal_bit(signal);
-  to.senders.at(static_cast<std::size_t>(signal)) = sender;
+  to.pending.add(info);
 }
 
 long Signals::set_action(unsigned signal, const Process::Action* action, Process::Action* before) {
@@ -218,6 +219,11 @@ long Signals::set_stack(const stack_t* stack, stack_t* before) {
 }
 
 long Signals::set_timer(int which, const itimerval* wanted, itimerval* before) {
+  const auto is_wrong = [](const timeval& time) {
+    return time.tv_sec < 0 || time.tv_usec < 0 || time.tv_usec >= 1'000'000;
+  };
+  if (wanted != nullptr && (is_wrong(wanted->it_value) || is_wrong(wanted->it_interval)))
+    return -EINVAL;
   const Duration first = wanted != nullptr ? duration_of(&wanted->it_value) : Duration();
   // Computing takes no time, so the timers of processor time would never be due.
   if (which != ITIMER_REAL)
@@ -241,7 +247,7 @@ Instant Signals::on_time() {
     if (process->alarm <= threads_.now()) {
       const Duration interval = process->alarm_interval;
       process->alarm = interval == Duration() ? Instant::never() : threads_.now() + interval;
-      send(*process, SIGALRM, 0);
+      send(*process, signal_info(SIGALRM, SI_KERNEL, 0));
       next = threads_.now();
     }
     next = std::min(next, process->alarm);
@@ -251,7 +257,8 @@ Instant Signals::on_time() {
 
 long Signals::await(SignalSet wanted, siginfo_t* info, const timespec* timeout) {
   const Threads::Thread& self = threads_.current();
-  const auto has_one = [&] { return ((self.pending | self.process->pending) & wanted) != 0; };
+  if (!is_valid(timeout)) return -EINVAL;
+  const auto has_one = [&] { return (self.all_pending() & wanted) != 0; };
   if (!threads_.wait(has_one, threads_.now() + duration_of(timeout))) return -EAGAIN;
   const siginfo_t taken = take(wanted);
   if (info != nullptr) *info = taken;
@@ -260,20 +267,10 @@ long Signals::await(SignalSet wanted, siginfo_t* info, const timespec* timeout) 
 
 siginfo_t Signals::take(SignalSet wanted) {
   Threads::Thread& self = threads_.current();
-  const bool is_own = (self.pending & wanted) != 0;
-  SignalSet& pending = is_own ? self.pending : self.process->pending;
-  siginfo_t info{};
-  if ((pending & wanted) == 0) return info;
-  info.si_signo = std::countr_zero(pending & wanted) + 1;
-  info.si_code = is_own ? SI_TKILL : SI_USER;
-  info.si_pid =
-      is_own ? self.process->id : self.process->senders.at(static_cast<std::size_t>(info.si_signo));
-  info.si_uid = kUserId;
-  pending &= ~signal_bit(info.si_signo);
-  return info;
+  return ((self.pending.set() & wanted) != 0 ? self.pending : self.process->pending).take(wanted);
 }
 
-void Signals::deliver(const SystemCall& call, bool was_interrupted) {
+void Signals::deliver(const SystemCall& call, std::optional<Threads::Interrupted> interruption) {
   Threads::Thread& self = threads_.current();
   greg_t* const registers = call.context->uc_mcontext.gregs;
   const auto repeat_call = [&] {
@@ -293,12 +290,13 @@ void Signals::deliver(const SystemCall& call, bool was_interrupted) {
             "that\nsignal, or send with MSG_NOSIGNAL.");
       return threads_.end_process(*self.process, signal);
     }
-    if (std::exchange(was_interrupted, false) && (action.flags & SA_RESTART) != 0 &&
+    if (interruption && interruption->may_restart && (action.flags & SA_RESTART) != 0 &&
         is_restartable(call))
       repeat_call();
+    interruption.reset();
     enter_handler(*call.context, info);
   }
-  if (was_interrupted) repeat_call();
+  if (interruption) repeat_call();
   self.blocked = std::exchange(self.blocked_after_call, std::nullopt).value_or(self.blocked);
 }
 

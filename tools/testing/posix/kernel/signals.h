@@ -17,12 +17,12 @@ class Signals {
 
   // Makes the running thread enter the handlers of its pending signals.  Requires: the registers
   // have the result of the call.  An interrupted call may be made again afterwards.
-  void deliver(const SystemCall& call, bool was_interrupted);
+  void deliver(const SystemCall& call, std::optional<Threads::Interrupted> interruption);
 
   // Answers rt_sigreturn(), which sets all registers.
   void return_from_handler(const SystemCall& call);
 
-  void send(Process& to, int signal, int sender);
+  void send(Process& to, const siginfo_t& info);
 
   // Sends the signals of timers that are due, and returns when the next one is.
   Instant on_time();

@@ -12,8 +12,6 @@
 namespace holdfast::posix {
 namespace {
 
-constexpr std::uint32_t kNetwork = 0xc0'00'02'00;
-
 // A socket option is identified by its level and its name.
 using SocketOption = std::pair<int, int>;
 
@@ -60,9 +58,11 @@ std::map<SocketOption, std::string> default_options() {
 }
 
 sockaddr_in address_of(Endpoint endpoint) {
-  return {AF_INET,
-          htons(endpoint.port),
-          {htonl(endpoint.machine == 0 ? INADDR_LOOPBACK : kNetwork + endpoint.machine)}};
+  return {AF_INET, htons(static_cast<std::uint16_t>(endpoint.port)), {htonl(endpoint.address)}};
+}
+
+Endpoint endpoint_of(const sockaddr_in& address) {
+  return {ntohl(address.sin_addr.s_addr), ntohs(address.sin_port)};
 }
 
 long copy_out(const std::string& bytes, void* to, socklen_t* size) {
@@ -78,7 +78,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
   Socket(Threads& its_threads, Tcp& its_tcp) : threads(its_threads), tcp(its_tcp) {}
 
   ~Socket() override {
-    if (listener != nullptr) tcp.stop_listening(ntohs(name.sin_port));
+    if (listener != nullptr) tcp.stop_listening(name);
     if (!connection) return;
     const auto how = from_bytes<linger>(options[kLinger]);
     how.l_onoff != 0 && how.l_linger == 0 ? tcp.reset(*connection, 0) : tcp.close(*connection);
@@ -148,25 +148,21 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
 
   int take_error() const {
     const int error = connection ? std::exchange(connection->error, 0) : 0;
-    if (error != 0) {
-      const sockaddr_in peer = address_of(connection->peer);
-      threads.note("socket_error {} with {}:{}",
-                   ::strerrorname_np(error),
-                   ::inet_ntoa(peer.sin_addr),
-                   connection->peer.port);
-    }
+    if (error != 0)
+      threads.note(
+          "socket_error {} with {}", ::strerrorname_np(error), to_string(connection->peer));
     return error;
   }
 
   void attach(std::shared_ptr<TcpConnection> its_connection) {
     connection = std::move(its_connection);
-    name = address_of(connection->local);
+    name = connection->local;
     apply_options();
   }
 
   long shut_down(int how) {
     if (std::exchange(listener, nullptr) != nullptr) {
-      tcp.stop_listening(ntohs(name.sin_port));
+      tcp.stop_listening(name);
       return 0;
     }
     if (!connection || connection->is_broken) return -ENOTCONN;
@@ -215,7 +211,9 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
 
   Threads& threads;
   Tcp& tcp;
-  sockaddr_in name{AF_INET};
+  Endpoint name;
+  // The address before connect(), which the socket gets back if that call fails.
+  std::uint32_t chosen_address = 0;
   std::map<SocketOption, std::string> options = default_options();
   TcpListener* listener = nullptr;
   std::shared_ptr<TcpConnection> connection;
@@ -256,7 +254,7 @@ long SocketCalls::answer(const SystemCall& call) {
       return result == kNotModelled ? threads_.decline(call, ENOPROTOOPT) : result;
     }
     case SYS_getsockname:
-      return socket ? copy_out(bytes_of(socket->name), a[1], a[2]) : invalid;
+      return socket ? copy_out(bytes_of(address_of(socket->name)), a[1], a[2]) : invalid;
     case SYS_getpeername: {
       if (!socket) return invalid;
       const TcpConnection* const c = socket->connection.get();
@@ -279,37 +277,28 @@ long SocketCalls::create(const SystemCall& call) {
   return descriptors_.add(std::make_shared<Socket>(threads_, tcp_), type);
 }
 
-std::optional<Endpoint> SocketCalls::endpoint_of(const sockaddr_in& address) const {
-  const std::uint32_t host = ntohl(address.sin_addr.s_addr);
-  if (host == INADDR_ANY || host >> 24 == IN_LOOPBACKNET)
-    return Endpoint{0, ntohs(address.sin_port)};
-  if (host <= kNetwork || host > kNetwork + static_cast<unsigned>(machines_)) return std::nullopt;
-  return Endpoint{static_cast<std::uint16_t>(host - kNetwork), ntohs(address.sin_port)};
-}
-
 void SocketCalls::choose_port(Socket& socket) {
-  if (socket.name.sin_port == 0)
-    socket.name.sin_port = htons(static_cast<std::uint16_t>(40'000 + ports_chosen_++ % 20'000));
+  if (socket.name.port == 0) socket.name.port = 40'000 + ports_chosen_++ % 20'000;
 }
 
 long SocketCalls::bind(Socket& socket, const sockaddr_in* address) {
   if (address->sin_family != AF_INET) return -EAFNOSUPPORT;
-  if (socket.name.sin_port != 0) return -EINVAL;
-  const std::optional<Endpoint> own = endpoint_of(*address);
-  if (!own || (own->machine != 0 && own->machine != self_.value)) return -EADDRNOTAVAIL;
+  if (socket.name.port != 0) return -EINVAL;
+  const Endpoint own = endpoint_of(*address);
+  if (own.address != 0 && !own.is_loopback() && own.machine() != self_.value) return -EADDRNOTAVAIL;
   const bool shares_listener = socket.has({SOL_SOCKET, SO_REUSEPORT});
-  if (tcp_.has_listener(own->port)) return shares_listener ? kNotModelled : -EADDRINUSE;
+  if (tcp_.listener_for(own) != nullptr) return shares_listener ? kNotModelled : -EADDRINUSE;
   const bool shares_port = socket.has(kReuseAddress) || shares_listener;
   std::erase_if(bound_, [](const auto& each) { return each.expired(); });
   const auto is_in_the_way = [&](const std::weak_ptr<Socket>& each) {
     const std::shared_ptr<Socket> other = each.lock();
-    return other->name.sin_port == address->sin_port &&
+    return other->name.overlaps(own) &&
            !(shares_port && (other->has(kReuseAddress) || shares_listener));
   };
-  if (own->port != 0 &&
-      (std::ranges::any_of(bound_, is_in_the_way) || tcp_.is_in_use(own->port, shares_port)))
+  if (own.port != 0 &&
+      (std::ranges::any_of(bound_, is_in_the_way) || tcp_.is_in_use(own, shares_port)))
     return -EADDRINUSE;
-  socket.name = *address;
+  socket.name = own;
   choose_port(socket);
   bound_.push_back(socket.weak_from_this());
   return 0;
@@ -318,27 +307,30 @@ long SocketCalls::bind(Socket& socket, const sockaddr_in* address) {
 long SocketCalls::listen(Socket& socket, unsigned backlog) {
   if (socket.connection) return -EINVAL;
   choose_port(socket);
-  if (socket.listener == nullptr) socket.listener = tcp_.listen(ntohs(socket.name.sin_port));
+  if (socket.listener == nullptr) socket.listener = tcp_.listen(socket.name);
   if (socket.listener == nullptr) return -EADDRINUSE;
   socket.listener->backlog = backlog;
   socket.listener->shares_port = socket.has(kReuseAddress);
-  socket.listener->is_loopback_only = ntohl(socket.name.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
   return 0;
 }
 
 long SocketCalls::accept(Socket& socket, sockaddr* address, socklen_t* size, int flags) {
+  // Without a free descriptor, Linux does not wait, and leaves the connection in the queue.
+  if (descriptors_.lowest_free() < 0) return -EMFILE;
   if (socket.listener != nullptr && socket.listener->queue.empty() &&
       !descriptors_.await(socket, POLLIN))
     return -EAGAIN;
   if (socket.listener == nullptr) return -EINVAL;
   const auto accepted = std::make_shared<Socket>(threads_, tcp_);
+  const long descriptor = descriptors_.add(accepted, flags);
+  if (descriptor < 0) return descriptor;
   accepted->options = socket.options;
   accepted->is_connected = true;
   accepted->attach(socket.listener->queue.front());
   socket.listener->queue.pop_front();
   threads_.rekey(accepted->connection->key);
   copy_out(bytes_of(address_of(accepted->connection->peer)), address, size);
-  return descriptors_.add(accepted, flags);
+  return descriptor;
 }
 
 long SocketCalls::connect(Socket& socket, const sockaddr_in* address) {
@@ -346,11 +338,18 @@ long SocketCalls::connect(Socket& socket, const sockaddr_in* address) {
   if (socket.is_connected || socket.listener != nullptr) return -EISCONN;
   const bool begins = !socket.connection;
   if (begins) {
-    const std::optional<Endpoint> peer = endpoint_of(*address);
-    if (!peer) return -ENETUNREACH;
+    Endpoint peer = endpoint_of(*address);
+    if (peer.address == 0) peer.address = INADDR_LOOPBACK;
+    if (!peer.is_loopback() && (peer.machine() < 1 || peer.machine() > machines_))
+      return -ENETUNREACH;
+    if (socket.name.is_loopback() && !peer.is_loopback() && peer.machine() != self_.value)
+      return -EINVAL;
     choose_port(socket);
-    const std::uint16_t own = peer->machine == 0 ? 0 : self_.value;
-    socket.attach(tcp_.connect({own, ntohs(socket.name.sin_port)}, *peer));
+    Endpoint own = socket.name;
+    if (own.address == 0)
+      own.address = peer.is_loopback() ? INADDR_LOOPBACK : Endpoint::kNetwork + self_.value;
+    socket.chosen_address = socket.name.address;
+    socket.attach(tcp_.connect(own, peer));
   }
   if (socket.events() == 0 && !descriptors_.await(socket, POLLOUT))
     return begins ? -EINPROGRESS : -EALREADY;
@@ -358,6 +357,7 @@ long SocketCalls::connect(Socket& socket, const sockaddr_in* address) {
   if (socket.is_connected) return 0;
   const int error = socket.take_error();
   socket.connection.reset();
+  socket.name.address = socket.chosen_address;
   return error != 0 ? -error : -ECONNABORTED;
 }
 

@@ -28,8 +28,6 @@ class SocketCalls {
   long listen(Socket& socket, unsigned backlog);
   long accept(Socket& socket, sockaddr* address, socklen_t* size, int flags);
   long connect(Socket& socket, const sockaddr_in* address);
-  // Returns nullopt if no machine has the address.
-  std::optional<Endpoint> endpoint_of(const sockaddr_in& address) const;
   void choose_port(Socket& socket);
 
   Threads& threads_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include <arpa/inet.h>
+
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/definition/history_text.h"
@@ -80,6 +82,10 @@ void take_bytes(TcpConnection& c, const Tcp::Segment& segment, std::string_view 
 
 }  // namespace
 
+std::string to_string(Endpoint endpoint) {
+  return fmt::format("{}:{}", ::inet_ntoa({htonl(endpoint.address)}), endpoint.port);
+}
+
 std::string segment_text(std::string_view frame) {
   constexpr std::size_t kShown = 60;
   const auto segment = take_header(frame);
@@ -113,32 +119,39 @@ std::shared_ptr<TcpConnection> Tcp::connect(Endpoint local, Endpoint peer) {
   return connection;
 }
 
-TcpListener* Tcp::listen(std::uint16_t port) {
-  return listeners_.contains(port) ? nullptr : &listeners_[port];
+TcpListener* Tcp::listen(Endpoint at) {
+  return listener_for(at) != nullptr ? nullptr : &listeners_[at];
 }
 
-bool Tcp::is_in_use(std::uint16_t port, bool shares_port) const {
-  const auto lingers = [&](bool shares) {
-    return lingering_.contains({port, shares}) && lingering_.at({port, shares}) > threads_.now();
+TcpListener* Tcp::listener_for(Endpoint at) {
+  for (auto& [own, listener] : listeners_)
+    if (own.overlaps(at)) return &listener;
+  return nullptr;
+}
+
+bool Tcp::is_in_use(Endpoint at, bool shares_port) const {
+  const auto is_in_the_way = [&](Endpoint other, bool other_shares) {
+    return other.overlaps(at) && !(shares_port && other_shares);
   };
-  return lingers(false) || (!shares_port && lingers(true)) ||
-         std::ranges::any_of(connections_, [&](const auto& each) {
-           const TcpConnection& c = *each.second;
-           return c.local.port == port && !c.is_broken && !(shares_port && c.shares_port);
-         });
+  for (const auto& [what, until] : lingering_)
+    if (until > threads_.now() && is_in_the_way(what.first, what.second)) return true;
+  return std::ranges::any_of(connections_, [&](const auto& each) {
+    return !each.second->is_broken && is_in_the_way(each.second->local, each.second->shares_port);
+  });
 }
 
-void Tcp::stop_listening(std::uint16_t port) {
-  for (const std::shared_ptr<TcpConnection>& waiting : listeners_.at(port).queue)
+void Tcp::stop_listening(Endpoint at) {
+  for (const std::shared_ptr<TcpConnection>& waiting : listeners_.at(at).queue)
     reset(*waiting, ECONNRESET);
-  listeners_.erase(port);
+  listeners_.erase(at);
 }
 
 void Tcp::transmit(Segment segment, std::string_view bytes) {
   std::string frame = bytes_of(segment).append(bytes);
   frame.insert(0, bytes_of(hash_bytes(frame)));
-  if (segment.from.machine == segment.to.machine) return own_frames_.push_back(std::move(frame));
-  simulator_.send({Message::Kind::kSend, {segment.to.machine}, std::move(frame)});
+  const int to = segment.to.machine();
+  if (to == 0 || to == simulator_.self().value) return own_frames_.push_back(std::move(frame));
+  simulator_.send({Message::Kind::kSend, {to}, std::move(frame)});
 }
 
 void Tcp::send(TcpConnection& c, std::uint64_t flags, std::string_view bytes) {
@@ -186,21 +199,25 @@ void Tcp::refuse(const Segment& segment) {
 
 void Tcp::on_opening(const Segment& segment) {
   if (accepted_.contains(segment.from_token)) return;
-  const auto listener = listeners_.find(segment.to.port);
-  if (listener == listeners_.end()) return refuse(segment);
-  if (listener->second.is_loopback_only && segment.to.machine != 0) {
-    threads_.note("refuses a connection to port {}, where only loopback may call", segment.to.port);
+  const TcpListener* const listener = listener_for(segment.to);
+  if (listener == nullptr) {
+    for (const auto& [at, other] : listeners_) {
+      if (at.port == segment.to.port)
+        threads_.note("refuses a connection to {}, because it listens at {}",
+                      to_string(segment.to),
+                      to_string(at));
+    }
     return refuse(segment);
   }
   // The caller tries again if the queue is full.
-  if (listener->second.queue.size() > listener->second.backlog) return;
+  if (listener->queue.size() > listener->backlog) return;
   accepted_.insert(segment.from_token);
   TcpConnection& c = *add(segment.to, segment.from);
   c.peer_token = segment.from_token;
   c.key = segment.key;
   c.received = 1;
   c.is_arriving = true;
-  c.shares_port = listener->second.shares_port;
+  c.shares_port = listener->shares_port;
   update(c);
 }
 
@@ -235,10 +252,10 @@ void Tcp::on_frame(std::string_view frame) {
   take_bytes(c, *segment, frame);
   if (c.is_closed && !c.incoming.empty()) return reset(c, ECONNRESET);
   if (std::exchange(c.is_arriving, false)) {
-    const auto listener = listeners_.find(c.local.port);
-    if (listener == listeners_.end()) return reset(c, ECONNRESET);
-    listener->second.queue.push_back(found->second);
-    ++listener->second.arrivals;
+    TcpListener* const listener = listener_for(c.local);
+    if (listener == nullptr) return reset(c, ECONNRESET);
+    listener->queue.push_back(found->second);
+    ++listener->arrivals;
   }
   if (segment->flags != 0 || !frame.empty()) send(c, 0);
   update(c);
@@ -246,7 +263,7 @@ void Tcp::on_frame(std::string_view frame) {
 
 void Tcp::on_disconnect(int machine) {
   for (const auto& [token, c] : connections_)
-    if (c->peer.machine == machine) reset(*c, ECONNRESET);
+    if (c->peer.machine() == machine) reset(*c, ECONNRESET);
 }
 
 void Tcp::on_time() {
@@ -268,7 +285,7 @@ void Tcp::on_time() {
     const TcpConnection& c = *each.second;
     const bool is_over = c.is_closed && c.has_peer_ended && !has_unacknowledged(c);
     if (is_over && c.has_ended_first)
-      lingering_[{c.local.port, c.shares_port}] = threads_.now() + kTimeWait;
+      lingering_[{c.local, c.shares_port}] = threads_.now() + kTimeWait;
     return c.is_broken || is_over;
   });
 }

@@ -15,11 +15,30 @@
 
 namespace holdfast::posix {
 
+// Both numbers are in the host's byte order.
 struct Endpoint {
-  // 0 is the loopback address.
-  std::uint16_t machine = 0;
-  std::uint16_t port = 0;
+  // Machine N has the address kNetwork + N.
+  static constexpr std::uint32_t kNetwork = 0xc0'00'02'00;
+
+  bool is_loopback() const { return address >> 24 == 127; }
+
+  // Returns 0 for a loopback address.
+  int machine() const { return is_loopback() ? 0 : static_cast<int>(address - kNetwork); }
+
+  // Returns true if the two compete for a port.
+  bool overlaps(Endpoint other) const {
+    return port == other.port && (address == other.address || address == 0 || other.address == 0);
+  }
+
+  auto operator<=>(const Endpoint&) const = default;
+
+  // 0 stands for all addresses of the machine.
+  std::uint32_t address = 0;
+  std::uint32_t port = 0;
 };
+
+// Returns a text such as "192.0.2.1:7000".
+std::string to_string(Endpoint endpoint);
 
 struct TcpConnection {
   bool is_established() const { return acknowledged > 0 && received > 0; }
@@ -72,7 +91,6 @@ struct TcpConnection {
 };
 
 struct TcpListener {
-  bool is_loopback_only = false;
   bool shares_port = false;
   // As on Linux, the queue takes one more connection than this.
   std::size_t backlog = 0;
@@ -95,14 +113,15 @@ class Tcp {
 
   std::shared_ptr<TcpConnection> connect(Endpoint local, Endpoint peer);
 
-  // Returns null if the port has a listener.  The result is valid until stop_listening().
-  TcpListener* listen(std::uint16_t port);
-  void stop_listening(std::uint16_t port);
+  // Returns null if a listener is in the way.  The result is valid until stop_listening().
+  TcpListener* listen(Endpoint at);
+  void stop_listening(Endpoint at);
 
-  bool has_listener(std::uint16_t port) const { return listeners_.contains(port); }
+  // Returns a listener that overlaps `at`, or null.
+  TcpListener* listener_for(Endpoint at);
 
   // Returns true if a connection, or one that has just ended, keeps a new socket from the port.
-  bool is_in_use(std::uint16_t port, bool shares_port) const;
+  bool is_in_use(Endpoint at, bool shares_port) const;
 
   // Sends what is due after the program has read, written, shut down or set an option.
   void update(TcpConnection& connection);
@@ -137,10 +156,10 @@ class Tcp {
   const Duration timeout_;
   std::uint64_t opened_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
-  std::map<std::uint16_t, TcpListener> listeners_;
+  std::map<Endpoint, TcpListener> listeners_;
   // The ports of connections in TIME_WAIT, whether they share the port, and until when they keep
   // it.
-  std::map<std::pair<std::uint16_t, bool>, Instant> lingering_;
+  std::map<std::pair<Endpoint, bool>, Instant> lingering_;
   // The tokens of all openings that were accepted.
   std::set<std::uint64_t> accepted_;
   std::deque<std::string> own_frames_;

@@ -46,6 +46,10 @@ Duration duration_of(const timeval* time) {
   return duration_of(&exact);
 }
 
+bool is_valid(const timespec* time) {
+  return time == nullptr || (time->tv_sec >= 0 && time->tv_nsec >= 0 && time->tv_nsec < kSecondNs);
+}
+
 timespec timespec_of(Duration time) {
   const std::int64_t ns = std::max(time, Duration()).ns();
   return {ns / kSecondNs, ns % kSecondNs};
@@ -137,8 +141,7 @@ Instant Threads::deadline_of(clockid_t clock, int flags, const timespec* time) c
 }
 
 long Threads::sleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
-  if (time != nullptr && (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= kSecondNs))
-    return -EINVAL;
+  if (!is_valid(time)) return -EINVAL;
   const Instant deadline = deadline_of(clock, flags, time);
   try {
     return wait([] { return false; }, deadline);
@@ -237,6 +240,7 @@ long Threads::futex(const SystemCall& call) {
   if (operation == FUTEX_REQUEUE || operation == FUTEX_CMP_REQUEUE) return wake(word, INT_MAX);
   const bool is_absolute = operation == FUTEX_WAIT_BITSET && bits == FUTEX_BITSET_MATCH_ANY;
   if (operation != FUTEX_WAIT && !is_absolute) return kNotModelled;
+  if (!is_valid(call.arguments[3])) return -EINVAL;
   if (*word != value) return -EAGAIN;
   const clockid_t clock = (flags & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   Thread& self = *current_;
@@ -386,7 +390,10 @@ void Threads::block_during_call(const SignalSet* signals) {
 }
 
 long Threads::decline(const SystemCall& call, int error) {
-  const std::string name = name_of(call);
+  return decline(name_of(call), error);
+}
+
+long Threads::decline(const std::string& name, int error) {
   simulator_.send({Message::Kind::kCounted, {}, "refused " + name});
   if (declined_.insert(name).second) note("refused {}: {}", name, ::strerrorname_np(error));
   return -error;

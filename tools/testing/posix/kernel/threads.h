@@ -30,6 +30,9 @@ namespace holdfast::posix {
 Duration duration_of(const timespec* time);
 Duration duration_of(const timeval* time);
 
+// Returns false if Linux refuses this time with EINVAL.  Null is valid.
+bool is_valid(const timespec* time);
+
 // A negative time gives zero.
 timespec timespec_of(Duration time);
 
@@ -37,12 +40,17 @@ class Threads {
  public:
   // A wait throws these.  The first means that a signal is pending, and the second that the thread
   // must end.
-  struct Interrupted {};
+  struct Interrupted {
+    // False if SA_RESTART does not apply, as at a socket with a timeout.
+    bool may_restart = true;
+  };
 
   struct Ended {};
 
   struct Thread {
-    bool has_signal() const { return ((pending | process->pending) & ~blocked) != 0; }
+    SignalSet all_pending() const { return pending.set() | process->pending.set(); }
+
+    bool has_signal() const { return (all_pending() & ~blocked) != 0; }
 
     int id = 0;
     std::uint64_t key = 0;
@@ -53,7 +61,7 @@ class Threads {
     std::uintptr_t storage = 0;
     int* id_to_clear = nullptr;
 
-    SignalSet pending = 0;
+    PendingSignals pending = {};
     // Set while a call such as ppoll() has replaced `blocked`.
     std::optional<SignalSet> blocked_after_call = {};
     stack_t handler_stack{.ss_flags = SS_DISABLE};
@@ -171,6 +179,7 @@ class Threads {
 
   // Refuses a call as some Linux would, and counts that for the summary.  Returns `-error`.
   long decline(const SystemCall& call, int error);
+  long decline(const std::string& name, int error);
 
   // Adds a line to the timeline.
   template <typename... Values>

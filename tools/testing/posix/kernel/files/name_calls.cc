@@ -106,7 +106,6 @@ Paths::Found NameCalls::create(const Place& place, mode_t mode, const std::strin
 tl::expected<std::shared_ptr<DiskFile>, long> NameCalls::open_file(Name name,
                                                                    int flags,
                                                                    mode_t mode) {
-  if ((flags & O_TMPFILE) == O_TMPFILE) return tl::unexpected(-EOPNOTSUPP);
   if ((flags & O_PATH) != 0) flags &= O_PATH | O_DIRECTORY | O_NOFOLLOW;
   const bool creates = (flags & O_CREAT) != 0;
   const bool must_create = creates && (flags & O_EXCL) != 0;
@@ -142,6 +141,10 @@ tl::expected<std::shared_ptr<DiskFile>, long> NameCalls::open_file(Name name,
 
 long NameCalls::open(const Name& name, int flags, mode_t mode) {
   if (const auto device = descriptors_.device(name.text)) return descriptors_.add(device, flags);
+  // Not every file system can make a file without a name.
+  if ((flags & O_TMPFILE) == O_TMPFILE) return threads_.decline("open(O_TMPFILE)", EOPNOTSUPP);
+  // Linux takes the descriptor first, so a failure leaves no new or emptied file.
+  if (descriptors_.lowest_free() < 0) return -EMFILE;
   const auto file = open_file(name, flags, mode);
   return file ? descriptors_.add(*file, flags) : file.error();
 }
