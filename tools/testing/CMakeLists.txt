@@ -4,7 +4,7 @@ set(public gtest.h protocol.h rapidcheck.h simulation.h)
 list(APPEND public runner/plays.h runner/program.h runner/protocol_program.h protocols/protocol.h
   services/simulation.h)
 if(HOLDFAST_HAS_PROGRAM)
-  list(APPEND public program.h posix/durability.h posix/program.h)
+  list(APPEND public program.h posix/durability.h posix/left_out.h posix/program.h)
 endif()
 list(TRANSFORM public PREPEND tools/testing/)
 set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h)

@@ -8,4 +8,5 @@
 //   }
 
 #include "tools/testing/posix/durability.h"
+#include "tools/testing/posix/left_out.h"
 #include "tools/testing/posix/program.h"

@@ -49,6 +49,9 @@ int main(int argc, char** argv) {
   Program program = durability_test(
       "leveldb", [](ProgramContext& context) { return std::make_unique<LevelDb>(context); });
   program.switches = {"no_sync"};
+  // LevelDB drops a log that it cannot list, open or read, with the acknowledged writes in it.
+  using enum holdfast::sim::FaultKind;
+  program.without = {kDirectoryError, kOpenError, kReadError};
   program.calls_max = 400;
   return program_main(argc, argv, {program});
 }

@@ -1,5 +1,6 @@
 // Tests RocksDB, with its own threads and files, under losses of power (docs/test/libraries.md).
 
+#include <cstdarg>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -11,11 +12,19 @@ namespace {
 
 using namespace holdfast::testing;
 
+// Debian's RocksDB 7.8 has assertions, and one fails after a failed write to the file LOG.
+struct NoLog final : rocksdb::Logger {
+  using Logger::Logv;
+
+  void Logv(const char*, va_list) override {}
+};
+
 class RocksDb final : public DurableStore {
  public:
   explicit RocksDb(const ProgramContext& context) {
     rocksdb::Options options;
     options.create_if_missing = true;
+    options.info_log = std::make_shared<NoLog>();
     // A small write buffer fills quickly, so that RocksDB's background threads have to flush it.
     options.write_buffer_size = 64 << 10;
     check(rocksdb::DB::Open(options, ".", &db_));

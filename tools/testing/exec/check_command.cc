@@ -1,14 +1,24 @@
 #include "tools/testing/exec/check_command.h"
 
+#include <array>
+#include <chrono>
+#include <csignal>
 #include <cstring>
 #include <stdexcept>
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <poll.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "protocol/text/units.h"
+
+#include "tools/common/interrupt.h"
 
 namespace holdfast::exec {
 namespace {
@@ -33,35 +43,83 @@ std::string line_of(const Call& call) {
   return line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
-// Returns the status for wait(), and the standard output.
-std::pair<int, std::string> run(const Words& words,
-                                const std::string& folder,
-                                const std::string& input) {
-  const int in = ::memfd_create("history", MFD_CLOEXEC);
-  const int out = ::memfd_create("objection", MFD_CLOEXEC);
-  int error = ::pwrite(in, input.data(), input.size(), 0) == std::ssize(input) ? 0 : ENOMEM;
+struct CommandEnd {
+  // An errno, if the command could not be started.
+  int error = 0;
+  // The status for wait().
+  int status = 0;
+};
+
+// Runs in a process of its own, which leads the command's process group.  Linux signals only a
+// direct child when the simulator dies, so this one passes that on to all the others.
+[[noreturn]] void supervise(const ServerTest::CheckCommand& command, pid_t parent, int report) {
+  ::setpgid(0, 0);
+  ::signal(SIGHUP, [](int) { ::kill(0, SIGKILL); });
+  ::prctl(PR_SET_PDEATHSIG, SIGHUP);
+  if (::getppid() != parent) ::_exit(1);
   std::vector<char*> arguments;
-  for (const std::string& word : words)
+  for (const std::string& word : command.words)
     arguments.push_back(const_cast<char*>(word.c_str()));
   arguments.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  ::posix_spawn_file_actions_adddup2(&actions, in, STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
-  ::posix_spawn_file_actions_addchdir_np(&actions, folder.c_str());
   pid_t child = 0;
-  int status = 0;
-  if (error == 0)
-    error = ::posix_spawn(&child, arguments[0], &actions, nullptr, arguments.data(), ::environ);
-  if (error == 0) TEMP_FAILURE_RETRY(::waitpid(child, &status, 0));
-  ::posix_spawn_file_actions_destroy(&actions);
+  CommandEnd end;
+  end.error =
+      ::chdir(command.folder.c_str()) != 0
+          ? errno
+          : ::posix_spawn(&child, arguments[0], nullptr, nullptr, arguments.data(), ::environ);
+  if (end.error == 0) TEMP_FAILURE_RETRY(::waitpid(child, &end.status, 0));
+  (void)!::write(report, &end, sizeof end);
+  ::kill(0, SIGKILL);
+  ::_exit(1);
+}
+
+// Runs the command with these standard descriptors.  Returns nullopt if its time is over, or if the
+// simulator is interrupted.
+std::optional<CommandEnd> run(const ServerTest::CheckCommand& command,
+                              std::array<int, 3> standard) {
+  std::array<int, 2> report{};
+  if (::pipe2(report.data(), O_CLOEXEC) != 0) return CommandEnd{errno};
+  const pid_t parent = ::getpid();
+  const pid_t leader = ::fork();
+  if (leader == 0) {
+    for (int descriptor = 0; const int wanted : standard)
+      ::dup2(wanted, descriptor++);
+    supervise(command, parent, report[1]);
+  }
+  std::optional<CommandEnd> end = leader < 0 ? std::optional(CommandEnd{errno}) : std::nullopt;
+  ::close(report[1]);
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::chrono::nanoseconds(command.limit.ns());
+  while (!end && std::chrono::steady_clock::now() < deadline && tools::interrupt_signal() == 0) {
+    pollfd entry{report[0], POLLIN, 0};
+    // Nothing arrives if the command has killed its own process group.
+    if (::poll(&entry, 1, 50) == 1)
+      (void)!::read(report[0], &end.emplace(CommandEnd{0, SIGKILL}), sizeof *end);
+  }
+  if (leader > 0) {
+    ::setpgid(leader, leader);
+    ::kill(-leader, SIGKILL);
+    TEMP_FAILURE_RETRY(::waitpid(leader, nullptr, 0));
+  }
+  ::close(report[0]);
+  return end;
+}
+
+// Returns the end of the command as run() does, and its standard output.
+std::pair<std::optional<CommandEnd>, std::string> ask(const ServerTest::CheckCommand& command,
+                                                      const std::string& input) {
+  const int in = ::memfd_create("history", MFD_CLOEXEC);
+  const int out = ::memfd_create("objection", MFD_CLOEXEC);
+  const std::optional<CommandEnd> end =
+      ::pwrite(in, input.data(), input.size(), 0) == std::ssize(input)
+          ? run(command, {in, out, STDERR_FILENO})
+          : CommandEnd{ENOMEM};
   std::string output(4000, '\0');
   output.resize(
       static_cast<std::size_t>(std::max(::pread(out, output.data(), output.size(), 0), 0L)));
   ::close(in);
   ::close(out);
-  if (error != 0) throw std::runtime_error(words[0] + " cannot be run: " + std::strerror(error));
-  return {status, output.substr(0, output.find_last_not_of('\n') + 1)};
+  return {end, output.substr(0, output.find_last_not_of('\n') + 1)};
 }
 
 }  // namespace
@@ -70,17 +128,44 @@ std::string input_of(const Call& call) {
   return fmt::format("{}_{}_", call.key, call.number);
 }
 
-testing::Check check_by_command(const Words& words, const std::string& folder) {
+bool is_idle(const ServerTest::CheckCommand& command) {
+  // A pipe shows what was read, also if the command opens /dev/stdin again.
+  std::array<int, 2> in{};
+  if (::pipe2(in.data(), O_CLOEXEC) != 0) return false;
+  const std::string line = line_of({.number = 1, .name = "trial"});
+  (void)!::write(in[1], line.data(), line.size());
+  ::close(in[1]);
+  const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  const auto end =
+      run({command.words, command.folder, std::min(command.limit, Duration::seconds(2))},
+          {in[0], nowhere, nowhere});
+  char first = 0;
+  const bool is_unread = ::read(in[0], &first, 1) == 1 && first == line.front();
+  ::close(in[0]);
+  ::close(nowhere);
+  return is_unread && end && end->error == 0 && end->status == 0;
+}
+
+testing::Check check_by_command(const ServerTest::CheckCommand& command) {
   const auto find = [=](const testing::History& history) -> std::optional<testing::Objection> {
     std::string lines;
     for (const Call& call : history)
       lines += line_of(call);
-    const auto [status, output] = run(words, folder, lines);
-    if (status == 0) return std::nullopt;
+    const std::string& program = command.words.front();
+    const auto [end, output] = ask(command, lines);
+    if (!end) {
+      return testing::Objection::undecided(
+          fmt::format("{} has not ended within {}; make it faster, or raise `check_timeout`",
+                      program,
+                      protocol_link::write_duration(command.limit)));
+    }
+    if (end->error != 0)
+      throw std::runtime_error(program + " cannot be run: " + std::strerror(end->error));
+    if (end->status == 0) return std::nullopt;
     // A script that fails with an exception exits with 1 too, but prints to its standard error.
-    if (status != W_EXITCODE(1, 0) || output.empty())
+    if (end->status != W_EXITCODE(1, 0) || output.empty())
       throw std::runtime_error(
-          words[0] +
+          program +
           " has failed itself; it must exit with 0, or print an objection and exit with 1");
     testing::Objection objection{output};
     for (const Call& call : history) {

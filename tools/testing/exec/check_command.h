@@ -10,7 +10,12 @@ namespace holdfast::exec {
 std::string input_of(const testing::Call& call);
 
 // The command reads one line of JSON for each call.  It exits with 0 if the history is right.  If
-// not, it prints why and exits with 1.
-testing::Check check_by_command(const Words& words, const std::string& folder);
+// not, it prints why and exits with 1.  If it takes too long, the run is undecided.  No process of
+// the command outlives it, or the simulator.
+testing::Check check_by_command(const ServerTest::CheckCommand& command);
+
+// Tries the command on a history of one open call.  Returns true if it accepts that without reading
+// it, and so would accept anything.
+bool is_idle(const ServerTest::CheckCommand& command);
 
 }  // namespace holdfast::exec

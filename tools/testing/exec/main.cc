@@ -1,9 +1,7 @@
 // Tests the servers that a TOML file describes.  `holdfast-sim exec FILE` starts this program.
 
-#include <algorithm>
 #include <cstdlib>
 
-#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/testing/exec/servers.h"
 #include "tools/testing/exec/test_file.h"
@@ -20,12 +18,6 @@ int main(int argc, char** argv) {
       tools::complain("exec", error.to_text());
     return tools::kExitUsage;
   }
-  const auto has_role = [](const auto& call) {
-    return call.role != holdfast::testing::Role::kOther;
-  };
-  if (test->check_name.empty() && test->check_command.empty() &&
-      std::ranges::any_of(test->calls, has_role))
-    tools::print_error("warning: {} has no `check`, so no run fails by a wrong answer\n", file);
   return holdfast::posix::run_programs(
-      argc, argv, {holdfast::exec::program_of(*test)}, test->inputs);
+      argc, argv, {holdfast::exec::program_of(*test)}, holdfast::exec::executables_of(*test));
 }

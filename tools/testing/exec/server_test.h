@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/testing/posix/program.h"
+#include "tools/testing/posix/program_subject.h"
 
 namespace holdfast::exec {
 
@@ -26,6 +26,16 @@ struct ServerTest {
     bool is_killed = false;
     // If true, a client makes no such call while it makes another.
     bool is_serial = false;
+    // True if a command has the placeholder {node}.
+    bool names_node = false;
+  };
+
+  struct CheckCommand {
+    Words words;
+    // The working directory.
+    std::string folder;
+    // The real time that the command may take for one history.
+    Duration limit = Duration::seconds(30);
   };
 
   struct File {
@@ -45,11 +55,10 @@ struct ServerTest {
   Words server;
   std::set<int> wrong_for_server;
   std::vector<CallKind> calls;
-  // At most one of these two is set.
+  // Either the name is set, or the command has words.
   std::string check_name;
-  Words check_command;
-  // The working directory of `check_command`.
-  std::string check_folder;
+  CheckCommand check_command;
+  posix::AfterFaults after_faults = posix::AfterFaults::kServe;
   // The real files that the test was read from.
   std::set<std::string> inputs;
 };

@@ -13,6 +13,8 @@
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/exec/check_command.h"
+#include "tools/testing/exec/placeholders.h"
+#include "tools/testing/protocols/callers.h"
 
 namespace holdfast::exec {
 namespace {
@@ -21,7 +23,6 @@ namespace fs = std::filesystem;
 using testing::Call;
 using testing::ProgramContext;
 using testing::Role;
-using Values = std::map<std::string, std::string>;
 
 // The time limit of a client command, as a multiple of the test's `timeout`.  Without a limit, most
 // clients would hang on a server that has lost power.
@@ -31,15 +32,6 @@ constexpr const char* kWrongExit = "wrong_exit";
 // The first file says that a new disk has been filled, and the second that this is durable.
 constexpr const char* kFilledMark = "/.filled";
 constexpr const char* kSyncedMark = "/.synced";
-
-std::string filled(std::string text, const Values& values) {
-  for (const auto& [name, value] : values) {
-    const std::string mark = "{" + name + "}";
-    for (std::size_t at = 0; (at = text.find(mark, at)) != std::string::npos; ++at)
-      if (at == 0 || text[at - 1] != '$') text.replace(at, mark.size(), value);
-  }
-  return text;
-}
 
 Values values_of(const ProgramContext& context) {
   const int id = context.self().value;
@@ -147,8 +139,10 @@ void perform(const ServerTest& test,
                                                : std::unique_lock<std::mutex>();
   if (kind.is_serial && !lock) return call.returns(std::nullopt);
   Values values = values_of(context);
-  const int node =
-      1 + static_cast<int>(mix(call.seed, call.number) % static_cast<unsigned>(test.program.nodes));
+  int node = testing::user::Servers::asked_by(call);
+  if (node == 0)
+    node = 1 + static_cast<int>(mix(call.seed, call.number) %
+                                static_cast<unsigned>(test.program.nodes));
   values.insert({{"node", "node" + std::to_string(node)},
                  {"key", call.key},
                  {"input", input_of(call)},
@@ -172,9 +166,9 @@ void perform(const ServerTest& test,
     context.emit(kWrongExit, {end.status});
   if (end.status == 0) {
     const bool is_read = kind.role == Role::kRead;
-    call.returns(!test.check_command.empty() ? end.output
-                 : is_read                   ? inputs_in(end.output, call.key)
-                                             : "");
+    call.returns(test.check_name.empty() ? end.output
+                 : is_read               ? inputs_in(end.output, call.key)
+                                         : "");
   } else if (kind.role == Role::kRead || (kind.not_done.contains(end.status) && !may_have_effect)) {
     call.returns(std::nullopt);
   }
@@ -209,9 +203,20 @@ testing::Program program_of(const ServerTest& test) {
     program.checks = {testing::linearizable(testing::register_model)};
   if (test.check_name == "list") program.checks = {testing::linearizable(testing::list_model)};
   if (test.check_name == "set") program.checks = {testing::nothing_lost()};
-  if (!test.check_command.empty())
-    program.checks = {check_by_command(test.check_command, test.check_folder)};
+  if (test.check_name == "none") program.checks = {testing::no_check()};
+  if (test.check_name.empty()) program.checks = {check_by_command(test.check_command)};
   return program;
+}
+
+posix::Executables executables_of(const ServerTest& test) {
+  posix::Executables executables{test.inputs, test.after_faults};
+  // A read shows best that a node serves.  Another call, such as a ping, may need no data.
+  for (const Role role : {Role::kRead, Role::kWrite, Role::kOther}) {
+    for (const ServerTest::CallKind& kind : test.calls)
+      if (kind.names_node && kind.role == role) executables.calls_at_node.push_back(kind.name);
+    if (!executables.calls_at_node.empty()) break;
+  }
+  return executables;
 }
 
 }  // namespace holdfast::exec

@@ -10,4 +10,6 @@ namespace holdfast::exec {
 // `test` must outlive the result.
 testing::Program program_of(const ServerTest& test);
 
+posix::Executables executables_of(const ServerTest& test);
+
 }  // namespace holdfast::exec

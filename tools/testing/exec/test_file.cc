@@ -17,7 +17,8 @@
 #include "real/client/config_reader.h"
 
 #include "tools/common/files.h"
-#include "tools/testing/posix/durability.h"
+#include "tools/testing/exec/check_command.h"
+#include "tools/testing/exec/placeholders.h"
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/posix/kernel/files/real_files.h"
 
@@ -28,6 +29,8 @@ namespace fs = std::filesystem;
 using Names = std::vector<std::string_view>;
 
 constexpr std::uint64_t kCopiedBytesMax = 16 << 20;
+// While a run is shrunk, it is taken for a crash after two minutes.
+constexpr Duration kCheckTimeoutMax = Duration::seconds(100);
 constexpr const char* kCommandType = R"(a command such as ["redis-server", "--port", "7000"])";
 const Names kMachinePlaceholders{"id", "address"};
 const Names kCallPlaceholders{"id", "address", "node", "key", "input", "number"};
@@ -82,6 +85,7 @@ class TestReader final : public real::ConfigReader {
           {"calls",
            "calls_max",
            "check",
+           "check_timeout",
            "clients",
            "copy",
            "date",
@@ -99,6 +103,7 @@ class TestReader final : public real::ConfigReader {
     read_texts();
     read_nodes();
     read_calls();
+    require_call_at_node();
     return std::move(test_);
   }
 
@@ -129,10 +134,11 @@ class TestReader final : public real::ConfigReader {
     }
   }
 
-  bool flag(const toml::table& in, const std::string& key) {
+  // Returns nullopt if the key is missing.
+  std::optional<bool> flag(const toml::table& in, const std::string& key) {
     if (in.contains(key) && !in[key].is_boolean())
       fail(*in.get(key), full(key), "must be true or false");
-    return in[key].value_or(false);
+    return in[key].value<bool>();
   }
 
   int count(const toml::table& in, const std::string& key, std::uint64_t most, int otherwise) {
@@ -172,12 +178,13 @@ class TestReader final : public real::ConfigReader {
   }
 
   static std::string unknown_placeholder(const std::string& word, const Names& allowed) {
-    static const std::regex kPlaceholder(R"((^|[^$])\{([a-z]+)\})");
-    for (std::sregex_iterator each(word.begin(), word.end(), kPlaceholder), end; each != end;
-         ++each)
-      if (std::ranges::count(allowed, each->str(2)) == 0)
+    for (const std::string& name : placeholders_in(word)) {
+      if (std::ranges::count(allowed, name) == 0)
         return fmt::format(
-            "{{{}}} is no placeholder here; use {{{}}}", each->str(2), fmt::join(allowed, "}, {"));
+            R"({{{0}}} is no placeholder here; use {{{1}}}, or write "\\{{{0}}}" for the text itself)",
+            name,
+            fmt::join(allowed, "}, {"));
+    }
     return "";
   }
 
@@ -228,7 +235,7 @@ class TestReader final : public real::ConfigReader {
                              Need::kOptional,
                              protocol_link::parse_duration)
                           .value_or(program.timeout);
-    if (!flag(root(), "disk_errors")) program.without = testing::durability_test("", {}).without;
+    if (!flag(root(), "disk_errors").value_or(true)) program.without = testing::disk_errors();
     if (!root().contains("date")) return;
     const std::optional<toml::date> date = root()["date"].value_exact<toml::date>();
     if (!date || date->year < 1970 || date->year > 2100)
@@ -279,15 +286,25 @@ class TestReader final : public real::ConfigReader {
   }
 
   void read_check() {
-    const std::string type = R"("register", "list", "set", or a command such as ["./check.py"])";
+    const std::string type =
+        R"("register", "list", "set", a command such as ["./check.py"], or "none" to accept all answers)";
+    ServerTest::CheckCommand& command = test_.check_command;
+    command.limit = parsed(root(),
+                           "check_timeout",
+                           R"(a time such as "1m")",
+                           Need::kOptional,
+                           protocol_link::parse_duration)
+                        .value_or(command.limit);
+    if (command.limit <= Duration() || command.limit > kCheckTimeoutMax)
+      fail(*root().get("check_timeout"), "check_timeout", "must be above 0, and at most 100s");
     if (!root()["check"].is_array()) {
-      test_.check_name = text(root(), "check", type, Need::kOptional).value_or("");
+      test_.check_name = text(root(), "check", type, Need::kRequired).value_or("");
       if (root()["check"].is_string() &&
-          std::ranges::count(Names{"register", "list", "set"}, test_.check_name) == 0)
+          std::ranges::count(Names{"register", "list", "set", "none"}, test_.check_name) == 0)
         fail(*root().get("check"), "check", "must be " + type);
       return;
     }
-    Words& words = test_.check_command;
+    Words& words = command.words;
     for_each<std::string>(root(), "check", type, [&](const std::string& word) {
       const bool is_searched = word.find('/') == std::string::npos;
       words.push_back(!words.empty() ? word
@@ -301,7 +318,12 @@ class TestReader final : public real::ConfigReader {
                  : "'" + word + "' is missing or not executable; correct its path";
     });
     if (root()["check"].as_array()->empty()) fail(*root().get("check"), "check", "must be " + type);
-    test_.check_folder = folder_.empty() ? "." : folder_;
+    command.folder = folder_.empty() ? "." : folder_;
+    if (errors().empty() && is_idle(command))
+      fail(
+          *root().get("check"),
+          "check",
+          R"(exits with 0 without reading its standard input, so it checks nothing; let it read the history, or write "none")");
   }
 
   void read_texts() {
@@ -323,13 +345,15 @@ class TestReader final : public real::ConfigReader {
     const toml::table* const nodes = table("nodes", Need::kRequired);
     if (nodes == nullptr) return;
     enter("nodes");
-    known(*nodes, {"count", "first", "run", "signals", "wrong"});
+    known(*nodes, {"after_faults", "count", "first", "run", "signals", "wrong"});
     test_.program.nodes = count(*nodes, "count", 6, 1);
     test_.first = commands(*nodes, "first", kMachinePlaceholders, Need::kOptional);
     if (const toml::array* const run = array(*nodes, "run", kCommandType, Need::kRequired))
       test_.server = command_of(*run, "run", kMachinePlaceholders);
     test_.wrong_for_server = statuses(*nodes, "wrong");
     test_.wrong_for_server.insert(128 + SIGPIPE);
+    read_after_faults(*nodes);
+    if (!nodes->contains("signals")) test_.program.signals = {SIGTERM};
     for_each<std::string>(
         *nodes, "signals", R"(a list such as ["TERM", "HUP"])", [&](const std::string& name) {
           const int signal =
@@ -340,6 +364,17 @@ class TestReader final : public real::ConfigReader {
                      ? ""
                      : "must have only TERM, INT, HUP, USR1 and USR2";
         });
+  }
+
+  void read_after_faults(const toml::table& nodes) {
+    using enum posix::AfterFaults;
+    const std::map<std::string, posix::AfterFaults> all{
+        {"serve", kServe}, {"run", kRun}, {"nothing", kNothing}};
+    const std::string type = R"("serve", "run" or "nothing")";
+    const std::string name = text(nodes, "after_faults", type, Need::kOptional).value_or("serve");
+    if (!all.contains(name))
+      return fail(*nodes.get("after_faults"), full("after_faults"), "must be " + type);
+    test_.after_faults = all.at(name);
   }
 
   void read_calls() {
@@ -365,15 +400,29 @@ class TestReader final : public real::ConfigReader {
       kind.commands = commands(*call, "run", kCallPlaceholders, Need::kRequired);
       kind.not_done = statuses(*call, "not_done");
       kind.wrong = statuses(*call, "wrong");
-      kind.is_killed = flag(*call, "killed");
-      kind.is_serial = flag(*call, "serial");
-      const bool has_input =
-          std::regex_search(fmt::format("{}", kind.commands), std::regex(R"([^$]\{input\})"));
-      if (role == "write" && !has_input && !kind.commands.empty())
+      kind.is_killed = flag(*call, "killed").value_or(false);
+      kind.is_serial = flag(*call, "serial").value_or(false);
+      std::string all_words;
+      for (const Words& words : kind.commands)
+        all_words += fmt::format("{} ", fmt::join(words, " "));
+      const std::vector<std::string> used = placeholders_in(all_words);
+      kind.names_node = std::ranges::count(used, "node") != 0;
+      if (role == "write" && std::ranges::count(used, "input") == 0 && !kind.commands.empty())
         fail(*call->get("run"),
              full("run"),
              "lacks {input}, the value that a write stores; add it, without a $ before it");
     }
+  }
+
+  void require_call_at_node() {
+    if (!errors().empty() || test_.program.nodes == 1 ||
+        test_.after_faults != posix::AfterFaults::kServe ||
+        std::ranges::any_of(test_.calls, &ServerTest::CallKind::names_node))
+      return;
+    fail(*root().get("calls"),
+         "calls",
+         "no call has {node}, so the test cannot see whether each node serves after the faults; "
+         R"(add such a call, or write after_faults = "run" in [nodes])");
   }
 
   const fs::path folder_;

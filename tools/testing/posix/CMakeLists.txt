@@ -1,7 +1,7 @@
 # Plain POSIX code on simulated machines (docs/test/libraries.md).  kernel.h runs in the process of each machine.
 # The library is one object file, so that every program gets the functions of library_hooks.cc.
 holdfast_layer(posix
-  HEADERS durability.h kernel.h launcher.h loader.h machine_process.h process_calls.h program.h
+  HEADERS durability.h kernel.h launcher.h left_out.h loader.h machine_process.h process_calls.h program.h
     program_subject.h remote_files.h remote_process.h
     kernel/call_names.h kernel/channel.h kernel/descriptors.h kernel/elf_file.h
     kernel/machine_calls.h kernel/memory.h kernel/pipes.h kernel/polling.h kernel/process.h kernel/signals.h

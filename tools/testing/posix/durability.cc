@@ -95,7 +95,6 @@ Program durability_test(const std::string& name, const OpenStore& open) {
       if (call.role == Role::kWrite) state->store->put(call.key, value_of(call.input, length));
     });
   };
-  using enum sim::FaultKind;
   return {.name = name,
           .main =
               [state, open](ProgramContext& context) {
@@ -105,8 +104,7 @@ Program durability_test(const std::string& name, const OpenStore& open) {
           .keys = {"a", "b", "c", "d", "e", "f"},
           .checks = {{"durable",
                       "an acknowledged value stays until another one replaces it",
-                      find_first_loss}},
-          .without = {kOpenError, kReadError, kWriteError, kSyncError, kDirectoryError, kDiskFull}};
+                      find_first_loss}}};
 }
 
 }  // namespace holdfast::testing

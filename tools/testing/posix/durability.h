@@ -26,8 +26,7 @@ class DurableStore {
 
 using OpenStore = std::function<std::unique_ptr<DurableStore>(ProgramContext&)>;
 
-// Returns the test.  `open` is called at each boot, and the store is never destroyed.  Disk
-// operations do not fail, unless you clear Program::without.
+// Returns the test.  `open` is called at each boot, and the store is never destroyed.
 Program durability_test(const std::string& name, const OpenStore& open);
 
 }  // namespace holdfast::testing

@@ -82,7 +82,7 @@ struct Program {
   // There must be 1 to 10 kinds.
   std::vector<ProgramCall> calls = {};
 
-  // These are as in Protocol.
+  // These are as in Protocol.  There must be a check or a judge; see also left_out.h.
   std::vector<std::string> keys = {"a", "b", "c"};
   std::vector<Check> checks = {};
   std::vector<ProtocolJudge> judges = {};

@@ -1,6 +1,7 @@
 #include "tools/testing/posix/program_subject.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstring>
 #include <deque>
 #include <filesystem>
@@ -10,6 +11,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "sim/explore/node_factory.h"
 #include "sim/plan/keyed_random.h"
 
 #include "tools/common/build.h"
@@ -24,6 +26,7 @@
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
 #include "tools/testing/posix/remote_process.h"
+#include "tools/testing/protocols/callers.h"
 #include "tools/testing/protocols/plans.h"
 #include "tools/testing/protocols/seeds.h"
 #include "tools/testing/runner/protocol_subject.h"
@@ -38,8 +41,9 @@ namespace user = testing::user;
 // A run gets this multiple of Program::timeout to recover after its faults have ended.  The
 // modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
 constexpr int kSettleTimeouts = 600;
-// A server has stayed up if it has run for the last so many timeouts of a run.
+// A server stays up if it has run for so many timeouts.
 constexpr int kStayingTimeouts = 10;
+constexpr const char* kNoCheck = "none";
 
 testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
@@ -100,11 +104,13 @@ std::string problem_of(const testing::Program& program) {
       return fmt::format("shown: '{}' is no absolute path below /; write it like /data/file", path);
   if (std::ranges::count(program.signals, "sig", request_for) != 0)
     return "signals: one of them is no signal; use values such as SIGTERM";
-  testing::Protocol protocol = protocol_of(program);
-  // The built-in properties can fail a program that has no check of its own.
-  if (protocol.checks.empty() && protocol.judges.empty())
-    protocol.checks.push_back({"none", "", [](const testing::History&) { return std::nullopt; }});
-  return validate(protocol);
+  if (program.calls.size() + program.signals.size() > explore::kOperationKinds)
+    return fmt::format("calls and signals: use at most {} kinds together",
+                       explore::kOperationKinds);
+  if (program.checks.empty() && program.judges.empty())
+    return "checks and judges: there is none, so any answer would pass; add one, or write .checks "
+           "= {no_check()}";
+  return validate(protocol_of(program));
 }
 
 std::string problem_of(const std::vector<testing::Program>& programs) {
@@ -188,14 +194,15 @@ class ProgramSubject final : public tools::ProtocolSubject {
     const testing::Program& program;
     std::int64_t index = 0;
     Launcher& launcher;
-    const std::set<std::string>& inputs;
+    const Executables& executables;
   };
 
   ProgramSubject(const testing::Protocol& protocol, const Parts& parts)
       : ProtocolSubject(protocol),
         description_(protocol),
         parts_(parts),
-        digest_of_files_(runs_executables() ? digest_of_files(parts.inputs, parts.program) : 0) {
+        digest_of_files_(
+            runs_executables() ? digest_of_files(parts.executables.inputs, parts.program) : 0) {
     for (const auto& [name, statement] :
          {std::pair(kNoCrash, "no process aborts, uses a bad address or hangs"),
           std::pair(kNoEscape, "processes make only modelled system calls")}) {
@@ -204,6 +211,34 @@ class ProgramSubject final : public tools::ProtocolSubject {
                     .statement = statement,
                     .reference = "docs/test/libraries.md"});
     }
+    if (parts.executables.after_faults == AfterFaults::kNothing) return;
+    add_property({.name = user::kNodesServe,
+                  .failure = properties::FailureClass::kLiveness,
+                  .statement = "after the faults have ended, every node works again",
+                  .reference = "docs/test/servers.md",
+                  .impact = "the cluster is one node short until an operator steps in"});
+  }
+
+  std::vector<std::string> left_out() const override {
+    const testing::Program& program = parts_.program;
+    std::vector<std::string> all;
+    if (std::ranges::count(program.checks, kNoCheck, &testing::Check::name) != 0)
+      all.emplace_back("the check of answers");
+    std::set<sim::FaultKind> faults(program.without.begin(), program.without.end());
+    if (const auto errors = testing::disk_errors(); std::ranges::includes(faults, errors)) {
+      all.emplace_back("disk errors");
+      for (const sim::FaultKind kind : errors)
+        faults.erase(kind);
+    }
+    for (const sim::FaultKind kind : faults)
+      all.push_back(fmt::format("the fault {}", sim::info(kind).name));
+    if (program.nodes > 1 && program.wipes == 0) all.emplace_back("lost disks");
+    if (!runs_executables()) return all;
+    if (std::ranges::count(program.signals, SIGTERM) == 0) all.emplace_back("the signal TERM");
+    if (const AfterFaults duty = parts_.executables.after_faults; duty != AfterFaults::kServe)
+      all.push_back(fmt::format("that every node {} after the faults",
+                                duty == AfterFaults::kRun ? "serves" : "runs"));
+    return all;
   }
 
   Kind kind() const override { return Kind::kProgram; }
@@ -249,23 +284,23 @@ class ProgramSubject final : public tools::ProtocolSubject {
           result.note +=
               fmt::format("node {} last {:.200}\n", id.value, tools::printable_line(line));
     result.real_files = hashes_of(effects_.real_files);
-    if (runs_executables()) count_servers(result);
     return result;
   }
 
  private:
-  bool runs_executables() const { return !parts_.inputs.empty(); }
+  bool runs_executables() const { return !parts_.executables.inputs.empty(); }
 
-  // Requires of each server that it stays up in some run.  One that ends at every start would leave
-  // the others to pass the test.
-  void count_servers(scenarios::RunResult& result) const {
-    for (int id = 1; id <= parts_.program.nodes; ++id) {
-      const auto boot = effects_.up_since.find(NodeId{static_cast<std::uint8_t>(id)});
-      const bool is_up =
-          boot != effects_.up_since.end() &&
-          boot->second + *description_.timeout * kStayingTimeouts <= Instant() + result.simulated;
-      result.observations.push_back({fmt::format("node {} stays up", id), is_up, is_up, true});
-    }
+  user::Servers servers_of() const {
+    const auto& [inputs, duty, calls] = parts_.executables;
+    // The other last calls have asked a single node already.
+    const bool asks = duty == AfterFaults::kServe && parts_.program.nodes > 1;
+    return {.count = duty == AfterFaults::kNothing ? 0 : parts_.program.nodes,
+            .calls = asks ? calls : std::vector<std::string>(),
+            .stays_up = [this](NodeId id, Instant now) {
+              const auto boot = effects_.up_since.find(id);
+              return boot != effects_.up_since.end() &&
+                     boot->second + *description_.timeout * kStayingTimeouts <= now;
+            }};
   }
 
   user::RunSummary play(const scenarios::RunPlan& plan,
@@ -275,7 +310,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     user::RunRecorder recorder(protocol, telling, hooks.watcher, hooks.events);
     const int processor = ::sched_getcpu();
     const OneProcessor pinned(processor);
-    effects_ = {.real_files = parts_.inputs};
+    effects_ = {.real_files = parts_.executables.inputs};
     protocol.make = [&](testing::NodeContext& context) {
       effects_.up_since[context.self()] = recorder.now();
       const BootSettings settings{
@@ -293,8 +328,9 @@ class ProgramSubject final : public tools::ProtocolSubject {
           context,
           RemoteProcess::Options{parts_.launcher.launch(), boot, !hooks.until_violation, effects_});
     };
-    user::RunSummary summary =
-        user::play({.protocol = protocol, .has_saves = false}, plan, recorder, hooks);
+    const user::Servers servers = servers_of();
+    user::RunSummary summary = user::play(
+        {.protocol = protocol, .has_saves = false, .servers = &servers}, plan, recorder, hooks);
     summary.reported.merge(effects_.counts);
     return summary;
   }
@@ -311,7 +347,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
 int run_programs(int argc,
                  char** argv,
                  const std::vector<testing::Program>& programs,
-                 const std::set<std::string>& inputs) {
+                 const Executables& executables) {
   std::string problem = problem_of(programs);
   if (argc > 1 && std::string_view(argv[1]) == "explore")
     problem = "the model checker cannot explore a Program; use `run`, or write a Protocol";
@@ -326,7 +362,8 @@ int run_programs(int argc,
   for (const testing::Program& program : programs) {
     protocols.push_back(protocol_of(program));
     subjects.push_back(&owned.emplace_back(
-        protocols.back(), ProgramSubject::Parts{program, std::ssize(subjects), launcher, inputs}));
+        protocols.back(),
+        ProgramSubject::Parts{program, std::ssize(subjects), launcher, executables}));
   }
   return tools::simulator_main(argc, argv, subjects, tools::subject_commands({}));
 }
@@ -337,6 +374,15 @@ namespace holdfast::testing {
 
 ProgramContext::Exit ProgramContext::run(const Command&) {
   throw std::logic_error("ProgramContext::run() was called; override it in your class");
+}
+
+std::vector<sim::FaultKind> disk_errors() {
+  using enum sim::FaultKind;
+  return {kOpenError, kReadError, kWriteError, kSyncError, kDirectoryError, kDiskFull};
+}
+
+Check no_check() {
+  return {posix::kNoCheck, "any answer is accepted", [](const History&) { return std::nullopt; }};
 }
 
 int program_main(int argc, char** argv, const std::vector<Program>& programs) {

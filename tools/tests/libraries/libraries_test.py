@@ -193,7 +193,9 @@ def idle(folder):
         how = {"RUNS_AS": role, "DEED": "nothing"}
         run("run --seeds 20", folder, 0, r"reported started +\d+ times, in 20 seeds", **how)
         run("run --seeds 20", folder, 15, "no node reported elected", IDLE="yes", **how)
-    run("replay 1 --trace", folder, 0, "started +#1 1 -2", DEED="nothing")
+    run("replay 1 --trace", folder, 0, "started +#1 1 -2",
+        "turned off by the test: the check of answers, disk errors", DEED="nothing")
+    run("run", folder, 2, "any answer would pass", DEED="nothing", UNCHECKED="yes")
     run("sweep --seed 1 --seeds 20 --shard 0/1 --out shards", folder, 0, IDLE="yes", **how)
     run("merge shards", folder, 15, "no node reported elected", IDLE="yes", **how)
 

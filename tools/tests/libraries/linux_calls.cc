@@ -279,7 +279,7 @@ int main(int argc, char** argv) {
                     .main = [](ProgramContext&) { all_calls(); },
                     .calls = {{"draw", Role::kOther, draw}},
                     .checks = {check},
-                    .without = durability_test("", {}).without};
+                    .without = disk_errors()};
   const Program two{.name = "echo",
                     .clients = 1,
                     .main = serve_echoes,

@@ -42,8 +42,10 @@ class MappedStore final : public DurableStore {
 };
 
 Program test(const std::string& name, bool syncs) {
-  return durability_test(name,
-                         [=](ProgramContext&) { return std::make_unique<MappedStore>(syncs); });
+  Program program =
+      durability_test(name, [=](ProgramContext&) { return std::make_unique<MappedStore>(syncs); });
+  program.without = disk_errors();
+  return program;
 }
 
 }  // namespace

@@ -251,8 +251,9 @@ int main(int argc, char** argv) {
              context.emit("started", {1, -2});
            },
        .calls = {{"act", Role::kOther, [](ProgramContext&, Call& call) { act(call); }}},
+       .checks = variable("UNCHECKED").empty() ? std::vector{no_check()} : std::vector<Check>(),
        .must_occur = must_occur,
-       .without = durability_test("", {}).without,
+       .without = disk_errors(),
        .failing_calls = {{variable("FAILS").empty() ? "acct" : variable("FAILS"), EPERM}}}};
   return program_main(argc, argv, programs);
 }

@@ -21,7 +21,7 @@ class Store final : public DurableStore {
 
 int main(int argc, char** argv) {
   const auto open = [](ProgramContext&) { return std::make_unique<Store>(); };
-  Program errors = durability_test("errors", open);
-  errors.without.clear();
-  return program_main(argc, argv, {durability_test("crashes", open), errors});
+  Program crashes = durability_test("crashes", open);
+  crashes.without = disk_errors();
+  return program_main(argc, argv, {crashes, durability_test("errors", open)});
 }

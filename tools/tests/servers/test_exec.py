@@ -3,7 +3,10 @@
 import os
 import re
 import shutil
+import signal
 import socket
+import subprocess
+import time
 
 import pytest
 
@@ -11,6 +14,9 @@ IDLE = '[nodes]\nrun = ["sleep", "infinity"]\n'
 
 
 def play(simulator, text, *arguments, exit_code=0):
+    """The file gets `check = "none"`, unless it speaks of a check."""
+    if "check" not in text:
+        text = re.sub("^\ufeff?", r'\g<0>check = "none"\n', text)
     (simulator.folder / "t.toml").write_text(text)
     done = simulator("exec", "t.toml", *(arguments or ("replay", 1)), exit_code=exit_code)
     return done.stdout + done.stderr
@@ -21,9 +27,16 @@ def with_call(command, more=""):
 
 
 @pytest.mark.parametrize("text, words", [
-    ("nodes = [", "t.toml:1: is not valid TOML"),
+    ("nodes = [", "t.toml:2: is not valid TOML"),
+    ("# no check\n" + with_call('["true"]'), 'check: is missing.*"none" to accept all answers'),
+    ('check = ["true"]\n' + with_call('["true"]'), "check: .* without reading its standard input"),
+    ('check = "none"\ncheck_timeout = "1h"\n' + with_call('["true"]'), "at most 100s"),
+    (IDLE + 'after_faults = "up"', 'nodes.after_faults: must be "serve"'),
+    (IDLE + 'count = 2\n[calls.act]\nrun = ["true"]',
+     r'no call has \{node\}.* after_faults = "run"'),
+    (with_call('["awk", "BEGIN {print}"]'), re.escape(r'write "\\{print}" for the text itself')),
     (IDLE, r"calls: is missing"),
-    (with_call('["true"]', "rol = 1"), r"t.toml:5: calls.act.rol: unknown key; expected one of"),
+    (with_call('["true"]', "rol = 1"), r"t.toml:6: calls.act.rol: unknown key; expected one of"),
     (with_call('"true"'), "calls.act.run: must be a command such as"),
     (with_call('["true", 1]'), "with each word in quotes"),
     (with_call('["no-such-program"]'), "is not on the PATH; install it"),
@@ -32,11 +45,11 @@ def with_call(command, more=""):
     (with_call('["true"]', 'role = "write"'), r"lacks \{input\}"),
     (with_call('["true", "${input}"]', 'role = "write"'), r"lacks \{input\}"),
     ('check = ""\n' + with_call('["true"]'), 'must be "register"'),
-    ("calls_max = 0\n" + with_call('["true"]'), "t.toml:1: calls_max: .* from 10 to"),
+    ("calls_max = 0\n" + with_call('["true"]'), "t.toml:2: calls_max: .* from 10 to"),
     (with_call('["true"]', "wrong = [0]"), "exit statuses from 1 to 255"),
     ('check = "lists"\n' + with_call('["true"]'), 'must be "register"'),
     ('check = "list"\n' + with_call('["true"]'), "set the `role` of a call"),
-    ('timeout = "5"\n' + with_call('["true"]'), "t.toml:1: timeout"),
+    ('timeout = "5"\n' + with_call('["true"]'), "t.toml:2: timeout"),
     ('date = "2031-01-01"\n' + with_call('["true"]'), "without quotes"),
     ('show = ["none"]\n' + with_call('["true"]'), "none does not exist"),
     ('copy = [".."]\n' + with_call('["true"]'), "names the root of a simulated disk"),
@@ -67,11 +80,66 @@ def test_a_server_that_never_answers_is_explained(simulator, server, words):
     assert re.search(words, play(simulator, text, exit_code=11))
 
 
-def test_a_server_that_never_stays_up_fails_the_test(simulator):
-    text = ('calls_max = 10\n[nodes]\ncount = 2\n'
-            'run = ["sh", "-c", "test {id} = 1 && exec sleep 1d"]\n[calls.act]\nrun = ["true"]')
-    told = play(simulator, text, "run", "--seed", 1, "--seeds", 20, exit_code=15)
-    assert re.findall("'node (.) stays up' never held", told) == ["2"]
+def test_a_server_listens_at_the_addresses_that_it_names(simulator):
+    play(simulator, """calls_max = 10
+        [nodes]
+        run = ["redis-server", "--protected-mode", "no", "--save", "",
+               "--bind", "{address}", "127.0.0.1"]
+        [calls.act]
+        run = ["redis-cli", "-e", "-h", "node1", "ping"]""")
+
+
+def test_loopback_does_not_reach_a_listener_at_the_address(simulator, tmp_path):
+    (tmp_path / "own.py").write_text("""import errno, os, socket, sys
+port = (listener := socket.create_server((sys.argv[1], 0))).getsockname()[1]
+print("gets", [socket.socket().connect_ex((at, port)) for at in (sys.argv[1], "127.0.0.1")])
+try: os.open("/", os.O_TMPFILE | os.O_RDWR)
+except OSError: pass""")
+    text = 'show = ["own.py"]\ncalls_max = 10\n' + with_call('["python3", "own.py", "{address}"]')
+    told = play(simulator, text, "replay", 1, "--sim-time", "1ms", "--trace")
+    assert "gets [0, 111]" in told and re.search(r"refused +open\(O_TMPFILE\)", told)
+
+
+def test_the_verdict_names_what_is_turned_off(simulator):
+    run = ("run", "--seed", 1, "--seeds", 12, "--verbose")
+    told = play(simulator, with_call('["sh", "-c", "echo > file; sync file"]'), *run)
+    assert "turned off by the test: the check of answers\n" in told
+    assert re.search(r"sync_error +[1-9]", told)
+    told = play(simulator, f'disk_errors = false\n{IDLE}signals = []\nafter_faults = "run"\n'
+                           '[calls.act]\nrun = ["true"]', *run)
+    assert ("turned off by the test: the check of answers, disk errors, the signal TERM, "
+            "that every node serves after the faults\n") in told
+    assert re.search(r"sync_error +0", told)
+
+
+def test_servers_get_the_signal_term_by_default(simulator):
+    text = f'{IDLE}wrong = [143]\n%s[calls.act]\nrun = ["true"]'
+    assert "has ended with the status 143" in play(simulator, text % "", exit_code=12)
+    play(simulator, text % "signals = []\n")
+
+
+def test_every_server_must_stay_up_after_the_faults(simulator):
+    text = ('calls_max = 10\n[calls.act]\nrun = ["true", "{node}"]\n[nodes]\ncount = 2\n'
+            'run = ["sh", "-c", "test {id} = 1 && exec sleep 1d"]\n')
+    for more in ("", 'after_faults = "run"'):
+        told = play(simulator, text + more, exit_code=11)
+        assert "nodes_serve" in told and "the server of node 2 does not stay up" in told
+    assert "every node runs" in play(simulator, text + 'after_faults = "nothing"')
+
+
+def test_every_node_must_serve_after_the_faults(simulator):
+    text = ('calls_max = 10\n[calls.ping]\nrun = ["true", "{node}"]\n'
+            '[calls.get]\nrole = "read"\nrun = ["test", "{node}", "!=", "node2"]\n'
+            f'{IDLE}count = 3\n')
+    assert "node 2 does not serve: the call 'get' fails" in play(simulator, text, exit_code=11)
+    play(simulator, text + 'after_faults = "run"')
+    play(simulator, text.replace('"node2"', '"node9"'))
+
+
+def test_braces_can_be_written(simulator):
+    told = play(simulator, with_call(r"""["echo", '\{print} \{id} {{id}} ${id} {"a":{"b":1}}']"""),
+                "replay", 1, "--trace")
+    assert re.search("prints +" + re.escape('{print} {id} {2} ${id} {"a":{"b":1}}'), told)
 
 
 def test_a_script_on_the_path_is_used_unless_it_is_a_shim(simulator, tmp_path, monkeypatch):
@@ -153,8 +221,60 @@ for call in map(json.loads, sys.stdin):
     play(simulator, 'check = ["./check.py", "!"]\n' + calls)
     told = play(simulator, 'check = ["./check.py", "?"]\n' + calls, exit_code=12)
     assert re.search(r"call (\d+) has another output(.*\n)*.*\* .* answered .* call \1:", told)
-    assert "has no `check`" in play(simulator, calls)
     assert "has failed itself" in play(simulator, 'check = ["./check.py"]\n' + calls, exit_code=10)
+
+
+def with_check(simulator, script, more=""):
+    (simulator.folder / "check.sh").write_text(f"#!/bin/sh\n{script}\n")
+    (simulator.folder / "check.sh").chmod(0o755)
+    return f'check = ["./check.sh"]\n{more}' + with_call('["true", "{input}"]', 'role = "write"')
+
+
+def test_a_shrunk_run_keeps_the_objection(simulator):
+    text = with_check(simulator, """n=$(grep -c '"name":"act"')
+        [ $n -ge 6 ] && { echo "overflow at $n calls"; exit 1; }
+        [ $n -le 4 ] && { echo "too few calls to judge"; exit 1; }
+        exit 0""")
+    told = play(simulator, text, "run", "--seed", 1, "--seeds", 1, exit_code=12)
+    assert "shrunk" in told and "overflow at" in told and "too few" not in told
+
+
+def test_the_bytes_of_a_check_stay_text_in_all_files(simulator, tmp_path):
+    text = with_check(simulator, r"cat >/dev/null; printf 'caf\351 \033[2J'; exit 1")
+    play(simulator, text, "run", "--seed", 1, "--seeds", 1, "--summary-markdown", "a.md", "--junit",
+         "a.xml", "--json", "a.json", "--html", "a.html", exit_code=12)
+    play(simulator, text, "sweep", "--shard", "0/1", "--seeds", 1, "--out", "shards")
+    play(simulator, text, "merge", "shards", "--summary-markdown", "merged.md", exit_code=12)
+    play(simulator, text, "export", "holdfast-failures/t-1.plan")
+    texts = {file.name: file.read_text() for file in tmp_path.rglob("*") if file.is_file()}
+    assert [name for name, written in texts.items() if "\x1b" in written] == []
+    for name in ("a.md", "t-1.plan", "t-1.small.plan"):
+        assert r"caf\xe9 \x1b" in texts[name], name
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def test_a_check_that_hangs_is_ended_with_all_its_processes(simulator, tmp_path):
+    def have_ended():
+        return subprocess.call(["flock", "-n", tmp_path / "lock", "true"]) == 0
+
+    script = "grep -q act || exit 0; flock -s lock sh -c 'touch hangs; sleep 1000'"
+    text = with_check(simulator, script, 'check_timeout = "200ms"\n')
+    told = play(simulator, text, "run", "--seed", 1, "--seeds", 1, exit_code=14)
+    assert re.search(r"check\.sh has not ended within 200ms; .* `check_timeout`", told)
+    wait_until(have_ended)
+    (tmp_path / "t.toml").write_text(with_check(simulator, script, 'check_timeout = "100s"\n'))
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        (tmp_path / "hangs").unlink(missing_ok=True)
+        with subprocess.Popen([simulator.program, "exec", "t.toml"], cwd=tmp_path) as running:
+            wait_until((tmp_path / "hangs").exists)
+            running.send_signal(number)
+        wait_until(have_ended)
 
 
 def test_a_failure_has_all_reports_and_knows_its_files(simulator, tmp_path):
