@@ -100,6 +100,18 @@ void ask_about_machine() {
     HOLDFAST_ASK(fails(call(number, -1, -1, -1, -1, -1)));
 }
 
+// Linux has this function since 6.11.  It must either refuse the query for its state, or answer it.
+void ask_about_vdso() {
+  void* const vdso = ::dlopen("linux-vdso.so.1", RTLD_LAZY | RTLD_NOLOAD);
+  const auto draw = reinterpret_cast<long (*)(void*, std::size_t, unsigned, void*, std::size_t)>(
+      ::dlsym(vdso, "__vdso_getrandom"));
+  std::array<int, 16> sizes{};
+  HOLDFAST_ASK(!draw || draw(nullptr, 0, 0, sizes.data(), SIZE_MAX) == -ENOSYS || sizes[0] != 0);
+  // The answer has the size of the state, and the protection and flags of its memory.
+  void* const state = sizes[0] == 0 ? nullptr : ::mmap(nullptr, 4096, sizes[1], sizes[2], -1, 0);
+  HOLDFAST_ASK(!draw || draw(bytes, 9, 0, state, sizes[0]) == 9);
+}
+
 // The C library makes SYS_clone, SYS_rseq, SYS_set_robust_list and SYS_exit for these threads.
 void ask_about_threads() {
   int word = 1;
@@ -272,6 +284,7 @@ int act_as_child(const std::string& deed, int number) {
 void ask_about_processes() {
   for (const auto ask : {ask_about_time,
                          ask_about_machine,
+                         ask_about_vdso,
                          ask_about_threads,
                          ask_about_signals,
                          ask_about_queued_signals,

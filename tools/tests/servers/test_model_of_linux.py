@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 from page_testing import ROOT
 
 HERE = pathlib.Path(__file__).parent
@@ -19,6 +21,36 @@ def test_each_modelled_call_has_a_question():
     asked = calls_in(HERE.glob("*_questions.cc"), r"\bSYS_(\w+)")
     assert len(modelled) > 150
     assert modelled - asked == {"fork"}
+
+
+@pytest.mark.parametrize("refused", ["pwrite", "mprotect", "pwrite mprotect"])
+def test_one_way_to_change_the_vdso_is_enough(simulator, tmp_path, monkeypatch, refused):
+    """A preloaded library refuses the calls, as some kernels do."""
+    (tmp_path / "refusals.c").write_text("""
+        #include <errno.h>
+        #include <sys/syscall.h>
+        long syscall(long, ...);
+        #ifdef NO_pwrite
+        long pwrite(int to, void* bytes, long size, long at) { return errno = EIO, -1; }
+        #endif
+        #ifdef NO_mprotect
+        int mprotect(void* at, long size, int how) {
+          return how == 7 ? errno = EPERM, -1 : syscall(SYS_mprotect, at, size, how);
+        }
+        #endif""")
+    subprocess.run(["cc", "-shared", "-fPIC", "refusals.c", "-o", "refusals.so",
+                    *(f"-DNO_{name}" for name in refused.split())], cwd=tmp_path, check=True)
+    (tmp_path / "t.toml").write_text('check = "none"\n[nodes]\nrun = ["sleep", "infinity"]\n'
+                                     '[calls.act]\nrun = ["date", "+%Y"]')
+    monkeypatch.setenv("LD_PRELOAD", str(tmp_path / "refusals.so"))
+    done = subprocess.run([simulator.program, "exec", "t.toml", "replay", "1", "--trace"],
+                          cwd=tmp_path, text=True, capture_output=True, check=False)
+    if done.returncode == 2 and "change its own vDSO" in done.stderr:
+        if " " not in refused:
+            pytest.skip("this kernel refuses the other way itself")
+    else:
+        assert " " not in refused and done.returncode == 0, done.stderr
+        assert re.search("prints +2023", done.stdout)
 
 
 def test_both_kernels_give_the_same_answers(simulator, programs, tmp_path):

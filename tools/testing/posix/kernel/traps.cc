@@ -3,6 +3,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 
 #include <asm/hwcap2.h>
 #include <dlfcn.h>
@@ -11,6 +12,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -21,6 +23,7 @@
 
 #include "real/trace/stack_overflow.h"
 
+#include "tools/testing/posix/kernel/channel.h"
 #include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/runner/stack.h"
 
@@ -84,12 +87,37 @@ __attribute__((no_stack_protector)) void trap_fault(int signal, siginfo_t* info,
                              : "The code under test has executed an illegal instruction.");
 }
 
-// The C library reads clocks through the vDSO, code that Linux maps into each process.  This
-// overwrites the process's own copy of those functions with plain system calls.
-void redirect_vdso() {
-  void* const vdso = ::dlopen("linux-vdso.so.1", RTLD_LAZY | RTLD_NOLOAD);
-  if (vdso == nullptr) return;
+// The C library reads clocks through the vDSO, code that Linux maps into each process.  Returns an
+// empty span if this Linux has none.
+std::span<char> find_vdso() {
+  std::ifstream maps("/proc/self/maps");
+  for (std::string line; std::getline(maps, line);) {
+    if (!line.ends_with(" [vdso]")) continue;
+    const long begin = std::stol(line, nullptr, 16);
+    const long end = std::stol(line.substr(line.find('-') + 1), nullptr, 16);
+    return {static_cast<char*>(Argument{begin}), static_cast<std::size_t>(end - begin)};
+  }
+  return {};
+}
+
+// Overwrites the process's own copy of the vDSO.  Some kernels seal it against mprotect(), and
+// others refuse to write read-only memory through /proc, so this tries both ways.
+bool write_to_vdso(std::span<char> vdso, void* at, const std::string& code) {
+  if (::mprotect(vdso.data(), vdso.size(), PROT_READ | PROT_WRITE | PROT_EXEC) == 0) {
+    code.copy(static_cast<char*>(at), code.size());
+    return ::mprotect(vdso.data(), vdso.size(), PROT_READ | PROT_EXEC) == 0;
+  }
   const int memory = ::open("/proc/self/mem", O_WRONLY | O_CLOEXEC);
+  const long written = ::pwrite(memory, code.data(), code.size(), reinterpret_cast<off_t>(at));
+  ::close(memory);
+  return written == std::ssize(code);
+}
+
+// Replaces the functions of the vDSO with plain system calls.
+void redirect_vdso() {
+  void* const library = ::dlopen("linux-vdso.so.1", RTLD_LAZY | RTLD_NOLOAD);
+  if (library == nullptr) return;
+  const std::span<char> vdso = find_vdso();
   for (const auto& [name, number] : {std::pair("__vdso_clock_gettime", SYS_clock_gettime),
                                      {"__vdso_clock_getres", SYS_clock_getres},
                                      {"__vdso_gettimeofday", SYS_gettimeofday},
@@ -97,11 +125,14 @@ void redirect_vdso() {
                                      {"__vdso_getcpu", SYS_getcpu},
                                      {"__vdso_getrandom", SYS_getrandom}}) {
     // The instructions are mov to eax, syscall and ret.
-    const std::uint64_t code = 0xc3'050f'00000000'b8 | static_cast<std::uint64_t>(number) << 8;
-    const auto at = reinterpret_cast<off_t>(::dlsym(vdso, name));
-    if (at != 0) HOLDFAST_CHECK(::pwrite(memory, &code, sizeof code, at) == sizeof code, errno);
+    std::string code = "\xb8" + bytes_of(int{number}) + "\x0f\x05\xc3";
+    // A fifth argument of -1 asks for the size of getrandom's state, and gets -ENOSYS.  The other
+    // calls must work, because the test program's C library has asked before this.  The
+    // instructions are push -38, pop rax, inc r8, and jz to the ret.
+    if (number == SYS_getrandom) code.insert(0, "\x6a\xda\x58\x49\xff\xc0\x74\x07");
+    if (void* const at = ::dlsym(library, name))
+      HOLDFAST_CHECK(write_to_vdso(vdso, at, code), errno);
   }
-  ::close(memory);
 }
 
 }  // namespace
@@ -121,9 +152,16 @@ bool KernelMode::has_left_user_code() const {
 std::string why_traps_cannot_work() {
   if ((::getauxval(AT_HWCAP2) & HWCAP2_FSGSBASE) == 0 ||
       ::prctl(PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_OFF, 0UL, 0UL, 0UL) != 0 ||
-      ::access("/proc/self/mem", W_OK) != 0) {
+      ::access("/proc/self/maps", R_OK) != 0) {
     return "this machine cannot pass system calls to the simulator; use Linux 5.11 or later with "
            "/proc, outside of an emulator or valgrind";
+  }
+  // The trial writes a byte that is there already.
+  if (const std::span<char> vdso = find_vdso();
+      !vdso.empty() && !write_to_vdso(vdso, vdso.data(), {vdso.front()})) {
+    return "this machine lets no process change its own vDSO, which the simulator must do to set "
+           "the clocks; allow memory that is writable and executable, or boot Linux with "
+           "proc_mem.force_override=always";
   }
   // This detects a replaced malloc: mallinfo2() counts the block only if it came from the C
   // library's allocator.
