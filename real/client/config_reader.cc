@@ -40,38 +40,6 @@ std::uint32_t line_with_too_many_dots(std::string_view text) {
   return 0;
 }
 
-// Moves the keys of `from` to `to`.  Returns false if both have a key, unless it is [store] or
-// [service] and the tables have no key in common.
-bool merge(toml::table& from, toml::table& to) {
-  for (auto&& [key, node] : from) {
-    toml::table* const earlier = to[key].as_table();
-    const bool is_continued =
-        earlier != nullptr && node.is_table() && (key == "store" || key == "service");
-    if (is_continued ? !merge(*node.as_table(), *earlier) : !to.insert(key, std::move(node)).second)
-      return false;
-  }
-  return true;
-}
-
-// `new-cluster` writes [store] and [service], and scripts for release 0.3.0 append these tables to
-// its files.  So both may begin a second time, although TOML forbids that.
-toml::table parse_with_appended(std::string_view text, const std::string& file) {
-  try {
-    return toml::parse(text, file);
-  } catch (const toml::parse_error& error) {
-    if (error.description().find("redefine existing table") == std::string_view::npos) throw;
-    // Empty lines keep the line numbers for later messages.
-    std::string rest(error.source().begin.line - 1, '\n');
-    std::size_t at = 0;
-    for (std::size_t line = 0; line < rest.size(); ++line)
-      at = text.find('\n', at) + 1;
-    toml::table whole = toml::parse(text.substr(0, at), file);
-    toml::table appended = toml::parse(rest.append(text.substr(at)), file);
-    if (!merge(appended, whole)) throw;
-    return whole;
-  }
-}
-
 }  // namespace
 
 tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file) {
@@ -87,10 +55,12 @@ tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const 
     return tl::unexpected(ConfigErrors{{file, line, "", why}});
   }
   try {
-    return parse_with_appended(text, file);
+    return toml::parse(text, file);
   } catch (const toml::parse_error& error) {
     std::string why = "is not valid TOML: " + std::string(error.description());
     if (why.find("utf-8") != std::string::npos) why += "; save the file as UTF-8";
+    if (why.find("redefine existing table") != std::string::npos)
+      why += "; move these keys into the first table of that name";
     return tl::unexpected(ConfigErrors{{file, error.source().begin.line, "", std::move(why)}});
   }
 }

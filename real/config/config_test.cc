@@ -59,19 +59,12 @@ std::string errors_of(const std::string& text) {
   return all;
 }
 
-TEST(Config, AScriptMayAppendTheTablesThatNewClusterWrites) {
-  const std::string written = std::string(kCluster) + kMember +
-                              "[store]\non_damage = \"repair\"\n[service]\ncompare = true\n" +
-                              kMembers;
-  const auto config = parse_config(
-      written + "[store]\r\nreserve = \"5B\"\r\n[service]\n[tunables]\nwindow = 7\n", "m.toml");
-  ASSERT_TRUE(config.has_value());
-  EXPECT_TRUE(config->repairs_damage);
-  EXPECT_EQ(config->disk_reserve_bytes, 5u);
-  EXPECT_EQ(config->node.window, 7u);
-  EXPECT_THAT(errors_of(written + "[store]\nreserve = 5\n"), HasSubstr(":20: store.reserve"));
-  for (const char* const again : {"[store]\non_damage = \"stop\"\n", "[member]\nformat = 4\n"})
-    EXPECT_THAT(errors_of(written + again), HasSubstr(":19: is not valid TOML"));
+TEST(Config, ARepeatedTableIsRefusedWithTheNextStep) {
+  const std::string written =
+      std::string(kCluster) + kMember + "[store]\non_damage = \"repair\"\n" + kMembers;
+  EXPECT_EQ(errors_of(written), "no error");
+  EXPECT_THAT(errors_of(written + "[store]\nreserve = \"5B\"\n"),
+              testing::AllOf(HasSubstr(":17: is not valid TOML"), HasSubstr("the first table")));
 }
 
 TEST(Config, AMinimalFileIsSafe) {
