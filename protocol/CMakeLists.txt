@@ -2,7 +2,6 @@
 holdfast_layer(protocol
   HEADERS barrier_rounds.h follower.h host.h log.h node.h own_files.h
   SOURCES barrier_rounds.cc follower.cc host.cc log.cc node.cc node_state.cc own_files.cc
-  WITH_OBJECTS_OF replica paxos recovery members
   DEPS env fiber model codec replica paxos recovery members)
 
 holdfast_rest_is_for_developers()

@@ -26,23 +26,6 @@ struct Entry {
   Payload bytes;
   IdempotencyKey key;
   Stamp stamp{};
-
-  // Structured bindings of an Entry have three names (position, bytes, key) and leave out `stamp`,
-  // so that programs written for release 0.1 still compile.
-  template <std::size_t kField>
-  auto& get() & {
-    return std::get<kField>(std::tie(position, bytes, key));
-  }
-
-  template <std::size_t kField>
-  const auto& get() const& {
-    return std::get<kField>(std::tie(position, bytes, key));
-  }
-
-  template <std::size_t kField>
-  auto&& get() && {
-    return std::move(get<kField>());
-  }
 };
 
 template <typename T>
@@ -288,10 +271,3 @@ class Log {
 };
 
 }  // namespace holdfast
-
-template <>
-struct std::tuple_size<holdfast::Entry> : std::tuple_size<holdfast::EntryFields> {};
-
-template <std::size_t kField>
-struct std::tuple_element<kField, holdfast::Entry>
-    : std::tuple_element<kField, holdfast::EntryFields> {};

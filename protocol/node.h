@@ -197,9 +197,6 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // coordinator to another member if possible, and frees truncated records without delay.
   void set_unfit(bool is_unfit);
 
-  // The name in releases 0.2.0 and 0.3.0.
-  void set_short_of_space(bool is_short) { set_unfit(is_short); }
-
   // For an unfit coordinator: returns true if another member can be expected to take over soon.
   bool has_successor() const { return elector_.has_successor(); }
 

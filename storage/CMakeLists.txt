@@ -15,7 +15,6 @@ holdfast_layer(storage
     # Work on a damaged directory.
     NEXT_UNIT repair/damaged_survivor.cc repair/findings.cc repair/rebuild.cc repair/repairing_store.cc
     repair/replacement.cc repair/salvage.cc repair/version_merge.cc
-  WITH_OBJECTS_OF store_files
   DEPS protocol codec store_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)
 

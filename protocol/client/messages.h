@@ -412,23 +412,6 @@ struct ReadEntry {
   std::uint64_t time_ms = 0;
   // True if the entry may be much younger than `time_ms`, because the clocks disagreed.
   bool is_time_unsure = false;
-
-  // Keeps structured bindings at three fields (position, bytes, key), as programs written for
-  // release 0.1 expect.
-  template <std::size_t kField>
-  auto& get() & {
-    return std::get<kField>(std::tie(position, bytes, key));
-  }
-
-  template <std::size_t kField>
-  const auto& get() const& {
-    return std::get<kField>(std::tie(position, bytes, key));
-  }
-
-  template <std::size_t kField>
-  auto&& get() && {
-    return std::move(get<kField>());
-  }
 };
 
 struct Entries {
@@ -443,9 +426,6 @@ enum class MemberRole : std::uint8_t {
   kFollower = 1,
   kCoordinator = 2,
 };
-
-// Programs written for release 0.1 expect this function in this namespace.
-using holdfast::status_name;
 
 // The state of a member's disk.
 struct DiskStatus {
@@ -730,10 +710,3 @@ struct Response {
 };
 
 }  // namespace holdfast::protocol_client
-
-template <>
-struct std::tuple_size<holdfast::real::ReadEntry> : std::tuple_size<holdfast::EntryFields> {};
-
-template <std::size_t kField>
-struct std::tuple_element<kField, holdfast::real::ReadEntry>
-    : std::tuple_element<kField, holdfast::EntryFields> {};

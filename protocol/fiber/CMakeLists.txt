@@ -4,12 +4,6 @@ holdfast_layer(fiber
   SOURCES engine.cc scope.cc stack_pool.cc state_watch.cc
   DEPS env
   LIBS Boost::context)
-# For the code of programs that link the targets of release 0.1; see holdfast::member in real/api/CMakeLists.txt.
-set(probes $<$<COMPILE_LANGUAGE:C,CXX>:-fstack-clash-protection>)
-if(PROJECT_IS_TOP_LEVEL)
-  set(probes $<INSTALL_INTERFACE:${probes}>)
-endif()
-target_compile_options(holdfast_fiber INTERFACE ${probes})
 
 holdfast_rest_is_for_developers()
 

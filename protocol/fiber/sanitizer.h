@@ -8,14 +8,6 @@
 #include <cstddef>
 #include <span>
 
-#if defined(__SANITIZE_ADDRESS__)
-#define HOLDFAST_ADDRESS_SANITIZER 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define HOLDFAST_ADDRESS_SANITIZER 1
-#endif
-#endif
-
 // NOLINTBEGIN(readability-identifier-naming): the sanitizer's names
 extern "C" {
 __attribute__((weak)) void __sanitizer_start_switch_fiber(void**, const void*, std::size_t);
@@ -26,14 +18,6 @@ __attribute__((weak)) void __asan_unpoison_memory_region(const volatile void*, s
 // NOLINTEND(readability-identifier-naming): the sanitizer's names
 
 namespace holdfast::internal {
-
-// For programs of release 0.1.0: whether the file that includes this header is compiled with the
-// sanitizer.  holdfast itself asks has_address_sanitizer().
-#ifdef HOLDFAST_ADDRESS_SANITIZER
-constexpr bool kAddressSanitizer = true;
-#else
-constexpr bool kAddressSanitizer = false;
-#endif
 
 // The address range of a stack.
 struct StackBounds {

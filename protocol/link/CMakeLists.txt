@@ -3,7 +3,6 @@ holdfast_layer(link
   HEADERS address.h connection.h dial.h lingering_connections.h hello.h journal.h non_voter_port.h little_endian.h loop.h lossy_lines.h mesh.h
           pacer.h peer.h welcome_probe.h refusal_log.h
   SOURCES address.cc hello.cc journal.cc non_voter_port.cc lossy_lines.cc mesh.cc pacer.cc refusal_log.cc
-  WITH_OBJECTS_OF text
   DEPS env text
   LIBS tl::expected)
 

@@ -68,13 +68,6 @@ class OncePerMinute {
   // Returns true if any suppressed line has not been reported yet.
   bool has_unreported() const;
 
-  // The names in release 0.1.0.
-  using Owed = Unreported;
-
-  std::vector<Owed> take_owed(Instant now) { return take_unreported(now); }
-
-  bool owes() const { return has_unreported(); }
-
  private:
   struct Seen {
     Instant said;

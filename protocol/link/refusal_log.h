@@ -36,9 +36,6 @@ class RefusalLog {
   // Logs that the port cannot accept any connection, with the reason `why`.
   void note_accept_failure(const std::string& why);
 
-  // The name in release 0.1.0.
-  void note_deaf(const std::string& why) { note_accept_failure(why); }
-
   // Returns the number of refusals so far, including those whose line was suppressed.
   std::uint64_t count() const { return count_; }
 

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 
 #include "protocol/model/member_list.h"
 #include "protocol/model/types.h"
@@ -39,9 +38,6 @@ struct KeyedEntry {
   Payload bytes;
   IdempotencyKey key;
 };
-
-// The types of the three names in a structured binding of an Entry (protocol/log.h).
-using EntryFields = std::tuple<Position, Payload, IdempotencyKey>;
 
 // The time and cumulative size that the coordinator attaches to an entry, for readers and for
 // retention (automatic truncation by age or size).  No decision of the protocol depends on them.

@@ -196,9 +196,6 @@ class Coordinator {
   // sent only for that purpose).
   void note_broadcast() { last_broadcast_ = w_.scheduler.now(); }
 
-  // The name in release 0.1.0.
-  void spoke() { note_broadcast(); }
-
   // Returns the last acknowledged position, which initially is the end of the log that the election
   // found.  Requires: elected().
   Position acknowledged() const { return acknowledged_; }

@@ -125,9 +125,6 @@ class Proposer {
     RecoverReply reply;
   };
 
-  // The name in release 0.1.0.
-  using Testimony = PeerStatus;
-
   using Until = std::function<bool(const std::vector<PeerStatus>&)>;
 
   // Selects which replies interview() accepts.

@@ -14,7 +14,6 @@ holdfast_layer(service
     # The disk, and operators' changes.
     NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
     wanted_retention.cc
-  WITH_OBJECTS_OF replicator
   DEPS protocol calls link replicator)
 
 holdfast_rest_is_for_developers()

@@ -42,12 +42,6 @@ class BatchPolicy {
   // Reports that the waiting batch has started.
   void begin() { most_ = {0, most_[0], most_[1]}; }
 
-  // The names in release 0.1.0.
-  static constexpr Duration kPatienceMax = kWaitMax;
-  static constexpr Duration kPatienceEach = kWaitPerAppend;
-
-  Duration patience() const { return wait_max(); }
-
  private:
   std::size_t expected() const { return std::ranges::max(most_); }
 

@@ -71,9 +71,6 @@ class RequestHandler {
     std::function<void(MemberStatus&)> describe = {};
   };
 
-  // The name in release 0.1.0.
-  using World = Host;
-
   // `node` must outlive the handler, and the node's fibers must end before the handler is
   // destroyed.
   RequestHandler(Node& node, const Limits& limits, Host host);

@@ -23,7 +23,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -69,12 +68,6 @@ struct Command {
   // Writes a line to the machine's log, except when the machine applies the command again.
   void log(std::string_view text) const {
     if (lines != nullptr) lines->emplace_back(text);
-  }
-
-  // Keeps structured bindings at the four fields of release 0.3.0.
-  template <std::size_t kField>
-  auto get() const {
-    return std::get<kField>(std::tuple(bytes, position, time_ms, is_from_tick));
   }
 };
 
@@ -223,12 +216,3 @@ ServiceType service_type(Arguments... arguments) {
 }
 
 }  // namespace holdfast
-
-template <>
-struct std::tuple_size<holdfast::Command> : std::integral_constant<std::size_t, 4> {};
-
-template <std::size_t kField>
-struct std::tuple_element<kField, holdfast::Command> {
-  // NOLINTNEXTLINE(readability-identifier-naming): the standard library asks for this name.
-  using type = decltype(holdfast::Command().get<kField>());
-};

@@ -108,8 +108,6 @@ TEST_F(Members, entries_get_stamps_with_the_first_list_and_these_never_fall) {
     stamps.push_back(entry.stamp);
   EXPECT_THAT(stamps,
               ElementsAre(Stamp{}, Stamp{200, 5}, Stamp{200, 10}, Stamp{200, 15}, Stamp{300, 20}));
-  const auto& [position, bytes, key] = entries->back();
-  EXPECT_EQ(*bytes, "12345") << "as programs of release 0.1 take an entry apart";
 }
 
 TEST_F(Members, retention_survives_changes_truncations_and_restarts) {

@@ -8,25 +8,23 @@ set(HOLDFAST_API ${PROJECT_BINARY_DIR}/api)
 set(client_layers env model text link calls real_wire real_calls)
 set(member_layers fiber codec replica paxos recovery members protocol store_files storage replicator service real_trace
   real_ports real_config real_disk real_record real_member)
-# What release 0.1 had besides.
-set(rest_layers real_client real_service real_backup real_server)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
   sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
-# What holdfast::serve links besides the rest, and what both of these link.
-set(serve_layers real_grpc daemon)
+# What holdfast::serve links besides a member's layers, and what it shares with holdfast::testing.
+set(serve_layers real_service real_backup real_server real_grpc daemon)
 set(shared_layers rpc tool_common)
-foreach(component client member rest shared serve testing)
+foreach(component client member shared serve testing)
   string(TOUPPER ${component} name)
   set_property(GLOBAL PROPERTY HOLDFAST_${name}_LAYERS ${${component}_layers})
 endforeach()
 
 include(${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake)
 
-# holdfast_stage(LAYERS <layer>... FILES <header>... [OPTIONS <argument>...])
+# holdfast_stage(LAYERS <layer>... FILES <header>...)
 function(holdfast_stage)
-  cmake_parse_arguments(ARG "" "" "LAYERS;FILES;OPTIONS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "LAYERS;FILES" ${ARGN})
   set(headers ${ARG_FILES})
   foreach(layer IN LISTS ARG_LAYERS)
     get_property(of_layer GLOBAL PROPERTY HOLDFAST_HEADERS_${layer})
@@ -42,24 +40,19 @@ function(holdfast_stage)
   endforeach()
   file(CONFIGURE OUTPUT ${HOLDFAST_API}/headers.txt CONTENT "${paths}")
   set(script ${PROJECT_SOURCE_DIR}/tools/cmake/StageHeaders.cmake)
-  set(moved ${PROJECT_SOURCE_DIR}/real/api/moved_headers.txt)
-  set(renamed ${PROJECT_SOURCE_DIR}/real/api/renamed.txt)
-  set(released ${PROJECT_SOURCE_DIR}/real/api/released_headers.txt)
-  set(grown ${PROJECT_SOURCE_DIR}/real/api/grown_structs.txt)
   add_custom_command(
     OUTPUT ${HOLDFAST_API}/staged
     BYPRODUCTS ${copies}
     COMMAND ${CMAKE_COMMAND} -D FROM=${PROJECT_SOURCE_DIR} -D TO=${HOLDFAST_API}/include -D LIST=${HOLDFAST_API}/headers.txt
-            -D MOVED=${moved} -D RENAMED=${renamed} -D RELEASED=${released} -D GROWN=${grown} ${ARG_OPTIONS} -P ${script}
+            -P ${script}
     COMMAND ${CMAKE_COMMAND} -E touch ${HOLDFAST_API}/staged
-    DEPENDS ${headers} ${script} ${moved} ${renamed} ${released} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake
-            ${grown} ${HOLDFAST_API}/headers.txt
+    DEPENDS ${headers} ${script} ${PROJECT_SOURCE_DIR}/tools/cmake/HeaderPlace.cmake ${HOLDFAST_API}/headers.txt
     VERBATIM
     COMMENT "Copying the headers of holdfast")
 endfunction()
 
 # A compiler may be told of folders only that are there.
-file(MAKE_DIRECTORY ${HOLDFAST_API}/include/holdfast/detail)
+file(MAKE_DIRECTORY ${HOLDFAST_API}/include)
 
 # holdfast_api(<name> LAYER <layer> [LIBS <lib>...])
 # holdfast::<name>: the headers, and the layer to link, but not the paths by which that one includes its own.
@@ -102,25 +95,16 @@ list(TRANSFORM testing_headers PREPEND ${PROJECT_SOURCE_DIR}/)
 list(APPEND public_headers ${testing_headers})
 
 set(public_layers)
-foreach(layer ${client_layers} ${member_layers} ${rest_layers})
+foreach(layer ${client_layers} ${member_layers})
   if(TARGET holdfast_${layer} AND (HOLDFAST_HAS_MEMBER OR layer IN_LIST client_layers))
     list(APPEND public_layers ${layer})
   endif()
 endforeach()
+holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers})
 if(HOLDFAST_DAEMON)
-  # Installed, with a header at each path that a release had, for programs that name its folder by hand.
-  holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers} OPTIONS -D OLD_PATHS=ON)
   add_custom_target(holdfast_api_headers ALL DEPENDS ${HOLDFAST_API}/staged)
 else()
-  holdfast_stage(LAYERS ${public_layers} testing_definition FILES ${public_headers})
   add_custom_target(holdfast_api_headers DEPENDS ${HOLDFAST_API}/staged)
-endif()
-if(NOT PROJECT_IS_TOP_LEVEL)
-  # The targets of release 0.1 have the paths that it had, which lead to the same copies.
-  foreach(layer IN LISTS public_layers)
-    add_dependencies(holdfast_${layer} holdfast_api_headers)
-    target_include_directories(holdfast_${layer} SYSTEM INTERFACE ${HOLDFAST_API}/include/holdfast/detail ${HOLDFAST_API}/include)
-  endforeach()
 endif()
 
 # So that plugins and shared libraries can link them.  Programs lose nothing: calls inside of an archive stay direct.

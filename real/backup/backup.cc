@@ -301,12 +301,13 @@ BackupResult<BackupSurvey> survey_backup(
       survey.head.gaps = finder.gaps();
       return survey;
     }
-    const auto& [position, bytes, key] = **entry;
-    for (const std::uint64_t number : {position.value, key.client, key.sequence, bytes->size()})
+    const ReadEntry& one = **entry;
+    for (const std::uint64_t number :
+         {one.position.value, one.key.client, one.key.sequence, one.bytes->size()})
       sum.add(number);
-    sum.add(*bytes);
-    if (entries == 0) is_of_service = is_service_entry(*bytes);
-    if (at) at(head, position);
+    sum.add(*one.bytes);
+    if (entries == 0) is_of_service = is_service_entry(*one.bytes);
+    if (at) at(head, one.position);
   }
 }
 

@@ -15,19 +15,9 @@ holdfast_layer(real_calls
   DEPS model calls real_wire)
 target_link_libraries(holdfast_real_calls PRIVATE $<BUILD_INTERFACE:holdfast_toml>)
 
-# With the ports, as in release 0.1.  The archive has all of calls and real_calls, for programs that name archives by hand.
-if(NOT HOLDFAST_HAS_MEMBER)
-  add_library(holdfast::real_client ALIAS holdfast_real_calls)
-  return()
-endif()
-holdfast_layer(real_client
-  SOURCES $<TARGET_OBJECTS:holdfast_calls> $<TARGET_OBJECTS:holdfast_real_calls>
-  DEPS real_calls real_ports)
-set_target_properties(holdfast_real_client PROPERTIES LINKER_LANGUAGE CXX)
-
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_client_test PROGRAM network_tests
   SOURCES append_stream_test.cc client_socket_test.cc client_test.cc cluster_config_test.cc
-  DEPS real_client)
+  DEPS real_calls real_ports)
 set_tests_properties(real_client_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)

@@ -12,20 +12,16 @@ add_custom_command(
 
 # The daemon: doors for clients, an end, and what operators see.  prometheus-cpp, which is slow to compile, stays in
 # one file.
-#
-# Programs for release 0.1 find here all that was in real/server/ then, also those that name archives by hand.
-set(then real_config real_disk replicator service real_record real_member real_service real_backup)
-list(TRANSFORM then REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>" OUTPUT_VARIABLE objects)
 holdfast_layer(real_server
   HEADERS certificate_keeper.h contact_log.h crash_watch.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h report_failure.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
   SOURCES
     certificate_keeper.cc contact_log.cc crash_watch.cc recent_events.cc http_pages.cc status_poller.cc preflight.cc
     process_figures.cc progress_log.cc report_failure.cc service_runner.cc status_json.cc surveyor.cc systemd.cc
-    watchdog.cc ${page} ${objects}
+    watchdog.cc ${page}
     # Only these need prometheus-cpp.
     NEXT_UNIT daemon.cc metrics.cc
-  DEPS ${then} real_client
+  DEPS real_config real_disk replicator service real_record real_member real_service real_backup real_calls real_ports
   LIBS fmt::fmt prometheus-cpp::core nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})
 

@@ -146,9 +146,6 @@ class Member {
   // Calls Node::set_unfit() as one step.
   void set_unfit(bool is_unfit);
 
-  // The name in releases 0.2.0 and 0.3.0.
-  void set_short_of_space(bool is_short) { set_unfit(is_short); }
-
   Node& node() { return node_; }
 
   EventLoop& loop() { return loop_; }

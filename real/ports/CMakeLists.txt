@@ -6,9 +6,6 @@ holdfast_layer(real_ports
   SOURCES
     event_loop.cc http_port.cc screened_port.cc tcp.cc tcp_acceptor.cc
     NEXT_UNIT machine.cc member_network.cc silence.cc storage_threads.cc tls_session.cc worker.cc
-    # Also here, for programs for release 0.1 that name archives by hand.
-    $<TARGET_OBJECTS:holdfast_text> $<TARGET_OBJECTS:holdfast_link>
-    $<TARGET_OBJECTS:holdfast_real_wire> $<TARGET_OBJECTS:holdfast_real_trace>
   DEPS env real_wire real_trace
   LIBS $<BUILD_INTERFACE:Boost::headers>)
 target_compile_definitions(holdfast_real_ports PRIVATE BOOST_ASIO_NO_DEPRECATED BOOST_ERROR_CODE_HEADER_ONLY)

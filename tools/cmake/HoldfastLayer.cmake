@@ -42,13 +42,9 @@ mark_as_advanced(HOLDFAST_MUTANTS)
 # The sources are compiled as one file, a unit.  The word NEXT_UNIT among them begins another unit.  A source with compile
 # options or definitions of its own, such as generated code, is compiled alone.  A program links a unit as a whole, so a
 # source that needs a further library belongs in another unit than the sources that programs use without that library.
-#
-# WITH_OBJECTS_OF <layer>...: the archive also holds the code of these layers, because it did so in a release, whose
-# programs may name archives by hand.
 function(holdfast_layer name)
-  cmake_parse_arguments(ARG "" "PARSED" "HEADERS;SOURCES;WITH_OBJECTS_OF;DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "" "PARSED" "HEADERS;SOURCES;DEPS;LIBS" ${ARGN})
   set(target holdfast_${name})
-  list(TRANSFORM ARG_WITH_OBJECTS_OF REPLACE "(.+)" "$<TARGET_OBJECTS:holdfast_\\1>")
   set(unit 0)
   foreach(source IN LISTS ARG_SOURCES)
     if(source STREQUAL "NEXT_UNIT")
@@ -58,7 +54,7 @@ function(holdfast_layer name)
     endif()
   endforeach()
   list(REMOVE_ITEM ARG_SOURCES NEXT_UNIT)
-  add_library(${target} STATIC ${ARG_SOURCES} ${ARG_WITH_OBJECTS_OF})
+  add_library(${target} STATIC ${ARG_SOURCES})
   add_library(holdfast::${name} ALIAS ${target})
   foreach(dep IN LISTS ARG_DEPS)
     target_link_libraries(${target} PUBLIC holdfast::${dep})

@@ -43,13 +43,13 @@ set(libraries ${CMAKE_INSTALL_LIBDIR}/holdfast)
 set(config ${CMAKE_INSTALL_LIBDIR}/cmake/holdfast)
 set(include ${CMAKE_INSTALL_INCLUDEDIR})
 set_target_properties(holdfast_fiber PROPERTIES HOLDFAST_BOOST_VERSION ${Boost_VERSION} EXPORT_PROPERTIES HOLDFAST_BOOST_VERSION)
-foreach(component client member rest shared serve testing)
+foreach(component client member shared serve testing)
   string(TOUPPER ${component} name)
   get_property(${component}_layers GLOBAL PROPERTY HOLDFAST_${name}_LAYERS)
   set(layers ${${component}_layers})
   list(TRANSFORM layers PREPEND holdfast_)
   install(TARGETS ${layers} EXPORT holdfast_${component} COMPONENT dev
-          ARCHIVE DESTINATION ${libraries} INCLUDES DESTINATION ${include}/holdfast/detail ${include})
+          ARCHIVE DESTINATION ${libraries})
   if(TARGET holdfast_${component})
     install(TARGETS holdfast_${component} EXPORT holdfast_${component} COMPONENT dev INCLUDES DESTINATION ${include})
   endif()
@@ -59,7 +59,7 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/api/include/holdfast DESTINATION ${inclu
 install(FILES ${proto} DESTINATION ${share} COMPONENT dev)
 
 include(CMakePackageConfigHelpers)
-# What release 0.1 promised holds in all later ones before 1.0.
+# A project that asks for an earlier release gets this one; CHANGELOG.md lists what it may have to change.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/holdfastConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastConfig.cmake ${PROJECT_BINARY_DIR}/holdfastConfigVersion.cmake
               ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulations.cmake ${PROJECT_SOURCE_DIR}/tools/cmake/holdfastSimulationTests.cmake
@@ -87,7 +87,7 @@ holdfast_pkg_config(member "a member of the replicated log holdfast, inside a pr
   LAYERS ${member_layers} REQUIRES "holdfast-client = ${PROJECT_VERSION}" protobuf-lite fmt LIBS -lleveldb -lboost_context
   FLAGS -fstack-clash-protection)
 holdfast_pkg_config(serve "the daemon of the replicated log holdfast, with a program's service inside"
-  LAYERS ${rest_layers} ${shared_layers} ${serve_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" grpc++ protobuf zlib
+  LAYERS ${shared_layers} ${serve_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" grpc++ protobuf zlib
   LIBS -lprometheus-cpp-core)
 holdfast_pkg_config(testing "tests state machines and protocols in the simulator of holdfast"
   LAYERS ${shared_layers} ${testing_layers} REQUIRES "holdfast-member = ${PROJECT_VERSION}" LIBS -ldl)

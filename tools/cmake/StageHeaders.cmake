@@ -1,19 +1,9 @@
-# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -D MOVED=<file> -D RENAMED=<file> -D RELEASED=<file>
-#       -D GROWN=<file> [-D OLD_PATHS=ON] -P StageHeaders.cmake
+# cmake -D FROM=<root> -D TO=<folder> -D LIST=<file> -P StageHeaders.cmake
 #
 # Copies the headers that the file lists (paths from the root, a list of CMake's) so that programs of others can include
 # them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
 # holdfast/testing/x.h, any other holdfast/detail/PATH, and they include each other by where they lie, which a
 # compiler searches before any include folder.
-#
-# MOVED has lines "OLD: NEW" (real/api/moved_headers.txt): holdfast/detail/OLD leads to holdfast/detail/NEW.
-#
-# RENAMED lists aliases that are added to the copies (real/api/renamed.txt).
-#
-# GROWN lists structs whose copies keep their released structured bindings (real/api/grown_structs.txt).
-#
-# OLD_PATHS: holdfast/OLD leads there as well, and holdfast/PATH leads to holdfast/detail/PATH for each path in RELEASED
-# (real/api/released_headers.txt).  A newer header gets no such path.  A released path that leads nowhere is an error.
 cmake_minimum_required(VERSION 3.25)
 file(READ ${LIST} headers)
 
@@ -29,65 +19,6 @@ function(write path content)
     file(WRITE ${TO}/${path} "${content}")
   endif()
 endfunction()
-
-# A header at `path` that includes the one at `copy`, and says so.
-function(lead path copy)
-  cmake_path(GET path PARENT_PATH folder)
-  cmake_path(RELATIVE_PATH copy BASE_DIRECTORY ${folder} OUTPUT_VARIABLE there)
-  write(${path} "// A path of an earlier release: new programs include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n#pragma once\n\n#include \"${there}\"\n")
-endfunction()
-
-# Changes `content` so that a structured binding of the struct takes only these fields.  get() is a friend inside the
-# struct, where it cannot clash with a program's own name "get", and where it changes no layout.
-function(keep_bindings struct fields)
-  string(REGEX MATCH "[^:]+$" name ${struct})
-  string(REGEX MATCHALL "struct ${name} {\n" heads "${content}")
-  if(NOT heads STREQUAL "struct ${name} {\n")
-    message(FATAL_ERROR "${GROWN}: ${header} does not define ${name} exactly once; name the header that does")
-  endif()
-  separate_arguments(fields)
-  list(LENGTH fields count)
-  list(JOIN fields ", self." tied)
-  string(REPLACE "#pragma once\n" "#pragma once\n#include <tuple>\n#include <type_traits>\n" content "${content}")
-  string(REPLACE "${heads}" "${heads}\
-  // Keeps structured bindings at the fields of release 0.3.0.
-  template <std::size_t kField, typename Self>
-    requires std::is_same_v<std::remove_cvref_t<Self>, ${name}>
-  friend constexpr auto& get(Self&& self) { return std::get<kField>(std::tie(self.${tied})); }
-
-" content "${content}")
-  set(content "${content}
-template <>
-struct std::tuple_size<${struct}> : std::integral_constant<std::size_t, ${count}> {};
-template <std::size_t kField>
-struct std::tuple_element<kField, ${struct}>
-    : std::remove_reference<decltype(get<kField>(std::declval<${struct}&>()))> {};
-" PARENT_SCOPE)
-endfunction()
-
-file(STRINGS ${MOVED} moves REGEX "^[^#]")
-foreach(move IN LISTS moves)
-  string(REGEX MATCH "^(.+): (.+)$" _ "${move}")
-  list(APPEND old_paths_of_${CMAKE_MATCH_2} ${CMAKE_MATCH_1})
-  if(CMAKE_MATCH_1 IN_LIST headers)
-    message(FATAL_ERROR "${CMAKE_MATCH_1} is a released path of ${CMAKE_MATCH_2}; give the new header another name")
-  endif()
-  if(OLD_PATHS AND NOT CMAKE_MATCH_2 IN_LIST headers)
-    message(FATAL_ERROR "${MOVED}: ${CMAKE_MATCH_2} is in no list of headers that others may have")
-  endif()
-endforeach()
-
-file(STRINGS ${RELEASED} released REGEX "^[^#]")
-file(STRINGS ${RENAMED} aliases REGEX "^[^#]")
-foreach(alias IN LISTS aliases)
-  string(REGEX MATCH "^(.+): (.+): (([a-z]?).+ = .+)$" _ "${alias}")
-  set(declare "using")
-  if(NOT "${CMAKE_MATCH_4}" STREQUAL "")  # a function
-    set(declare "inline constexpr auto&")
-  endif()
-  string(APPEND aliases_of_${CMAKE_MATCH_1}
-    "\n// The name in release 0.1.0.\nnamespace ${CMAKE_MATCH_2} { ${declare} ${CMAKE_MATCH_3}; }\n")
-endforeach()
 
 set(written)
 foreach(header IN LISTS headers)
@@ -108,38 +39,14 @@ foreach(header IN LISTS headers)
     cmake_path(RELATIVE_PATH there BASE_DIRECTORY ${folder})
     string(REPLACE "${include}" "#include \"${there}\"" content "${content}")
   endforeach()
-  file(STRINGS ${GROWN} grown REGEX "^${header}: ")
-  foreach(line IN LISTS grown)
-    string(REGEX MATCH "^.+: (.+): (.+)$" _ "${line}")
-    keep_bindings(${CMAKE_MATCH_1} "${CMAKE_MATCH_2}")
-  endforeach()
   # No warnings of a user's flags, as with CMake's targets.  pkg-config cannot say -isystem: for /usr/include, that
   # would change the order of the compiler's own folders.
   string(REPLACE "#pragma once\n" "#pragma once\n#pragma GCC system_header\n" content "${content}")
   if(copy MATCHES "^holdfast/detail/")
     string(PREPEND content "// No API by this path: include <holdfast/client.h>, <holdfast/member.h> or <holdfast/log.h>.\n")
-    foreach(old_path IN LISTS old_paths_of_${header})
-      lead(holdfast/detail/${old_path} ${copy})
-      list(APPEND written holdfast/detail/${old_path})
-    endforeach()
-    if(OLD_PATHS)
-      if(header IN_LIST released)
-        list(APPEND old_paths_of_${header} ${header})
-      endif()
-      foreach(old_path IN LISTS old_paths_of_${header})
-        lead(holdfast/${old_path} ${copy})
-        list(APPEND written holdfast/${old_path})
-      endforeach()
-    endif()
   endif()
-  write(${copy} "${content}${aliases_of_${header}}")
+  write(${copy} "${content}")
   list(APPEND written ${copy})
-endforeach()
-
-foreach(path IN LISTS released)
-  if(OLD_PATHS AND NOT holdfast/${path} IN_LIST written)
-    message(FATAL_ERROR "${path} was in a release; keep it in HEADERS of its layer, or say in ${MOVED} where it is now")
-  endif()
 endforeach()
 
 # What is listed no more.

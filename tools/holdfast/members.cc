@@ -330,7 +330,7 @@ int show_list(const MemberArguments& arguments) {
     text += line(names_of({member}),
                  member.address,
                  member.client_address,
-                 status ? real::status_name(status->status) : "no answer",
+                 status ? status_name(status->status) : "no answer",
                  status && status->learned ? std::to_string(status->learned->value) : "-");
   }
   if (!list->goal.empty()) {

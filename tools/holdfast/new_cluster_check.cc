@@ -36,7 +36,7 @@ std::optional<int> refuse_if_cluster_in_use(const real::Config& config, bool nev
                 status.error().text + ")";
     } else if (status->status != Status::kEmpty) {
       return complain("member " + id_text(id) + " is " +
-                          std::string(real::status_name(status->status)) + " already" + kInUse,
+                          std::string(status_name(status->status)) + " already" + kInUse,
                       ExitCode::kRefused);
     }
   }

@@ -104,7 +104,7 @@ Column numbers(Column column) {
 }
 
 std::string state_of(const Row& row) {
-  if (row.status) return std::string(real::status_name(row.status->status));
+  if (row.status) return std::string(status_name(row.status->status));
   return row.status.error().kind == real::ErrorKind::kNotReady ? "not ready" : "no answer";
 }
 

@@ -74,66 +74,6 @@ struct Echo {
 int main(int argc, char** argv) { return holdfast::serve<Echo>(argc, argv); }
 """
 
-# Old paths beside new ones, in both orders.
-MIXED = r"""
-#include "protocol/log.h"
-#include <holdfast/client.h>
-#include "real/client/client.h"
-#include "real/client/retry.h"
-int main() {
-  // Names of release 0.1.0.
-  [[maybe_unused]] const holdfast::Patience patience;
-  if (!holdfast::real::is_passing(holdfast::ErrorKind::kDeadline)) return 1;
-  if (holdfast::real::is_passing(holdfast::ErrorKind::kNoQuorum)) return 1;
-  const holdfast::real::ClientOptions old;
-  const holdfast::ClientOptions options = old;
-  return static_cast<int>(options.members.size());
-}
-"""
-
-# The names of release 0.1.0 for things that have another name in our sources,
-# and fields, which cannot have an alias.
-OLD_NAMES = r"""
-#include <type_traits>
-#include "protocol/coordinator.h"
-#include "protocol/fiber/sanitizer.h"
-#include "protocol/proposer.h"
-#include "protocol/requests.h"
-#include "real/ports/connection.h"
-#include "real/ports/farewells.h"
-#include "real/ports/journal.h"
-#include "real/ports/member_network.h"
-#include "real/ports/refusal_log.h"
-#include "real/ports/trace_file.h"
-#include "real/server/answers.h"
-#include "real/server/client_door.h"
-#include "real/server/client_port.h"
-#include "real/server/daemon.h"
-#include "real/server/descriptors.h"
-#include "real/server/gathering.h"
-#include "real/server/metrics.h"
-#include "real/server/preflight.h"
-#include "protocol/listener.h"
-using namespace holdfast;
-template <typename... Types> struct Exist {};
-Exist<Speaker, Proposer::Testimony, real::Answers::World, real::Asked,
-      real::ClientDoor, real::Crowd, real::Farewells, real::LifeEnd,
-      real::MetricsMoment, real::OncePerMinute::Owed, real::OpenDoor> types;
-Exist<decltype(&Coordinator::spoke), decltype(&Proposer::interview),
-      decltype(&real::crowd_for), decltype(&real::look_before_start),
-      decltype(&real::Gathering::patience), decltype(&real::Listener::open),
-      decltype(&real::OncePerMinute::owes),
-      decltype(&real::OncePerMinute::take_owed),
-      decltype(&real::RefusalLog::note_deaf)> functions;
-Exist<decltype(internal::kAddressSanitizer),
-      decltype(real::ClientPortOptions::strangers_max),
-      decltype(real::DaemonOptions::open_door),
-      decltype(real::Gathering::kPatienceEach),
-      decltype(real::Gathering::kPatienceMax),
-      decltype(real::NetworkOptions::strangers_max)> values;
-static_assert(!std::is_same_v<Listener, real::Listener>);
-"""
-
 INSTALLED = """
 cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
@@ -166,10 +106,6 @@ add_executable(client client.cc)
 target_link_libraries(client PRIVATE holdfast::client)
 add_test(NAME users COMMAND client)
 if(TARGET holdfast::testing)
-  add_executable(mixed EXCLUDE_FROM_ALL mixed/mixed.cc)
-  target_link_libraries(mixed PRIVATE holdfast::real_client
-                                      holdfast::protocol)
-  set_target_properties(mixed PROPERTIES INCLUDE_DIRECTORIES "")
   add_executable(store_test EXCLUDE_FROM_ALL
                  ${holdfast_SOURCE_DIR}/tools/tests/kv/store/store_test.cc)
   target_link_libraries(store_test PRIVATE holdfast::testing)
@@ -217,6 +153,9 @@ def install(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
                  "share/holdfast/holdfast.proto",
                  "share/doc/holdfast/holdfast.proto"):
         check((prefix / path).is_file(), f"{path} is installed")
+    folders = {path.name for path in (prefix / "include/holdfast").iterdir()
+               if path.is_dir()}
+    check(folders == {"detail", "testing"}, f"a header has one path: {folders}")
     return prefix.rename(folder / "moved")
 
 
@@ -262,8 +201,7 @@ def by_cmake(prefix: pathlib.Path, compiler: str,
 
 def by_pkg_config(prefix: pathlib.Path, compiler: str,
                   folder: pathlib.Path) -> None:
-    source = write(folder / "plain", {"client.cc": CLIENT, "mixed.cc": MIXED,
-                                      "old_names.cc": OLD_NAMES})
+    source = write(folder / "plain", {"client.cc": CLIENT})
     path = str(prefix / "lib/pkgconfig")
 
     def flags(*arguments: str) -> list[str]:
@@ -278,10 +216,6 @@ def by_pkg_config(prefix: pathlib.Path, compiler: str,
     run(compiler, *folder.glob("serve/**/service.cc.o"), "-o",
         source / "service", *flags("--libs", "holdfast-serve"))
     check_service(source / "service")
-    # The folder that programs for release 0.1 name by hand.
-    run(compiler, "-std=c++20", "-fsyntax-only", source / "mixed.cc",
-        source / "old_names.cc", "-I", prefix / "include/holdfast",
-        *flags("--cflags", "holdfast-member"))
     store = pathlib.Path(__file__).resolve().parent / "kv/store/store_test.cc"
     run(compiler, "-std=c++20", "-Wall", "-Wextra", "-Werror", store,
         "-include", "holdfast/client.h", "-include", "holdfast/member.h",
@@ -327,8 +261,7 @@ def libraries(build: pathlib.Path, target: str) -> set[str]:
 def configure_part(compiler: str, folder: pathlib.Path) -> pathlib.Path:
     text = PART.replace("@REPOSITORY@", str(repository(folder / "origin")))
     write(folder / "user", {"CMakeLists.txt": text, "client.cc": CLIENT,
-                            "mixed/mixed.cc": MIXED, "service.cc": SERVICE,
-                            **CLASHING})
+                            "service.cc": SERVICE, **CLASHING})
     build = folder / "build"
     write(build, {".cmake/api/v1/query/codemodel-v2": ""})
     launcher = shutil.which("ccache")
@@ -351,7 +284,7 @@ def test_part(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
     names = [test["name"] for test in tests]
     check(names == ["users"], f"the project has its own tests only: {names}")
     foreign = {name for name in targets(build) if not re.match(
-        r"holdfast|client$|mixed$|store_test$|service$|"
+        r"holdfast|client$|store_test$|service$|"
         "(Experimental|Nightly|Continuous)", name)}
     check(not foreign, f"its names are its own: {foreign}")
     rules = (build / "_deps/holdfast-build/cmake_install.cmake").read_text()
@@ -369,11 +302,10 @@ def test_part(_: pathlib.Path, compiler: str, folder: pathlib.Path) -> None:
 def test_part_built(_: pathlib.Path, compiler: str,
                     folder: pathlib.Path) -> None:
     build = configure_part(compiler, folder)
-    run("ninja", "-C", build, "client", "mixed", "store_test", "service")
+    run("ninja", "-C", build, "client", "store_test", "service")
     check_service(build / "service")
     said = run(build / "client", cwd=folder)
     check(said == SAID, f"the client's answer: {said}")
-    run(build / "mixed")
     said = run(build / "store_test", "run", "--seed", 1, "--seeds", 5,
                cwd=folder)
     check("5 passed" in said, f"the example's simulation passes: {said}")

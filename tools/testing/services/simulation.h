@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -84,22 +83,6 @@ struct AppliedCommand {
 
   void restore(Source& in) {
     in.read(bytes, position, time_ms, client, sequence, answer, version, resumed_ms, caller);
-  }
-
-  // Keeps structured bindings at the fields of release 0.3.0.
-  template <std::size_t kField>
-  auto& get() & {
-    return std::get<kField>(std::tie(bytes, position, time_ms, client, sequence, answer));
-  }
-
-  template <std::size_t kField>
-  const auto& get() const& {
-    return std::get<kField>(std::tie(bytes, position, time_ms, client, sequence, answer));
-  }
-
-  template <std::size_t kField>
-  auto&& get() && {
-    return std::move(get<kField>());
   }
 };
 
@@ -257,12 +240,3 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
 };
 
 }  // namespace holdfast::testing
-
-template <>
-struct std::tuple_size<holdfast::testing::AppliedCommand> : std::integral_constant<std::size_t, 6> {
-};
-
-template <std::size_t kField>
-struct std::tuple_element<kField, holdfast::testing::AppliedCommand>
-    : std::remove_reference<
-          decltype(std::declval<holdfast::testing::AppliedCommand&>().get<kField>())> {};

@@ -191,10 +191,5 @@ TEST(Releases, TheModelCheckerReachesAllSixOrdersOfTwoClients) {
   EXPECT_EXIT(explore_order("abBA", "eager"), ::testing::ExitedWithCode(0), "");
 }
 
-TEST(Releases, ACommandKeepsItsFourBindings) {
-  const auto [bytes, position, time_ms, is_from_tick] = Command{"pay", 7, 9, true, 2};
-  EXPECT_EQ(std::tuple(bytes, position, time_ms, is_from_tick), std::tuple("pay", 7u, 9u, true));
-}
-
 }  // namespace
 }  // namespace holdfast::testing
