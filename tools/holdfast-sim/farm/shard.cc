@@ -63,10 +63,10 @@ Json failures_json(const Summary& totals) {
                     {"kind", what.name.kind},
                     {"event_kind", what.event_kind},
                     {"check", what.name.check},
-                    {"objection", what.name.objection},
                     {"exit_code", count.exit_code},
                     {"seeds", count.seeds},
                     {"examples", std::move(examples)}});
+    if (!what.name.objection.empty()) rows.back()["objection"] = what.name.objection;
   }
   return rows;
 }
