@@ -261,7 +261,9 @@ class Store final : public holdfast::StateMachine {
                 IdempotencyKey id) {
     if (!leads()) return Outcome::kFailed;
     const auto send = [this, id, bytes = payload((field(kind) + field(key)).append(value))] {
-      return host_.log().current_writer().append(bytes, id).outcome;
+      const holdfast::WriteResult written = host_.log().current_writer().append(bytes, id);
+      // The log has had this write, and has truncated it since.
+      return written.failure == holdfast::Failure::kTooOld ? Outcome::kOk : written.outcome;
     };
     if (bug_ == Bug::kAcknowledgesEarly) return host_.scheduler().spawn(send), Outcome::kOk;
     const Outcome outcome = send();
