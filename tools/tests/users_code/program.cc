@@ -137,13 +137,18 @@ int run_simulation(int argc, char** argv) {
 
 class Process final : public holdfast::testing::ProtocolProcess {
  public:
-  void start() override {}
+  explicit Process(holdfast::testing::NodeContext& context) : context_(context) {}
+
+  void start() override { context_.emit("started", {}); }
 
   void on_frame(const holdfast::Frame& /*frame*/) override {}
 
   void on_alarm() override {}
 
   void on_request(std::string_view /*name*/, std::int64_t /*number*/) override { do_deed(); }
+
+ private:
+  holdfast::testing::NodeContext& context_;
 };
 
 int run_protocol(int argc, char** argv) {
@@ -154,7 +159,7 @@ int run_protocol(int argc, char** argv) {
   const Protocol protocol{
       .name = "deeds",
       .nodes = 1,
-      .make = [](NodeContext& /*context*/) { return std::make_unique<Process>(); },
+      .make = [](NodeContext& context) { return std::make_unique<Process>(context); },
       .requests = {{.name = "act"}},
       .judges = {{.name = "plain", .impact = "the text is awkward", .check = judge}}};
   return protocol_main(argc, argv, protocol);
