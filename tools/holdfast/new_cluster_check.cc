@@ -35,8 +35,8 @@ std::optional<int> refuse_if_cluster_in_use(const real::Config& config, bool nev
       silent += (silent.empty() ? "member " : ", member ") + id_text(id) + " does not answer (" +
                 status.error().text + ")";
     } else if (status->status != Status::kEmpty) {
-      return complain("member " + id_text(id) + " is " +
-                          std::string(status_name(status->status)) + " already" + kInUse,
+      return complain("member " + id_text(id) + " is " + std::string(status_name(status->status)) +
+                          " already" + kInUse,
                       ExitCode::kRefused);
     }
   }
