@@ -147,6 +147,11 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
                   "compare with events saved by another run or build; exit 13 if they differ")
       ->type_name("FILE")
       ->excludes(save);
+  replay
+      .add_flag("--twice",
+                command.twice,
+                "repeat the run, also in a new process; exit 13 if the runs differ")
+      ->excludes("--until", "--break-at", "--compare-events");
   add_picture(replay, command, line);
   line.later.push_back([&command] {
     if (command.choice.switches.empty() || sim::parse_unsigned(command.what)) return;

@@ -75,11 +75,7 @@ void add_coverage(CLI::App& run, RunCommand& command) {
 void add_campaign(CLI::App& app, const std::string& name, Campaign& campaign, CommandLine& line) {
   add_scenario(app, name, campaign.choice, line);
   campaign.program = line.program;
-  // Some seeds are run twice to check determinism.  A program that tests a user's protocol does
-  // that only within this process: its main() may not pass its command line on to protocol_main(),
-  // so a new process might not run the command `replay`.
-  if (campaign.choice.subject->kind() == scenarios::Subject::Kind::kProtocol)
-    campaign.repeats = Repeats::kSomeHere;
+  campaign.repeats = repeats_of(*campaign.choice.subject);
   add_jobs(app, campaign.jobs);
   add(
       app,

@@ -422,7 +422,8 @@ TEST_F(Plays, WhatOutlivesARunIsNoticedWhenASeedIsPlayedTwice) {
   const auto list = simulation().call("count", To::kAnyMember, [&calls](List&, Call& call) {
     call.returns(std::to_string(++calls));
   });
-  EXPECT_THAT(play_seeds(list, 200).text, HasSubstr("The same seed must give the same run"));
+  EXPECT_THAT(play_seeds(list, 200).text,
+              ContainsRegex("The same seed must give the same run.*replay: HOLDFAST_SEED=[0-9]+ "));
 }
 
 TEST_F(Plays, MistakesInATestAreNamed) {

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <optional>
@@ -21,6 +22,8 @@ namespace holdfast::tools {
 namespace {
 
 using FreshError = tl::unexpected<std::string>;
+
+constexpr const char* kFreshVariable = "HOLDFAST_FRESH_PROCESS";
 
 // The destructor deletes the file.
 class TemporaryFile {
@@ -53,8 +56,7 @@ std::string read_all(int file) {
   }
 }
 
-// Starts this program in a new process, whose standard output goes to `output` and whose standard
-// error is discarded.
+// Starts this program in a new process, whose standard output and error go to `output`.
 std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output) {
   std::vector<char*> argv;
   for (const std::string& argument : arguments)
@@ -68,7 +70,8 @@ std::optional<pid_t> spawn(const std::vector<std::string>& arguments, int output
   ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::dup2(output, STDOUT_FILENO);
-  ::dup2(::open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+  ::dup2(output, STDERR_FILENO);
+  ::setenv(kFreshVariable, "1", 1);
   if (::getppid() == parent) ::execv("/proc/self/exe", argv.data());
   ::_exit(1);
 }
@@ -93,24 +96,28 @@ tl::expected<std::string, std::string> output_of(const std::vector<std::string>&
 }
 
 std::vector<std::string> replay_arguments(const FreshRun& run) {
-  std::vector<std::string> arguments{"holdfast-sim", "replay", run.what, "--quiet"};
+  std::vector<std::string> arguments{::program_invocation_name, "replay", run.what, "--quiet"};
   arguments.insert(arguments.end(), run.arguments.begin(), run.arguments.end());
   return arguments;
 }
 
 }  // namespace
 
-tl::expected<std::uint64_t, std::string> fingerprint_afresh(const FreshRun& run) {
+bool is_fresh_process() {
+  return std::getenv(kFreshVariable) != nullptr;
+}
+
+tl::expected<FreshResult, std::string> run_afresh(const FreshRun& run) {
   const auto output = output_of(replay_arguments(run));
   if (!output) return FreshError(output.error());
   constexpr std::string_view kWord = "fingerprint ";
-  const std::size_t at = output->find(kWord);
+  const std::size_t at = output->rfind(kWord);
   if (at == std::string::npos) {
     return FreshError("the new process found no fingerprint, but printed: " + *output);
   }
   const auto value = sim::parse_unsigned("0x" + output->substr(at + kWord.size(), 16));
   if (!value) return FreshError("the new process printed no fingerprint: " + *output);
-  return *value;
+  return FreshResult{*value, *output};
 }
 
 tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run) {

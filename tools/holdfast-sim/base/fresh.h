@@ -20,9 +20,18 @@ struct FreshRun {
   std::vector<std::string> arguments;
 };
 
-// Executes the run in a new process and returns its fingerprint (the hash of all its events).  An
-// error message says how that process ended.
-tl::expected<std::uint64_t, std::string> fingerprint_afresh(const FreshRun& run);
+struct FreshResult {
+  // The hash of all events.
+  std::uint64_t fingerprint = 0;
+  // All that the process has printed, which includes the text of an AnswerLog.
+  std::string output;
+};
+
+// Returns true in a process that the functions below have started.
+bool is_fresh_process();
+
+// Executes the run in a new process.  An error message says how that process ended.
+tl::expected<FreshResult, std::string> run_afresh(const FreshRun& run);
 
 // Executes the run in a new process and returns all its events.
 tl::expected<sim::EventLog, std::string> events_afresh(const FreshRun& run);

@@ -7,7 +7,7 @@
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
 #include "tools/common/build.h"
-#include "tools/holdfast-sim/base/fresh.h"
+#include "tools/holdfast-sim/base/answer_log.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 
 namespace holdfast::tools {
@@ -29,8 +29,19 @@ constexpr const char* kUserCauses =
     "\nThe same seed must give the same run.  Look in your code for an order by address (a "
     "map with pointers as keys),\nan uninitialised value, or a static variable that outlives a "
     "run.";
+constexpr const char* kUserCausesAfresh =
+    "\nThe same seed must give the same run in every process.  Look in your code for a static or "
+    "global variable\nwhose initialiser draws a random number, reads the clock or the machine, or "
+    "keeps a value of the first call,\nand for a result that depends on an address.";
 
 }  // namespace
+
+// The main() of a user's protocol may not pass its command line on to protocol_main(), so a new
+// process might not run the command `replay`.
+Repeats repeats_of(const scenarios::Subject& subject) {
+  return subject.kind() == scenarios::Subject::Kind::kProtocol ? Repeats::kSomeHere
+                                                               : Repeats::kSome;
+}
 
 SeedRecord Player::play(std::uint64_t seed, const Hooks& hooks) {
   const auto plan = plan_of(choice_, seed);
@@ -49,8 +60,6 @@ SeedRecord Player::play(std::uint64_t seed, const Hooks& hooks) {
   SeedRecord record = record_of(0, seed, result);
   if (record.failed() && !is_interrupted()) add_trail(record, *plan, stacks_);
   if (repeats_ != Repeats::kNone && !is_interrupted()) repeat(*plan, hooks, record);
-  if (!record.divergence.empty() && choice_.subject->has_user_code())
-    record.divergence += kUserCauses;
   record.interrupted = is_interrupted();
   return record;
 }
@@ -62,6 +71,19 @@ void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record)
   // identical.
   const bool must_repeat = record.failed() && !choice_.subject->runs_log();
   if (lot >= kTwiceOfHundred && !must_repeat) return;
+  // Only a new process shows the static variables of a user's class.
+  const bool is_class = choice_.subject->kind() == scenarios::Subject::Kind::kStateMachine;
+  std::optional<FreshRun> fresh;
+  if (repeats_ == Repeats::kSome && lot < (is_class ? kTwiceOfHundred : kAfreshOfHundred))
+    fresh = {.what = std::to_string(record.seed), .arguments = arguments_of(choice_)};
+  play_again(plan, fresh, hooks, record);
+}
+
+void Player::play_again(const RunPlan& plan,
+                        const std::optional<FreshRun>& fresh,
+                        const Hooks& hooks,
+                        SeedRecord& record) {
+  const scenarios::Subject& subject = subject_of(plan);
   RunHooks run_hooks;
   run_hooks.interrupted = hooks.interrupted;
   const RunResult again = run_(plan, stacks_, run_hooks);
@@ -73,12 +95,24 @@ void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record)
                     hex16(again.fingerprint),
                     hex16(record.figures.fingerprint),
                     explain(plan));
-    if (must_repeat) record.figures.exit_code = kExitPassed;
+    if (subject.has_user_code()) record.divergence += kUserCauses;
+    if (!subject.runs_log()) record.figures.exit_code = kExitPassed;
     return;
   }
-  if (lot >= kAfreshOfHundred || repeats_ == Repeats::kSomeHere) return;
+  if (!fresh) return;
   ++record.figures.repeated_afresh;
-  record.divergence = repeat_afresh(plan, record);
+  record.divergence = repeat_afresh(plan, *fresh, record);
+  if (!record.divergence.empty() && subject.has_user_code()) record.divergence += kUserCausesAfresh;
+}
+
+// Returns "" without a user's code, since the events then say more.
+std::string Player::answers_of(const RunPlan& plan) {
+  if (!subject_of(plan).has_user_code()) return "";
+  AnswerLog answers;
+  RunHooks hooks;
+  hooks.watcher = &answers;
+  run_(plan, stacks_, hooks);
+  return answers.text();
 }
 
 // Runs the plan, and compares its events one by one with `log`, the events of an earlier run.
@@ -92,6 +126,8 @@ std::string Player::compare(const RunPlan& plan, const sim::EventLog& log) {
 }
 
 std::string Player::explain(const RunPlan& plan) {
+  const std::string answers = answers_of(plan);
+  if (std::string text = first_other_answer(answers, answers_of(plan)); !text.empty()) return text;
   for (int i = 0; i < kLooks; ++i) {
     sim::EventLog log;
     RunHooks hooks;
@@ -103,17 +139,21 @@ std::string Player::explain(const RunPlan& plan) {
   return fmt::format("{} further pairs of runs were equal: the difference occurs rarely", kLooks);
 }
 
-std::string Player::repeat_afresh(const RunPlan& plan, const SeedRecord& record) {
-  const FreshRun fresh{.what = std::to_string(record.seed), .arguments = arguments_of(choice_)};
-  const auto fingerprint = fingerprint_afresh(fresh);
-  if (fingerprint && *fingerprint == record.figures.fingerprint) return "";
-  std::string text =
-      fingerprint ? fmt::format("a run in a new process has fingerprint {} instead of {}\n",
-                                hex16(*fingerprint),
-                                hex16(record.figures.fingerprint))
-                  : "a run in a new process ended differently from the run in this process: " +
-                        fingerprint.error() + "\n";
-  if (!fingerprint) return text;
+std::string Player::repeat_afresh(const RunPlan& plan,
+                                  const FreshRun& fresh,
+                                  const SeedRecord& record) {
+  const auto result = run_afresh(fresh);
+  if (!result) {
+    return "a run in a new process ended differently from the run in this process: " +
+           result.error() + "\n";
+  }
+  if (result->fingerprint == record.figures.fingerprint) return "";
+  const std::string text = fmt::format("a run in a new process has fingerprint {} instead of {}\n",
+                                       hex16(result->fingerprint),
+                                       hex16(record.figures.fingerprint));
+  if (const std::string answer = first_other_answer(answers_of(plan), result->output);
+      !answer.empty())
+    return text + answer;
   for (int i = 0; i < kLooks; ++i) {
     const auto log = events_afresh(fresh);
     if (!log) return text + "its events cannot be read: " + log.error();

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "protocol/fiber/stack_pool.h"
 
@@ -12,6 +13,7 @@
 
 #include "scenarios/run.h"
 #include "tools/holdfast-sim/base/choice.h"
+#include "tools/holdfast-sim/base/fresh.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {
@@ -19,12 +21,16 @@ namespace holdfast::tools {
 // Selects which runs are repeated.
 enum class Repeats : std::uint8_t {
   kNone,
-  // Repeats 5% of the seeds in the same process, and a fifth of those also in a new process.  The
-  // seed itself determines whether it is repeated.
+  // Repeats 5% of the seeds in the same process, and a fifth of those also in a new process; for a
+  // user's service or state machine, all of those.  The seed itself determines whether it is
+  // repeated.
   kSome,
   // Like kSome, but never uses a new process.  For programs that have no `replay` command.
   kSomeHere,
 };
+
+// Returns kSome if the program of `subject` can repeat a run in a new process, or else kSomeHere.
+Repeats repeats_of(const scenarios::Subject& subject);
 
 class Player {
  public:
@@ -52,11 +58,21 @@ class Player {
 
   SeedRecord play(std::uint64_t seed, const Hooks& hooks);
 
+  // Plays `plan` again, of which `record` has the first run, and sets `record.divergence` if the
+  // runs differ.  Unless `fresh` is nullopt, a new process plays it too.
+  void play_again(const scenarios::RunPlan& plan,
+                  const std::optional<FreshRun>& fresh,
+                  const Hooks& hooks,
+                  SeedRecord& record);
+
  private:
   void repeat(const scenarios::RunPlan& plan, const Hooks& hooks, SeedRecord& record);
   std::string explain(const scenarios::RunPlan& plan);
   std::string compare(const scenarios::RunPlan& plan, const sim::EventLog& log);
-  std::string repeat_afresh(const scenarios::RunPlan& plan, const SeedRecord& record);
+  std::string answers_of(const scenarios::RunPlan& plan);
+  std::string repeat_afresh(const scenarios::RunPlan& plan,
+                            const FreshRun& fresh,
+                            const SeedRecord& record);
 
   Choice choice_;
   Repeats repeats_;

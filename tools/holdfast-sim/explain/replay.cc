@@ -15,10 +15,13 @@
 #include "tools/common/build.h"
 #include "tools/common/files.h"
 #include "tools/common/interrupt.h"
+#include "tools/holdfast-sim/base/answer_log.h"
+#include "tools/holdfast-sim/base/fresh.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
+#include "tools/holdfast-sim/base/play.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
@@ -110,6 +113,8 @@ class Replayer {
       watchers_.add(stop.emplace(*command_.break_at, plan_));
       hooks.at_start = [&stop](scenarios::Cluster& cluster) { stop->attach(cluster); };
     }
+    AnswerLog answers;
+    if (is_fresh_process() && subject_of(plan_).has_user_code()) watchers_.add(answers);
     hooks.watcher = &watchers_;
     hooks.keeps_timeline = true;
     if (command_.until) {
@@ -118,6 +123,8 @@ class Replayer {
     if (!attach_events(hooks)) return invalid();
     if (command_.draws()) attach_recorder(hooks);
     SeedRecord record = record_of(0, plan_.world.seed, run(plan_, stacks_, hooks));
+    std::fputs(answers.text().c_str(), stdout);
+    if (command_.twice && !interrupted()) play_again(record, interrupted);
     record.interrupted = interrupted();
     if (!record.interrupted) finish_events(record);
     if (!record.interrupted && recorder_) draw(record);
@@ -132,6 +139,15 @@ class Replayer {
     SeedRecord record;
     record.invalid = problem_;
     return record;
+  }
+
+  void play_again(SeedRecord& record, const std::function<bool()>& interrupted) const {
+    std::optional<FreshRun> fresh;
+    if (repeats_of(subject_of(plan_)) == Repeats::kSome) fresh = {command_.what, {}};
+    if (fresh && sim::parse_unsigned(command_.what))
+      fresh->arguments = arguments_of(command_.choice);
+    Player(command_.choice, Repeats::kNone)
+        .play_again(plan_, fresh, {.interrupted = interrupted}, record);
   }
 
   bool find_end(RunHooks& hooks) {
@@ -294,7 +310,9 @@ int replay_command(const ReplayCommand& command) {
   }
   const std::uint64_t fingerprint = record->figures.fingerprint;
   const bool whole = record->crash.empty() && !command.until;
-  const std::string divergence = whole ? divergence_from(*file, command.what, *record) : "";
+  const bool is_steady = !command.twice || record->divergence.empty();
+  const std::string divergence =
+      whole && is_steady ? divergence_from(*file, command.what, *record) : "";
   if (!divergence.empty()) record->divergence += divergence + "\n";
   const bool is_undecided = whole && is_unexpectedly_undecided(command.what, *record);
   const int code = is_undecided ? kExitUnfinished : record->exit_code();

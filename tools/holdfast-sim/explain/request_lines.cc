@@ -137,7 +137,7 @@ RequestLines::Line RequestLines::line_for(const Sent& sent, bool concerns_failur
 }
 
 std::vector<RequestLines::Line> RequestLines::select(const ViolationRecord& failure) const {
-  struct Repeats {
+  struct Repetition {
     std::size_t line = 0;
     std::size_t count = 0;
     Instant last;
@@ -146,7 +146,7 @@ std::vector<RequestLines::Line> RequestLines::select(const ViolationRecord& fail
   const Concerns concerns = concerns_of(failure);
   std::vector<Line> lines;
   // Repeated errors are grouped by the two machines, the request and the error.
-  std::map<std::tuple<NodeId, NodeId, std::string, std::string>, Repeats> errors;
+  std::map<std::tuple<NodeId, NodeId, std::string, std::string>, Repetition> errors;
   for (const Sent& sent : sent_) {
     if (is_answer(sent.message)) continue;
     const auto is_concerned = [&](std::uint64_t digest) {
@@ -159,7 +159,7 @@ std::vector<RequestLines::Line> RequestLines::select(const ViolationRecord& fail
     const Sent& end = sent.partner ? sent_[*sent.partner] : sent;
     if (end.message.kind == ServiceMessage::Kind::kError ||
         end.message.kind == ServiceMessage::Kind::kRefusal) {
-      Repeats& repeats = errors[{sent.from, sent.to, sent.message.text, end.message.text}];
+      Repetition& repeats = errors[{sent.from, sent.to, sent.message.text, end.message.text}];
       repeats.last = end.at;
       if (repeats.count++ > 0) continue;
       repeats.line = lines.size() + (sent.partner ? 1 : 0);

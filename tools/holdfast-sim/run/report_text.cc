@@ -108,6 +108,15 @@ Rows short_figures_of(const Summary& totals) {
   return rows;
 }
 
+// One run alone cannot show that two runs differ.
+std::string_view replay_flags(const FailedSeed& failed) {
+  return failed.record.divergence.empty() ? "" : " --twice";
+}
+
+std::string seed_line(const FailedSeed& failed, std::string_view program, std::string_view choice) {
+  return fmt::format("{} replay {} {}{}", program, failed.seed, choice, replay_flags(failed));
+}
+
 }  // namespace
 
 std::string progress_text(const Summary& totals) {
@@ -123,8 +132,8 @@ std::string progress_text(const Summary& totals) {
 std::string replay_line(const FailedSeed& failed,
                         std::string_view program,
                         std::string_view choice) {
-  if (!failed.file.empty()) return fmt::format("{} replay {}", program, shell_word(failed.file));
-  return fmt::format("{} replay {} {}", program, failed.seed, choice);
+  if (failed.file.empty()) return seed_line(failed, program, choice);
+  return fmt::format("{} replay {}{}", program, shell_word(failed.file), replay_flags(failed));
 }
 
 std::string failure_text(const FailedSeed& failed,
@@ -138,9 +147,7 @@ std::string failure_text(const FailedSeed& failed,
   if (!failed.file.empty()) text += "  plan file: " + failed.file + "\n";
   if (!failed.quarantined.empty()) text += "  quarantined: " + failed.quarantined + "\n";
   text += "  replay:    " + replay_line(failed, program, choice) + "\n";
-  if (!failed.file.empty()) {
-    text += fmt::format("  or:        {} replay {} {}\n", program, failed.seed, choice);
-  }
+  if (!failed.file.empty()) text += "  or:        " + seed_line(failed, program, choice) + "\n";
   return text;
 }
 
@@ -161,6 +168,11 @@ std::string outcome_text(const Summary& totals) {
 Rows call_rows(const Summary& totals) {
   Rows rows;
   for (const auto& [name, ok, failed, unknown] : totals.calls) {
+    // The name of a call is one word.  What the test itself does to a service has several.
+    if (name.find(' ') != std::string::npos) {
+      rows.emplace_back(name, grouped(ok) + " times, staged by the test");
+      continue;
+    }
     rows.emplace_back(
         "call " + name,
         fmt::format(

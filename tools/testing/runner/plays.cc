@@ -113,6 +113,13 @@ tl::expected<RunPlan, std::string> plan_of_lines(const Simulated& simulated,
 // Minimises a failing run.  Writes a plan file that replays it, and an HTML report.  `noun` is
 // "seed" or "case".
 Result explain(const RunPlan& plan, const SeedRecord& record, std::string_view noun) {
+  // The replay of a file is one run, which cannot show that two runs differ.
+  if (!record.divergence.empty()) {
+    return failure(fmt::format("{0}, seed {1} {2}  replay: HOLDFAST_SEED={1} and this test\n",
+                               plan.scenario,
+                               record.seed,
+                               account_of(record, record.exit_code())));
+  }
   const std::string file = fmt::format(
       "{}/{}-{}{}.plan", kFailures, plan.scenario, noun == "seed" ? "" : "case-", record.seed);
   const auto shrunk = tools::shrink(
