@@ -33,6 +33,7 @@ class Store {
   // A bad command gets an answer.  An exception would stop every member.
   std::string apply(const holdfast::Command& command) {
     std::istringstream words{std::string(command.bytes)};
+    words.exceptions(std::ios::badbit);  // or else the stream swallows std::bad_alloc
     std::string verb;
     std::string key;
     std::uint64_t expected = 0;

@@ -28,6 +28,7 @@ class Queue {
       return std::to_string(command.position);
     }
     std::istringstream words{std::string(command.bytes)};
+    words.exceptions(std::ios::badbit);  // or else the stream swallows std::bad_alloc
     std::string verb;
     std::uint64_t number = 0;
     std::uint64_t token = 0;

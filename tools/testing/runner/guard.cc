@@ -661,15 +661,19 @@ int guarded_gettid() {
 }
 
 // This is operator new.  It fills a service's memory, so that objects of the class differ if they
-// read what they have not written.  A static C++ library has no other definition to forward to.
+// read what they have not written, and it fails when the test says so.  A static C++ library has no
+// other definition to forward to.
 [[gnu::weak]] void* guarded_new(std::size_t bytes) __asm__("_Znwm");
 
 void* guarded_new(std::size_t bytes) {
   constexpr std::size_t kFilledBytesMax = 64 << 10;
   static const auto next = reinterpret_cast<decltype(&guarded_new)>(hidden("_Znwm"));
+  const bool is_of_class = testing::running_code.kind != RunningCode::Kind::kOfTest;
+  if (is_of_class && testing::allocations_left != 0 && --testing::allocations_left == 0)
+    throw std::bad_alloc();
   void* const memory = next != nullptr ? next(bytes) : std::malloc(std::max<std::size_t>(bytes, 1));
   if (memory == nullptr) throw std::bad_alloc();
-  if (testing::running_code.kind != RunningCode::Kind::kOfTest)
+  if (is_of_class)
     std::memset(memory, testing::running_code.fill, std::min(bytes, kFilledBytesMax));
   return memory;
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "tools/common/build.h"
+#include "tools/holdfast-sim/base/fresh.h"
 #include "tools/testing/definition/check_needs.h"
 #include "tools/testing/runner/guard.h"
 #include "tools/testing/services/simulated_service.h"
@@ -47,10 +48,10 @@ tl::expected<std::vector<std::unique_ptr<testing::Simulated>>, std::string> subj
     if (!names.insert(definition->name).second)
       return Error("two simulations are named \"" + definition->name + "\"; rename one");
     if (std::string idle = find_idle_check(*definition); !idle.empty()) return Error(idle);
-    subjects.push_back(
-        definition->service != nullptr
-            ? std::make_unique<testing::SimulatedService>(*definition, guard_of, digest)
-            : std::make_unique<testing::Simulated>(*definition, guard_of, digest));
+    subjects.push_back(definition->service != nullptr
+                           ? std::make_unique<testing::SimulatedService>(
+                                 *definition, guard_of, digest, is_fresh_process())
+                           : std::make_unique<testing::Simulated>(*definition, guard_of, digest));
   }
   return subjects;
 }

@@ -37,6 +37,10 @@ std::string submitted_text(const Leader& leader) {
 // Names the usual causes of a difference.  `text` shows the two results.
 std::string_view hint_for(std::string_view property, const std::string& text) {
   if (property == kUpgrades) return "";
+  if (property == kPassesBadAlloc) {
+    return "; look for a `catch` that also takes std::bad_alloc, or for a stream, which swallows "
+           "it unless you call exceptions(std::ios::badbit)";
+  }
   if (property == kReadsOnly) return "; look for a `mutable` field or a static variable";
   if (text.find(in_quotes({&UserObject::kGone, 1}).substr(1, 4)) != std::string::npos)
     return "; look for a std::string_view of a command or a question that is kept after its call";
@@ -44,9 +48,9 @@ std::string_view hint_for(std::string_view property, const std::string& text) {
     return "; look for a static variable, an address, a variable without an initial value, or a "
            "kept std::string_view of a command";
   }
-  return "; look for a field or an index that save() or restore() leaves out, a `mutable` cache, a "
-         "variable without an initial value, or a result that depends on the order of an unordered "
-         "container";
+  return "; look for a field or an index that save() or restore() leaves out or casts to a "
+         "narrower type, a `mutable` cache, a variable without an initial value, or a result that "
+         "depends on the order of an unordered container";
 }
 
 }  // namespace
@@ -319,6 +323,7 @@ std::string CheckedService::apply(const Command& command) {
 
 void CheckedService::apply_to_all(AppliedCommand applied) {
   const bool is_new = observer_.is_new(commands_.size() + 1);
+  if (is_new) rehearse_apply(applied);
   if (is_new && commands_.empty()) try_other_calls(applied, "before the first command");
   const std::string call = "apply() of " + in_quotes(applied.bytes);
   const std::string after = "after " + in_quotes(applied.bytes);
@@ -361,11 +366,13 @@ void CheckedService::apply_to_all(AppliedCommand applied) {
   if (!is_new || is_wrong || !all_hold) return;
   try_other_calls(commands_.back(), after);
   try_bad_commands(before, commands_.back());
+  try_lack_of_memory(before, commands_.back());
 }
 
 std::string CheckedService::query(std::string_view question) const {
   const Tagged request = Tagged::decode(question);
   if (request.first == 0) return Tagged{commands_.size()}.encode();
+  rehearse_query(request.bytes);
   observer_.serves(request.first, "query() of " + in_quotes(request.bytes));
   if (observer_.questions != nullptr) observer_.questions->push_back(request.bytes);
   Tagged answer{commands_.size()};
@@ -415,6 +422,7 @@ void CheckedService::compare_ticks(const Leader& served) const {
 }
 
 void CheckedService::tick(Leader& leader) {
+  rehearse_tick(leader);
   observer_.serves(0, "tick()");
   blaming(ServiceCall::kTick, [&] {
     const SavedValues before = saved(served_);

@@ -35,6 +35,7 @@ inline constexpr std::string_view kLinearizable = "linearizable";
 inline constexpr std::string_view kExpected = "clients_expect";
 inline constexpr std::string_view kUpgrades = "upgrades";
 inline constexpr std::string_view kSurvives = "survives_bad_commands";
+inline constexpr std::string_view kPassesBadAlloc = "lets_bad_alloc_through";
 inline constexpr std::string_view kReports = "reports_metrics";
 
 Command command_of(const AppliedCommand& applied);
@@ -79,6 +80,9 @@ class CheckedService final : public ServiceObject {
     std::function<bool(std::size_t commands)> is_new = [](std::size_t) { return true; };
     // Collects the questions of the clients of all machines, unless it is null.
     std::vector<std::string>* questions = nullptr;
+    // If true, another object gets each call first, with other arguments.  A static variable that
+    // keeps something of the first call then differs from that of a process without this.
+    bool rehearses = false;
   };
 
   // Both must outlive this object.
@@ -136,6 +140,15 @@ class CheckedService final : public ServiceObject {
 
   // checked_service_trials.cc
   void disturb(const AppliedCommand& like) const;
+  void rehearse(const std::string& call, const std::function<void(UserObject&)>& body) const;
+  void rehearse_apply(const AppliedCommand& applied) const;
+  void rehearse_query(const std::string& question) const;
+  void rehearse_tick(const Leader& like) const;
+  bool stretches(const AppliedCommand& command, std::uint64_t one_in) const;
+  void try_lack_of_memory(const SavedValues& state, const AppliedCommand& applied) const;
+  void try_long_question(const UserObject& copy,
+                         const AppliedCommand& last,
+                         const std::string& when) const;
   void try_bad_commands(const SavedValues& state, const AppliedCommand& applied) const;
   bool try_command(const SavedValues& state,
                    const AppliedCommand& command,

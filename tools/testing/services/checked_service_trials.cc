@@ -3,9 +3,12 @@
 // of the earlier one cannot be corrected any more.
 
 #include <algorithm>
+#include <array>
+#include <memory>
 #include <optional>
 #include <ranges>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -17,17 +20,43 @@
 #include "tools/testing/machines/story.h"
 #include "tools/testing/services/checked_service.h"
 #include "tools/testing/services/damaged_commands.h"
+#include "tools/testing/services/failing_allocation.h"
 
 namespace holdfast::testing {
 namespace {
 
 constexpr std::uint64_t kDamagedCopies = 8;
+// The costly trials follow only one command in so many.
+constexpr std::uint64_t kLongCommandOneIn = 256;
+constexpr std::uint64_t kLongQuestionOneIn = 64;
+constexpr std::uint64_t kLackOfMemoryOneIn = 4;
+// A rehearsal is later by this much, which changes the day, hour, minute, second and millisecond.
+constexpr std::uint64_t kRehearsalMs = 90'061'001;
+constexpr std::uint64_t kRehearsalPositions = 1'000'003;
 constexpr std::size_t kTickCommandsMax = 4;
 constexpr std::size_t kRequestBytesShown = 240;
 constexpr std::string_view kRestoredPair = "an object, and a new one that was restored from it,";
 
 std::uint64_t seed_of(const AppliedCommand& command, std::uint64_t number) {
   return mix(mix(command.time_ms, hash_bytes(command.bytes)), command.position + number);
+}
+
+// Returns a time of up to 19 hours, with the same chance for each power of 2.
+std::uint64_t some_delay_ms(std::uint64_t seed) {
+  const std::uint64_t power = std::uint64_t{1} << (seed % 26);
+  return power + mix(seed, 1) % power;
+}
+
+std::string request_text(std::string_view bytes) {
+  if (bytes.size() <= 4 * kRequestBytesShown) return in_quotes(bytes, kRequestBytesShown);
+  return fmt::format("{} ({} bytes)", in_quotes(bytes), bytes.size());
+}
+
+// Returns the damaged copy of `applied` with this number, from 1 to kDamagedCopies.
+std::string damaged_copy(const AppliedCommand& applied, std::string_view other, std::uint64_t i) {
+  const std::uint64_t seed = seed_of(applied, i);
+  auto larger = i == kDamagedCopies ? with_larger_number(applied.bytes, seed) : std::nullopt;
+  return larger ? std::move(*larger) : damaged_command(applied.bytes, other, seed);
 }
 
 // Returns a command with the time of `like` that a client sends.  A client can send any bytes, also
@@ -54,20 +83,125 @@ void CheckedService::disturb(const AppliedCommand& like) const {
     thrown_by([&] { other->apply(command_of(old)); });
 }
 
+// Calls `body` with an object that is thrown away.  Other trials report exceptions.
+void CheckedService::rehearse(const std::string& call,
+                              const std::function<void(UserObject&)>& body) const {
+  observer_.serves(0, call);
+  thrown_by([&] {
+    UserObject other(type_of(service_, release_));
+    saved(model()).restore_into(other);
+    body(other);
+  });
+}
+
+void CheckedService::rehearse_apply(const AppliedCommand& applied) const {
+  if (!observer_.rehearses) return;
+  const bool damages = service_.gets_bad_requests() && release_ == Release::kLater;
+  for (std::uint64_t i = damages ? 0 : kDamagedCopies; i <= kDamagedCopies; ++i) {
+    AppliedCommand other =
+        i == kDamagedCopies ? applied : of_client(applied, damaged_copy(applied, "", i + 1));
+    other.time_ms += kRehearsalMs;
+    other.position += kRehearsalPositions;
+    rehearse("apply() of " + request_text(other.bytes),
+             [&](UserObject& object) { object.apply(command_of(other)); });
+  }
+}
+
+void CheckedService::rehearse_query(const std::string& question) const {
+  if (!observer_.rehearses || !service_.gets_bad_requests() || release_ != Release::kLater) return;
+  const std::string other = damaged_command(question, "", commands_.size());
+  rehearse("query() of " + request_text(other), [&](UserObject& object) { object.query(other); });
+}
+
+void CheckedService::rehearse_tick(const Leader& like) const {
+  if (!observer_.rehearses) return;
+  Leader leader(like.time_ms() + kRehearsalMs, like.version(), like.resumed_ms());
+  rehearse("tick()", [&](UserObject& object) { object.tick(leader); });
+}
+
+// A search applies each command thousands of times, so it gets no long requests.
+bool CheckedService::stretches(const AppliedCommand& command, std::uint64_t one_in) const {
+  return service_.gets_bad_requests() && !observer_.invents_time &&
+         mix(seed_of(command, 0), one_in) % one_in == 0;
+}
+
+// Restores an object from `state`, applies `applied` and saves the object, with one allocation that
+// fails.  A member stops at an exception, which is safe.  Going on with another result is not.
+void CheckedService::try_lack_of_memory(const SavedValues& state,
+                                        const AppliedCommand& applied) const {
+  const std::uint64_t seed = mix(seed_of(applied, 0), kLackOfMemoryOneIn);
+  if (release_ == Release::kEarlier || seed % kLackOfMemoryOneIn != 0) return;
+  constexpr std::size_t kRestore = 0;
+  constexpr std::size_t kApply = 1;
+  constexpr std::size_t kSave = 2;
+  const std::array<std::string, 3> calls{"restore() before " + in_quotes(applied.bytes),
+                                         "apply() of " + in_quotes(applied.bytes),
+                                         "save() after " + in_quotes(applied.bytes)};
+  const auto step = [&](std::size_t number, UserObject& object, Effect& effect) {
+    if (number == kRestore) state.restore_into(object);
+    if (number == kApply) effect.answer = object.apply(command_of(applied));
+    if (number == kSave) effect.state = saved(object);
+  };
+  UserObject first(service_.type);
+  Effect expected;
+  std::array<std::uint64_t, calls.size()> allocations{};
+  const auto count = [&] {
+    for (std::size_t i = 0; i < calls.size(); ++i)
+      allocations[i] = allocations_of([&] { step(i, first, expected); });
+  };
+  // Other checks report that a state cannot be restored.
+  if (thrown_by(count)) return;
+  for (std::size_t failing = 0; failing < calls.size(); ++failing) {
+    if (allocations[failing] == 0) continue;
+    const std::uint64_t number = 1 + mix(seed, failing) % allocations[failing];
+    const std::string call = fmt::format(
+        "{}, whose allocation {} of {} fails", calls[failing], number, allocations[failing]);
+    observer_.serves(applied.client, call);
+    auto object = std::make_unique<UserObject>(service_.type);
+    Effect effect;
+    Ending ending = Ending::kReturns;
+    for (std::size_t i = 0; i < calls.size() && ending == Ending::kReturns; ++i) {
+      // The command could overwrite what restore() has lost.
+      if (failing == kRestore && i == kApply) continue;
+      ending =
+          with_failing_allocation(i == failing ? number : 0, [&] { step(i, *object, effect); });
+    }
+    if (ending == Ending::kTerminates) std::ignore = object.release();
+    if (ending == Ending::kReturns &&
+        differ(kPassesBadAlloc,
+               call + ", does not throw: an object with enough memory, and this one,",
+               failing == kRestore ? Effect{"", state} : expected,
+               effect))
+      return;
+  }
+}
+
+// The question may throw, but it must not crash, for example by overflowing the stack.
+void CheckedService::try_long_question(const UserObject& copy,
+                                       const AppliedCommand& last,
+                                       const std::string& when) const {
+  if (!stretches(last, kLongQuestionOneIn)) return;
+  const std::string question = stretched_command(questions_for(last)[1], seed_of(last, 4));
+  observer_.serves(last.client, fmt::format("query() of {} {}", request_text(question), when));
+  thrown_by([&] { copy.query(question); });
+}
+
 // `state` is that of the later model before `applied`.
 void CheckedService::try_bad_commands(const SavedValues& state,
                                       const AppliedCommand& applied) const {
   if (!service_.gets_bad_requests()) return;
+  const auto survives = [&](std::string_view kind, std::string bytes) {
+    const std::string call = fmt::format("apply() of the {} command {}", kind, request_text(bytes));
+    return try_command(state, of_client(applied, std::move(bytes)), kSurvives, call);
+  };
   for (std::uint64_t i = 0; i <= kDamagedCopies; ++i) {
-    const std::uint64_t seed = seed_of(applied, i);
-    const std::string& other = commands_[seed % commands_.size()].bytes;
-    const AppliedCommand bad =
-        of_client(applied, i == 0 ? other : damaged_command(applied.bytes, other, seed));
-    const std::string call = fmt::format("apply() of the {} command {}",
-                                         i == 0 ? "repeated" : "damaged",
-                                         in_quotes(bad.bytes, kRequestBytesShown));
-    if (!try_command(state, bad, kSurvives, call)) return;
+    const std::string& other = commands_[seed_of(applied, i) % commands_.size()].bytes;
+    if (!(i == 0 ? survives("repeated", other)
+                 : survives("damaged", damaged_copy(applied, other, i))))
+      return;
   }
+  if (stretches(applied, kLongCommandOneIn))
+    survives("damaged", stretched_command(applied.bytes, seed_of(applied, 5)));
 }
 
 // Applies `command` to new objects with `state`.  An exception violates `property`.  Returns false
@@ -123,7 +257,7 @@ bool CheckedService::try_sequel(UserObject& object,
   ServiceMetrics metrics;
   object.report(metrics);
   std::vector<std::string> questions = questions_for(last);
-  questions.resize(std::min<std::size_t>(questions.size(), 1));
+  questions.resize(std::min<std::size_t>(questions.size(), 2));
   if (readings_differ(kRestores,
                       after,
                       kRestoredPair,
@@ -133,10 +267,12 @@ bool CheckedService::try_sequel(UserObject& object,
   if (!service_.gets_bad_requests()) return true;
   AppliedCommand next = of_client(last, commands_[seed_of(last, 2) % commands_.size()].bytes);
   ++next.position;
-  const bool is_late = seed_of(last, 3) % 2 == 0;
-  next.time_ms += is_late ? kDayMs : 0;
+  const std::uint64_t seed = seed_of(last, 3);
+  const std::uint64_t later_ms =
+      std::array{std::uint64_t{0}, kDayMs, some_delay_ms(seed / 3)}[seed % 3];
+  next.time_ms += later_ms;
   const std::string call =
-      fmt::format("apply() of {} {}{}", in_quotes(next.bytes), is_late ? "a day " : "", after);
+      fmt::format("apply() of {} {} ms {}", in_quotes(next.bytes), later_ms, after);
   observer_.serves(last.client, call);
   Effect effect;
   if (const auto thrown = thrown_by([&] { effect.answer = object.apply(command_of(next)); })) {
@@ -173,15 +309,20 @@ std::vector<CheckedService::Reading> CheckedService::readings_of(
   std::vector<Reading> readings;
   for (const std::string& question : questions) {
     Reading& reading = readings.emplace_back();
-    reading.call = "query() of " + in_quotes(question, kRequestBytesShown);
+    reading.call = "query() of " + request_text(question);
     observer_.serves(last.client, reading.call + " " + when);
     if (thrown_by([&] { reading.result = object.query(question); }))
       reading.result = "(an exception)";
   }
-  for (const std::uint64_t later_ms : {std::uint64_t{0}, kDayMs}) {
+  // A wrong deadline shows only between it and the right one.
+  const std::uint64_t seed = seed_of(last, 6);
+  for (const std::uint64_t later_ms :
+       {std::uint64_t{0}, kDayMs, some_delay_ms(seed), some_delay_ms(mix(seed, 2))}) {
     if (!service_.type.has_tick) break;
     Reading& reading = readings.emplace_back();
-    reading.call = later_ms == 0 ? "tick()" : "tick() a day later";
+    reading.call = "tick()";
+    if (later_ms != 0)
+      reading.call += later_ms == kDayMs ? " a day later" : fmt::format(" {} ms later", later_ms);
     observer_.serves(last.client, reading.call + " " + when);
     Leader leader = leader_at(last, later_ms);
     object.tick(leader);
@@ -270,6 +411,7 @@ void CheckedService::try_other_calls(const AppliedCommand& last, const std::stri
   if (copy == nullptr) return;
   if (service_.type.has_report) try_reports(*copy, last, when);
   try_readings(*copy, last, when);
+  try_long_question(*copy, last, when);
   if (service_.type.has_tick && !commands_.empty()) try_later_tick(last, when);
 }
 

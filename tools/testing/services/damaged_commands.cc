@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "protocol/env/hash.h"
 
@@ -24,8 +25,17 @@ constexpr std::array<std::string_view, 14> kOddWords{"",
                                                      "\xff\xfe",
                                                      std::string_view("\0", 1)};
 
+// The bits of integers with and without a sign, and those that a float and a double keep.
+constexpr std::array<unsigned, 9> kWidths{7, 8, 15, 16, 24, 31, 32, 53, 63};
+
+constexpr std::size_t kCommandBytesMax = (1 << 20) - 48;
+
+bool is_digit(char c) {
+  return c >= '0' && c <= '9';
+}
+
 bool is_in_word(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
 std::string repeated(std::string_view text, std::size_t times) {
@@ -69,6 +79,24 @@ std::string damaged_command(std::string command, std::string_view other, std::ui
   damage(command, other, seed);
   if (mix(seed, 1) % 4 == 0) damage(command, other, mix(seed, 2));
   return command;
+}
+
+std::optional<std::string> with_larger_number(std::string command, std::uint64_t seed) {
+  std::vector<std::size_t> starts;
+  for (std::size_t at = 0; at < command.size(); ++at)
+    if (is_digit(command[at]) && (at == 0 || !is_digit(command[at - 1]))) starts.push_back(at);
+  if (starts.empty()) return std::nullopt;
+  const std::size_t from = starts[mix(seed, 1) % starts.size()];
+  const std::size_t to = std::min(command.find_first_not_of("0123456789", from), command.size());
+  const std::uint64_t power = std::uint64_t{1} << kWidths[mix(seed, 2) % kWidths.size()];
+  return command.replace(from, to - from, std::to_string(power + 1 + mix(seed, 3) % 100));
+}
+
+std::string stretched_command(std::string command, std::uint64_t seed) {
+  const std::size_t size = kCommandBytesMax >> (mix(seed, 1) % 2 * (1 + mix(seed, 2) % 10));
+  if (command.empty()) command = "a";
+  const std::size_t at = mix(seed, 3) % command.size();
+  return command.insert(at, size - std::min(size, command.size()), command[at]);
 }
 
 }  // namespace holdfast::testing

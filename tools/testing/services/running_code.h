@@ -28,6 +28,10 @@ struct RunningCode {
 // lint: allow(thread_local) the replaced functions of the C library can reach nothing else
 inline constinit thread_local RunningCode running_code;
 
+// Unless this is 0, each allocation of the class lowers it, and the one that makes it 0 fails.
+// lint: allow(thread_local) operator new can reach nothing else
+inline constinit thread_local std::uint64_t allocations_left = 0;
+
 // Sets `running_code` while it exists.
 class RunningScope {
  public:

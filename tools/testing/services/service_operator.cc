@@ -80,7 +80,7 @@ void ServiceOperator::perform(const Operation& operation) {
 void ServiceOperator::plant_flaw(const Operation& operation) const {
   if (operation.arg % 5 == 0) {
     if (!run_.programs.plant_flaw(operation.node, Programs::Flaw::kRestore, 0)) return;
-    run_.records.count("divergence", Outcome::kOk);
+    run_.records.count("differing machine", Outcome::kOk);
     return restart(operation.node, "with a build that restores a snapshot wrongly");
   }
   const auto flaw = operation.arg % 4 == 0 ? Programs::Flaw::kState : Programs::Flaw::kAnswers;
@@ -88,7 +88,7 @@ void ServiceOperator::plant_flaw(const Operation& operation) const {
   const std::uint64_t number =
       is_in_build ? 1 + operation.arg / 4 % (run_.records.commands.size() + 1) : 0;
   if (!run_.programs.plant_flaw(operation.node, flaw, number)) return;
-  run_.records.count("divergence", Outcome::kOk);
+  run_.records.count("differing machine", Outcome::kOk);
   if (is_in_build) return restart(operation.node, "with a build that answers differently");
   tell(fmt::format("member {} gets another state from the next command on", operation.node.value));
 }

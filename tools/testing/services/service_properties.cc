@@ -70,6 +70,9 @@ std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& ser
       "an object that is restored from save() behaves like the original",
       "the state changes when a machine restarts");
   add(kReadsOnly, "only apply() and restore() change the state", kDiverges);
+  add(kPassesBadAlloc,
+      "a call in which an allocation fails either throws, or has its usual result",
+      "a machine that is short of memory goes on with another state");
   add(kKeepsRunning,
       "a service stops only after an error of its disk",
       "the same command stops every member, also after a restart");

@@ -99,7 +99,8 @@ class ServiceRun final : public HostedRun {
              const scenarios::ClusterOptions& options,
              std::span<const properties::PropertyInfo> properties,
              std::unique_ptr<DeterminismGuard> guard,
-             const FormerCluster* former)
+             const FormerCluster* former,
+             bool rehearses)
       : HostedRun([this](Host& host) { return make_program(host); }, properties, std::move(guard)),
         service_(service),
         options_(options),
@@ -108,7 +109,8 @@ class ServiceRun final : public HostedRun {
                   .applied = std::bind_front(&ServiceRun::on_applied, this),
                   .serves = std::bind_front(&ServiceRun::on_call, this),
                   .is_new = [this](std::size_t count) { return count > records_->commands.size(); },
-                  .questions = &questions_},
+                  .questions = &questions_,
+                  .rehearses = rehearses},
         end_conditions_(service),
         programs_(service, options, observer_, [this](auto property, NodeId id, std::string text) {
           object(property, id, std::move(text), Site::here());
@@ -662,8 +664,12 @@ scenarios::RunResult run_service(const ServiceRunning& how,
   const auto play = [&](const scenarios::RunPlan& played, const scenarios::RunHooks& its_hooks) {
     std::unique_ptr<DeterminismGuard> owned = how.make_guard ? how.make_guard() : nullptr;
     DeterminismGuard* const guard = owned.get();
-    ServiceRun run(
-        how.service, played.cluster, how.properties, std::move(owned), former ? &*former : nullptr);
+    ServiceRun run(how.service,
+                   played.cluster,
+                   how.properties,
+                   std::move(owned),
+                   former ? &*former : nullptr,
+                   how.rehearses);
     scenarios::RunResult result;
     const auto body = [&] {
       result = run_cluster(played, stacks, its_hooks, {.state_machines = &run});

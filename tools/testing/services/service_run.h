@@ -19,6 +19,8 @@ struct ServiceRunning {
   std::span<const properties::PropertyInfo> properties;
   // May be left empty.
   std::function<std::unique_ptr<DeterminismGuard>()> make_guard = {};
+  // See CheckedService::Observer.
+  bool rehearses = false;
 };
 
 // Plays a plan.  If its log is restored, a shorter run without faults first writes the backup.

@@ -151,8 +151,10 @@ std::string validate_service(const Definition& definition) {
 
 SimulatedService::SimulatedService(const Definition& definition,
                                    MakeDeterminismGuard make_determinism_guard,
-                                   std::uint64_t code_digest)
-    : Simulated(definition, std::move(make_determinism_guard), code_digest) {
+                                   std::uint64_t code_digest,
+                                   bool rehearses)
+    : Simulated(definition, std::move(make_determinism_guard), code_digest),
+      rehearses_(rehearses) {
   properties_ = properties_of(*definition.service);
 }
 
@@ -257,7 +259,10 @@ scenarios::RunResult SimulatedService::run(const scenarios::RunPlan& plan,
                                            StackPool& stacks,
                                            const scenarios::RunHooks& hooks) const {
   return run_service(
-      {*definition().service, properties_, [this] { return make_guard(); }}, plan, stacks, hooks);
+      {*definition().service, properties_, [this] { return make_guard(); }, rehearses_},
+      plan,
+      stacks,
+      hooks);
 }
 
 }  // namespace holdfast::testing

@@ -18,7 +18,8 @@ class SimulatedService final : public Simulated {
  public:
   SimulatedService(const Definition& definition,
                    MakeDeterminismGuard make_determinism_guard,
-                   std::uint64_t code_digest);
+                   std::uint64_t code_digest,
+                   bool rehearses = false);
 
   std::vector<std::string> left_out() const override;
   scenarios::RunPlan quiet_plan() const override;
@@ -30,6 +31,10 @@ class SimulatedService final : public Simulated {
   scenarios::RunResult run(const scenarios::RunPlan& plan,
                            StackPool& stacks,
                            const scenarios::RunHooks& hooks) const override;
+
+ private:
+  // See CheckedService::Observer.
+  const bool rehearses_;
 };
 
 }  // namespace holdfast::testing

@@ -1,6 +1,7 @@
 // Bugs of a service that no client's request shows, and mistakes in the conditions of its test.
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -187,6 +188,128 @@ TEST(HiddenBugs, AnOrdinaryCommandFollowsADamagedOneThatWasAccepted) {
     clients.push_back("operation ask at=" + std::to_string(at_ms) + "ms node=1 call=work");
   EXPECT_THAT(play_lines(jobs_with(Flaw::kClaimThrowsAfterOddCommand), clients).text,
               ::testing::ContainsRegex("of \"claim\" .*after apply.. of the damaged.*throws"));
+}
+
+// Keeps the last command, which is too long for a std::string without an allocation.
+class Note {
+ public:
+  enum class Way : std::uint8_t {
+    kRethrows,
+    kNeverThrows,
+    kDoesWithout,
+    kApplyCatches,
+    kStreamCatches,
+    kSaveCatches,
+    kRestoreCatches,
+  };
+
+  explicit Note(Way way) : way_(way) {}
+
+  std::string apply(const Command& command) {
+    if (way_ == Way::kStreamCatches) std::istringstream(std::string(command.bytes)) >> text_;
+    if (way_ != Way::kStreamCatches)
+      attempt(Way::kApplyCatches, [&] { text_ = std::string(command.bytes); });
+    return "ok";
+  }
+
+  std::string query(std::string_view) const { return text_; }
+
+  void save(Sink& out) const {
+    std::string copy;
+    attempt(Way::kSaveCatches, [&] { copy = text_; });
+    out.write(copy);
+  }
+
+  void restore(Source& in) {
+    attempt(Way::kRestoreCatches, [&] { in.read(text_); });
+  }
+
+ private:
+  template <typename Code>
+  void attempt(Way swallowing, const Code& code) const {
+    if (way_ == Way::kNeverThrows) return [&]() noexcept { code(); }();
+    try {
+      code();
+    } catch (const std::exception&) {
+      if (way_ == Way::kDoesWithout && swallowing != Way::kRestoreCatches) return code();
+      if (way_ != swallowing) throw std::runtime_error("no memory");
+    }
+  }
+
+  Way way_;
+  std::string text_;
+};
+
+Result play_notes(Note::Way way) {
+  Simulation<Note> notes("notes", way);
+  notes.client("work", [](Session& s) {
+    for (char letter = 'a'; letter <= 'z'; ++letter)
+      s.submit(std::string(40, letter));
+  });
+  return play_one_client(notes);
+}
+
+TEST(HiddenBugs, ASwallowedBadAllocIsFoundAndItsFunctionNamed) {
+  for (const auto& [way, function] :
+       std::map<Note::Way, std::string>{{Note::Way::kApplyCatches, "apply"},
+                                        {Note::Way::kStreamCatches, "apply"},
+                                        {Note::Way::kSaveCatches, "save"},
+                                        {Note::Way::kRestoreCatches, "restore"}}) {
+    EXPECT_THAT(play_notes(way).text,
+                ::testing::ContainsRegex("lets_bad_alloc_through.*" + function +
+                                         "\\(\\) [^,]*, whose allocation.*`catch`"));
+  }
+}
+
+TEST(HiddenBugs, AClassMayStopOrRecoverWhenAnAllocationFails) {
+  for (const auto way : {Note::Way::kRethrows, Note::Way::kNeverThrows, Note::Way::kDoesWithout})
+    EXPECT_TRUE(holds(play_notes(way)));
+}
+
+// `set N` rings after N milliseconds, up to a day.  save() casts N to `Saved`.
+template <typename Saved>
+class Alarm {
+ public:
+  std::string apply(const Command& command) {
+    std::uint64_t delay_ms = 0;
+    const std::string_view number = command.bytes.substr(command.bytes.find(' ') + 1);
+    std::from_chars(number.data(), number.data() + number.size(), delay_ms);
+    if (delay_ms > 86'400'000) return "error";
+    set_ms_ = command.time_ms;
+    delay_ms_ = delay_ms;
+    return "ok";
+  }
+
+  std::string query(std::string_view) const { return ""; }
+
+  void tick(Leader& leader) const {
+    if (delay_ms_ != 0 && set_ms_ + delay_ms_ <= leader.time_ms()) leader.submit("set 0");
+  }
+
+  void save(Sink& out) const { out.write(set_ms_, static_cast<Saved>(delay_ms_)); }
+
+  void restore(Source& in) { in.read(set_ms_, delay_ms_); }
+
+ private:
+  std::uint64_t set_ms_ = 0;
+  std::uint64_t delay_ms_ = 0;
+};
+
+template <typename Saved>
+Result play_alarms() {
+  Simulation<Alarm<Saved>> alarms("alarms");
+  alarms.client("work", [](Session& s) {
+    for (int delay_ms = 1; delay_ms < 100; ++delay_ms)
+      s.submit("set " + std::to_string(delay_ms));
+  });
+  return play_one_client(alarms);
+}
+
+TEST(HiddenBugs, AFieldThatSaveNarrowsIsFoundWithSmallNumbersOfClients) {
+  const auto is_named = ::testing::ContainsRegex("restore_undoes_save.*tick.*narrower");
+  EXPECT_THAT(play_alarms<std::uint8_t>().text, is_named);
+  EXPECT_THAT(play_alarms<std::uint16_t>().text, is_named);
+  EXPECT_TRUE(holds(play_alarms<std::uint32_t>()));
 }
 
 TEST(HiddenBugs, BadRequestsCanBeTurnedOffByName) {

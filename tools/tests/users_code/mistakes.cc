@@ -65,6 +65,23 @@ std::int64_t next_static_number() {
   return ++count;
 }
 
+const unsigned kSalt = makes("static_salt") ? std::random_device()() : 0;
+
+// Returns what a static variable has kept of the first call in this process.
+std::string kept_of(std::string_view mistake, std::uint64_t value) {
+  if (!makes(mistake)) return "";
+  static const std::uint64_t first = value;
+  return std::to_string(first);
+}
+
+// Needs a frame for each letter of the first word, as std::regex_match() does.
+// NOLINTNEXTLINE(misc-no-recursion): this is the mistake
+std::size_t letters_of(std::string_view text) {
+  if (text.empty() || text.front() != 'c') return 0;
+  const volatile std::size_t rest = letters_of(text.substr(1));
+  return rest + 1;
+}
+
 void leave_the_simulation() {
   using std::chrono::milliseconds;
   if (makes("abort")) std::abort();
@@ -114,12 +131,17 @@ class Counter {
     err_in("apply");
     is_due_ = !command.is_from_tick;
     count_ += makes("static_state") ? next_static_number() : 1;
-    return std::string(makes("large_answer") ? kTooManyBytes : 1, 'a');
+    if (makes("deep_apply")) letters_of(command.bytes);
+    if (makes("static_salt")) return std::to_string(kSalt);
+    return std::string(makes("large_answer") ? kTooManyBytes : 1, 'a') +
+           kept_of("first_time", command.time_ms / 3'600'000) +
+           kept_of("first_position", command.position / 1000) + kept_of("constant", 7);
   }
 
   std::string query(std::string_view question) const {
     err_in("query");
     if (makes("odd_question") && !question.empty()) std::abort();
+    if (makes("deep_query")) letters_of(question);
     throw_at("query_throws");
     return makes("large_query_answer") ? std::string(kTooManyBytes, 'a') : std::to_string(count_);
   }
@@ -159,7 +181,7 @@ int run_service(int argc, char** argv) {
   Simulation<Counter> counter("counter");
   counter.client("add", [](Session& s) {
     s.submit(std::string(makes("large_command") ? kTooManyBytes : 1, 'c'));
-    s.query("");
+    s.query(makes("deep_query") ? "c" : "");
     throw_at("client_throws");
     if (makes("endless_client")) s.sleep_for(Duration::seconds(3600));
   });

@@ -43,6 +43,7 @@ def expect(simulator, programs, monkeypatch):
         monkeypatch.setenv("MISTAKE", mistake)
         done = program(*command.split(), exit_code=exit_code)
         assert re.search(pattern, done.stdout + done.stderr, re.S), done.stdout + done.stderr
+        return done.stdout
 
     return run
 
@@ -109,6 +110,33 @@ def test_seeds_of_a_service(expect):
         expect("service", mistake, SHORT_SEED, 12, words)
     for mistake in ("save_throws", "tick_throws"):
         expect("service", mistake, ONE_SEED, 12, f"keeps_running.*{mistake}")
+
+
+def replays_in(report):
+    """Returns the arguments of the commands that a report offers for its failure."""
+    commands = re.findall(r"^  (?:replay|or): +\S+ (replay .*)$", report, re.M)
+    assert len(commands) == 2, report
+    return commands
+
+
+@pytest.mark.parametrize("mistake", ["static_salt", "first_time", "first_position"])
+def test_a_static_variable_that_all_members_share_is_found_and_replays(expect, mistake):
+    words = r'first answer that differs is to client \d+ \(add\): submit "c".*static or global'
+    report = expect("service", mistake, SEEDS + " --sim-time 1s", 13, words)
+    for command in replays_in(report):
+        expect("service", mistake, command, 13, words)
+
+
+def test_a_constant_static_variable_passes(expect):
+    expect("service", "constant", SHORT_SEED + " --twice", 0)
+
+
+@pytest.mark.parametrize("function", ["apply", "query"])
+def test_a_recursion_over_a_long_word_is_found_and_replays(expect, function):
+    words = rf'{function}\(\) of [^\n]*"c+\.\.\.c+" \(\d+ bytes\)'
+    report = expect("service", "deep_" + function, "run --seed 1 --seeds 100 --no-shrink --jobs 1",
+                    10, words)
+    expect("service", "deep_" + function, replays_in(report)[0], 10, words)
 
 
 def test_search_of_a_service(expect):
