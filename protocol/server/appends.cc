@@ -68,9 +68,9 @@ std::optional<Failed> refusal_of_order(const Node& node,
   return std::nullopt;
 }
 
-std::optional<Failed> refusal_of_entry(const Node& node,
-                                       const AppendRequest& request,
-                                       std::size_t index) {
+std::optional<Failed> refusal_of_one(const Node& node,
+                                     const AppendRequest& request,
+                                     std::size_t index) {
   auto [bytes, key] = request.at(index);
   if (const std::size_t max = node.options().entry_bytes_max; bytes->size() > max)
     return too_large(bytes->size(), max);
@@ -121,7 +121,7 @@ std::vector<AppendOutcome> append_all(const Node& node,
   entries.reserve(outcomes.size());
   open.reserve(outcomes.size());
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (auto refusal = refusal_of_entry(node, request, i)) {
+    if (auto refusal = refusal_of_one(node, request, i)) {
       outcomes[i] = outcome_with(std::move(*refusal));
       continue;
     }

@@ -192,7 +192,7 @@ std::optional<properties::Violation> violation_of(const LogProperty& property,
   return found == result.violations.end() ? std::nullopt : std::optional(*found);
 }
 
-RunResult play(const RunPlan& plan, sim::Observer* watcher = nullptr) {
+RunResult play_plan(const RunPlan& plan, sim::Observer* watcher = nullptr) {
   StackPool stacks;
   return run(plan, stacks, {.watcher = watcher});
 }
@@ -205,12 +205,12 @@ std::string plan_path(const LogProperty& property) {
 // simplifies the settings.
 std::string shrink_and_save(const LogProperty& property, const RunPlan& failing) {
   const RunPlan plan = shrink_while(failing, [&](const RunPlan& candidate) {
-    const auto violation = violation_of(property, play(candidate));
+    const auto violation = violation_of(property, play_plan(candidate));
     return violation ? std::optional(
                            FailurePoint{Duration::nanoseconds(violation->time_ns), violation->seq})
                      : std::nullopt;
   });
-  const std::string what = violation_of(property, play(plan)).value().describe();
+  const std::string what = violation_of(property, play_plan(plan)).value().describe();
   std::filesystem::create_directories("holdfast-failures");
   std::ofstream(plan_path(property)) << save_plan_file(plan, std::nullopt, what);
   std::ostringstream text;
@@ -233,7 +233,7 @@ using Change = std::function<void(RunPlan&)>;
     RunPlan plan = draw_case();
     change(plan);
     Happenings happenings;
-    const RunResult result = play(plan, &happenings);
+    const RunResult result = play_plan(plan, &happenings);
     if (const auto violation = violation_of(property, result)) {
       failing = plan;
       RC_FAIL(violation->describe());
@@ -291,9 +291,9 @@ void expect_found(LogProperty property, const Change& plant, const Change& repai
   text << std::ifstream(plan_path(property)).rdbuf();
   RunPlan plan = parse_plan_file(text.str()).value().plan;
   EXPECT_LE(item_count(plan), 8);
-  EXPECT_TRUE(violation_of(property, play(plan)));
+  EXPECT_TRUE(violation_of(property, play_plan(plan)));
   repair(plan);
-  EXPECT_EQ(play(plan).outcome, RunOutcome::kPassed);
+  EXPECT_EQ(play_plan(plan).outcome, RunOutcome::kPassed);
 }
 
 // In the Mesos log, a coordinator that is refused stays elected and takes the winner's ballot.

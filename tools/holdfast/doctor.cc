@@ -108,7 +108,7 @@ int print_findings(Findings findings, bool as_json) {
   return findings.front().level == Severity::kProblem ? kExitProblem : 0;
 }
 
-int compare(const std::string& path, const CommonArguments& arguments) {
+int compare_folder(const std::string& path, const CommonArguments& arguments) {
   const auto patience = patience_or_complain(arguments);
   if (!patience) return static_cast<int>(ExitCode::kUsage);
   const auto folder = ClusterFolder::open(path, *patience);
@@ -141,7 +141,7 @@ void add_doctor_command(CLI::App& app, const std::function<void(int)>& done) {
   command->add_option("FOLDER", *folder, "The folder that new-cluster wrote")->excludes("--config");
   command->footer(kDoctorFooter);
   command->callback(
-      [=] { done(folder->empty() ? doctor(*arguments) : compare(*folder, *arguments)); });
+      [=] { done(folder->empty() ? doctor(*arguments) : compare_folder(*folder, *arguments)); });
 }
 
 }  // namespace holdfast::tools

@@ -659,6 +659,20 @@ int upgrade(const MemberArguments& arguments) {
 }
 
 // Requires: `command` has the arguments ID and HOST:PORT.
+void add_keep_key(CLI::App& command, MemberArguments& arguments) {
+  command.add_flag(
+      "--keep-key",
+      arguments.keeps_key,
+      "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
+}
+
+void add_config_options(CLI::App& command, MemberArguments& arguments) {
+  command.add_option("--write", arguments.write, "Put them into these files instead");
+  command
+      .add_flag("--yes", arguments.yes, "Go on although a file has other addresses for a member")
+      ->needs("--write");
+}
+
 void add_move_options(CLI::App& command, MemberArguments& arguments) {
   command.add_option(argument_name("CLIENTS-HOST:PORT"),
                      arguments.client_address,
@@ -764,11 +778,8 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
 
   const auto removing = changes("remove", "Remove members", remove_members);
   removing.first->add_option("ID", removing.second->remove, "The members' ids")->required();
-  for (const auto& [command, given] : {replacing, removing})
-    command->add_flag(
-        "--keep-key",
-        given->keeps_key,
-        "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
+  add_keep_key(*replacing.first, *replacing.second);
+  add_keep_key(*removing.first, *removing.second);
   removing.first->add_flag(
       "--yes", removing.second->yes, "Go on although only one member would be left");
 
@@ -783,11 +794,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       "--two", cancelling.second->two, "Cancel even if only two members remain");
   const auto config =
       add("config", "Print the current [[members]] for configuration files", show_config);
-  config.first->add_option("--write", config.second->write, "Put them into these files instead");
-  config.first
-      ->add_flag(
-          "--yes", config.second->yes, "Go on although a file has other addresses for a member")
-      ->needs("--write");
+  add_config_options(*config.first, *config.second);
   add_upgrade_command(app, done);
 }
 

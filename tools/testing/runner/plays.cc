@@ -75,9 +75,9 @@ Result failure_in_file(const std::string& text, const std::string& file) {
   return result;
 }
 
-Result result_of(const Simulated& simulated,
-                 const SeedRecord& record,
-                 const std::string& addition) {
+Result verdict_on(const Simulated& simulated,
+                  const SeedRecord& record,
+                  const std::string& addition) {
   if (record.failed()) return failure(account_of(record, record.exit_code()) + addition);
   if (record.figures.outcome == RunOutcome::kUndecided) {
     return {.text = tools::printable("the run is undecided: " + record.note), .is_undecided = true};
@@ -300,7 +300,7 @@ Result play_file(const Definition& simulation, const std::string& path) {
       return failure(path + " has a line that this build cannot read: " + file->skipped.front());
     const auto record = tools::PlanRunner({}).play(file->plan, tools::PlanRunner::Until::kEnd);
     if (!record) return failure("interrupted");
-    return result_of(
+    return verdict_on(
         simulated, *record, file->recording ? compared_with(*file->recording, *record) : "");
   });
 }
@@ -311,12 +311,12 @@ Result play_lines(const Definition& simulation, const std::vector<std::string>& 
     if (!plan) return failure(plan.error());
     const auto record = tools::PlanRunner({}).play(*plan, tools::PlanRunner::Until::kEnd);
     if (!record) return failure("interrupted");
-    if (!record->failed()) return result_of(simulated, *record, "");
+    if (!record->failed()) return verdict_on(simulated, *record, "");
     const std::string file =
         fmt::format("{}/{}-{}.plan", kFailures, simulation.name, class_of(*record).name.property);
     const std::string problem = tools::write_plan_file(file, *plan, *record, "");
-    if (!problem.empty()) return result_of(simulated, *record, "  " + problem + "\n");
-    Result result = result_of(
+    if (!problem.empty()) return verdict_on(simulated, *record, "  " + problem + "\n");
+    Result result = verdict_on(
         simulated, *record, fmt::format("  replay: play_file(simulation, \"{}\")\n", file));
     result.file = file;
     return result;

@@ -6,7 +6,7 @@
 #include <array>
 #include <memory>
 #include <optional>
-#include <ranges>
+#include <span>
 #include <stdexcept>
 #include <tuple>
 #include <utility>
@@ -396,7 +396,8 @@ void CheckedService::try_later_tick(const AppliedCommand& last, const std::strin
                          .time_ms = leader.time_ms(),
                          .version = last.version,
                          .resumed_ms = last.resumed_ms};
-  for (const std::string& bytes : leader.commands() | std::views::take(kTickCommandsMax)) {
+  const std::span commands(leader.commands());
+  for (const std::string& bytes : commands.first(std::min(commands.size(), kTickCommandsMax))) {
     command.bytes = bytes;
     const std::string call =
         fmt::format("apply() of {} (from tick(), a day {})", in_quotes(bytes), when);

@@ -30,12 +30,12 @@ constexpr std::array<unsigned, 9> kWidths{7, 8, 15, 16, 24, 31, 32, 53, 63};
 
 constexpr std::size_t kCommandBytesMax = (1 << 20) - 48;
 
-bool is_digit(char c) {
+bool is_figure(char c) {
   return c >= '0' && c <= '9';
 }
 
 bool is_in_word(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+  return is_figure(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
 std::string repeated(std::string_view text, std::size_t times) {
@@ -84,7 +84,7 @@ std::string damaged_command(std::string command, std::string_view other, std::ui
 std::optional<std::string> with_larger_number(std::string command, std::uint64_t seed) {
   std::vector<std::size_t> starts;
   for (std::size_t at = 0; at < command.size(); ++at)
-    if (is_digit(command[at]) && (at == 0 || !is_digit(command[at - 1]))) starts.push_back(at);
+    if (is_figure(command[at]) && (at == 0 || !is_figure(command[at - 1]))) starts.push_back(at);
   if (starts.empty()) return std::nullopt;
   const std::size_t from = starts[mix(seed, 1) % starts.size()];
   const std::size_t to = std::min(command.find_first_not_of("0123456789", from), command.size());

@@ -95,14 +95,13 @@ struct FormerCluster {
 class ServiceRun final : public HostedRun {
  public:
   // `former` is null unless the log is restored.  The references must outlive the run.
-  ServiceRun(const ServiceDefinition& service,
+  ServiceRun(const ServiceRunning& how,
              const scenarios::ClusterOptions& options,
-             std::span<const properties::PropertyInfo> properties,
              std::unique_ptr<DeterminismGuard> guard,
-             const FormerCluster* former,
-             bool rehearses)
-      : HostedRun([this](Host& host) { return make_program(host); }, properties, std::move(guard)),
-        service_(service),
+             const FormerCluster* former)
+      : HostedRun(
+            [this](Host& host) { return make_program(host); }, how.properties, std::move(guard)),
+        service_(how.service),
         options_(options),
         former_(former),
         observer_{.object = std::bind_front(&ServiceRun::object_to_class, this),
@@ -110,11 +109,12 @@ class ServiceRun final : public HostedRun {
                   .serves = std::bind_front(&ServiceRun::on_call, this),
                   .is_new = [this](std::size_t count) { return count > records_->commands.size(); },
                   .questions = &questions_,
-                  .rehearses = rehearses},
-        end_conditions_(service),
-        programs_(service, options, observer_, [this](auto property, NodeId id, std::string text) {
-          object(property, id, std::move(text), Site::here());
-        }) {
+                  .rehearses = how.rehearses},
+        end_conditions_(how.service),
+        programs_(
+            how.service, options, observer_, [this](auto property, NodeId id, std::string text) {
+              object(property, id, std::move(text), Site::here());
+            }) {
     ends_at_violation_ = true;
     log_calls_ = kFirstLogCall;
   }
@@ -664,12 +664,7 @@ scenarios::RunResult run_service(const ServiceRunning& how,
   const auto play = [&](const scenarios::RunPlan& played, const scenarios::RunHooks& its_hooks) {
     std::unique_ptr<DeterminismGuard> owned = how.make_guard ? how.make_guard() : nullptr;
     DeterminismGuard* const guard = owned.get();
-    ServiceRun run(how.service,
-                   played.cluster,
-                   how.properties,
-                   std::move(owned),
-                   former ? &*former : nullptr,
-                   how.rehearses);
+    ServiceRun run(how, played.cluster, std::move(owned), former ? &*former : nullptr);
     scenarios::RunResult result;
     const auto body = [&] {
       result = run_cluster(played, stacks, its_hooks, {.state_machines = &run});
