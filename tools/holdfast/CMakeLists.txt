@@ -3,7 +3,7 @@ holdfast_layer(commands PARSED tool
   HEADERS setup/authority.h setup/files.h setup/layout.h setup/names.h
           setup/additions.h setup/cluster_folder.h setup/config_text.h setup/renewal.h setup/restored.h setup/steps.h
           setup/authority_change.h backup_limit.h restore_run.h setup/shell.h setup/table.h
-          readers.h revoke.h
+          readers.h revoke.h upgrade.h
           backup.h call.h catchup.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h input/line_reader.h
           many_lines.h members.h input/mistyped.h new_cluster.h new_cluster_check.h output.h page_reader.h read.h rescue.h retention.h roles.h service.h status.h times.h wrapped.h
@@ -15,7 +15,7 @@ holdfast_layer(commands PARSED tool
           listeners.cc load.cc load_run.cc many_lines.cc members.cc input/mistyped.cc new_cluster.cc new_cluster_check.cc output.cc
           page_reader.cc read.cc rescue.cc retention.cc roles.cc service.cc status.cc times.cc wrapped.cc program/command_line.cc
           NEXT_UNIT setup/authority_change.cc backup_limit.cc restore_run.cc setup/shell.cc
-          examine/folder.cc readers.cc revoke.cc
+          examine/folder.cc readers.cc revoke.cc upgrade.cc
           # Includes the headers of the core.
           NEXT_UNIT examine/machine.cc
   DEPS tool_common real_server

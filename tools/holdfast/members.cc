@@ -26,7 +26,6 @@
 #include "tools/holdfast/call.h"
 #include "tools/holdfast/config.h"
 #include "tools/holdfast/revoke.h"
-#include "tools/holdfast/service.h"
 #include "tools/holdfast/setup/config_text.h"
 #include "tools/holdfast/status.h"
 
@@ -57,10 +56,6 @@ struct MemberArguments : CommonArguments {
   bool yes = false;
   bool all = false;
   bool old_machine_is_off = false;
-  bool check = false;
-  bool finish = false;
-  // 0: the newest format that all machines read.
-  std::uint32_t format = 0;
 };
 
 constexpr const char* kChangeFooter =
@@ -71,18 +66,12 @@ constexpr const char* kChangeFooter =
     "time (nothing was changed after these three), 8 not done, but the members may have changed:\n"
     "see `holdfast member list`.";
 
-constexpr const char* kUpgradeFooter =
-    "Until --finish the members write what the older release reads, and can go back to it.\n"
-    "Changes of the members need --finish.  It also raises a service to the highest version that\n"
-    "all its programs support.  Exit codes: 0 done, or nothing blocks --finish, 2 bad usage or\n"
-    "configuration, 6 something blocks it, 7 no answer in time, 8 outcome unknown: repeat the\n"
-    "command.";
+constexpr const char* kCancelFooter =
+    "Exit codes: 0 no change is under way any more, 2 bad usage or configuration, 6 refused,\n"
+    "7 no answer in time, 8 outcome unknown: see `holdfast member list`.";
 
 constexpr const char* kRiskOfOneMember =
     "appends stop when it stops, and the log is lost with its disk";
-
-// A member gets this long to report its status.
-constexpr Duration kAnswer = Duration::seconds(3);
 
 // --- changes
 
@@ -124,39 +113,6 @@ class Interruption {
   sigset_t held_{};
   sigset_t before_{};
 };
-
-// Runs `change`, and shows what it waits for: on one line of a terminal, or else with a line for
-// each reason.
-template <typename Change>
-int run_visibly(const Call& call, const Change& change) {
-  Client client(call.client);
-  auto seen = await_list(client, call.patience);
-  if (!seen) return complain(seen.error());
-  const std::size_t before = seen->members.size();
-  const Interruption interruption;
-  const bool is_terminal = ::isatty(STDERR_FILENO) != 0;
-  const auto report = [&](const std::string& text) {
-    if (text.empty()) return;
-    std::fprintf(stderr, is_terminal ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
-  };
-  const auto list =
-      change(client,
-             std::move(*seen),
-             real::ChangeControl{.timeout = call.patience,
-                                 .report = report,
-                                 .is_interrupted = [&] { return interruption.has_come(); },
-                                 .request_timeout_max = protocol_client::kDistantRequestTimeout});
-  if (is_terminal) std::fputs("\r\033[K", stderr);
-  if (!list && list.error().kind == ErrorKind::kUnknown)
-    return complain(list.error().text, ExitCode::kUnknown);
-  if (!list) return complain(list.error());
-  std::printf("members: %s\n", names_of(list->members).c_str());
-  if (list->members.size() == 1 && before > 1) {
-    warn("only member " + names_of(list->members) + " is left: " + kRiskOfOneMember +
-         "; `holdfast member add` adds others");
-  }
-  return static_cast<int>(ExitCode::kDone);
-}
 
 int run_change(const Call& call, const ChangeMembersRequest& request) {
   return run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
@@ -325,7 +281,7 @@ int show_list(const MemberArguments& arguments) {
     // cluster's member list or from the configuration file.  Otherwise it is shown as "no answer".
     const auto& known = client.options().members;
     const auto status = known[real::place_of(client.options(), member.id)].id == member.id
-                            ? client.status(member.id, std::min(call->patience, kAnswer))
+                            ? client.status(member.id, std::min(call->patience, kStatusPatience))
                             : tl::unexpected(real::Failed{});
     text += line(names_of({member}),
                  member.address,
@@ -482,183 +438,8 @@ int show_config(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// --- upgrades
+// --- the command line
 
-// Returns the last release that cannot read `format`.
-std::string release_before(std::uint32_t format) {
-  return fmt::format("0.{}.0", format - 1);
-}
-
-void say_finished(std::uint32_t format) {
-  fmt::print("finished: the members use format {}, and there is no way back to release {}{}\n",
-             format,
-             release_before(format),
-             format == kFormat2 ? "" : " or earlier");
-}
-
-real::Survey survey_for_upgrade(const Call& call, Client& client) {
-  return survey_with_all_listeners(client, std::min(call.patience, kAnswer));
-}
-
-// Returns a warning for each listener (a non-voting copy of the log) that cannot read `format`.
-// Once the upgrade is finished, the machine that it copies from will refuse to send it entries.
-std::vector<std::string> older_listeners(const real::Survey& found, std::uint32_t format) {
-  std::vector<std::string> lines;
-  for (const auto& listener : found.listeners) {
-    if (!listener.branch || listener.branch->format_max >= format) continue;
-    lines.push_back(fmt::format(
-        "listener {}: runs release {}, and gets no entries after the finish: upgrade it",
-        real::terminal_text(listener.address),
-        release_before(listener.branch->format_max + 1)));
-  }
-  return lines;
-}
-
-// Returns "" if the member reads `format`.
-std::string lack_of_member(const Call& call,
-                           Client& client,
-                           const real::Address& at,
-                           std::uint32_t format) {
-  const auto answer = client.listeners(at, std::min(call.patience, kAnswer));
-  if (!answer) return answer.error().text;
-  if (answer->format_max >= format) return "";
-  return "runs release " + release_before(answer->format_max + 1) + ": upgrade it";
-}
-
-int check_format(const Call& call, std::uint32_t format) {
-  Client client(call.client);
-  const auto list = client.members(call.patience);
-  const bool has_list = list && list->version > 0;
-  if (has_list && list->format >= format) {
-    say_finished(list->format);
-    return static_cast<int>(ExitCode::kDone);
-  }
-  bool stands_in_the_way = false;
-  for (const real::ClientOptions::Member& member : std::vector(client.options().members)) {
-    const std::string why = lack_of_member(call, client, member.address, format);
-    stands_in_the_way |= !why.empty();
-    std::printf("member %d: %s\n", int{member.id.value}, why.empty() ? "ready" : why.c_str());
-  }
-  for (const std::string& line : older_listeners(survey_for_upgrade(call, client), format)) {
-    stands_in_the_way = true;
-    std::puts(line.c_str());
-  }
-  std::printf(
-      stands_in_the_way
-          ? "--finish needs every member to be up and to run this release; a downgrade to %s is "
-            "still possible\n"
-          : "every member is ready for --finish; until then a downgrade to %s is possible\n",
-      release_before(has_list ? list->format + 1 : kFormat2).c_str());
-  return static_cast<int>(stands_in_the_way ? ExitCode::kRefused : ExitCode::kDone);
-}
-
-// What a finish without --format does beyond format 3.
-struct UpgradePlan {
-  // What keeps the log from the newest format.
-  std::vector<std::string> obstacles;
-  ServiceUpgrade service;
-  bool has_newest_format = false;
-
-  // True if the format is final but the service's version is not, so "finished" would mislead.
-  bool is_only_for_service() const {
-    return has_newest_format && (service.possible > service.present || !service.obstacles.empty());
-  }
-};
-
-UpgradePlan plan_upgrade(const Call& call) {
-  Client client(call.client);
-  const auto list = client.members(call.patience);
-  const real::Survey found = survey_for_upgrade(call, client);
-  UpgradePlan plan{{}, plan_service_upgrade(client, found), list && list->format >= kNewestFormat};
-  if (plan.has_newest_format) return plan;
-  plan.obstacles = older_listeners(found, kNewestFormat);
-  for (const real::Survey::Listener& listener : found.listeners) {
-    if (listener.branch) continue;
-    plan.obstacles.push_back(real::terminal_text(
-        fmt::format("listener {}: {}; make it answer, or stop it until the finish is done",
-                    listener.address,
-                    listener.branch.error().text)));
-  }
-  for (const real::Survey::Row& row : found.rows) {
-    const std::string why = row.status
-                                ? lack_of_member(call, client, row.member.address, kNewestFormat)
-                                : row.status.error().text;
-    if (!why.empty())
-      plan.obstacles.push_back(fmt::format("member {}: {}", row.member.id.value, why));
-  }
-  return plan;
-}
-
-// Prints what keeps the log in an older format.  Returns true if different services block the
-// finish.
-bool tell_obstacles(const UpgradePlan& plan) {
-  for (const std::string& line : plan.obstacles)
-    warn(fmt::format("format {} has to wait for {}", kNewestFormat, line));
-  if (!plan.service.other_names.empty()) warn(plan.service.other_names);
-  return !plan.service.other_names.empty();
-}
-
-int check_upgrade(const Call& call) {
-  const UpgradePlan plan = plan_upgrade(call);
-  if (!plan.is_only_for_service()) {
-    const int code = check_format(call, kNewestFormat);
-    if (code != 0) return code;
-  }
-  const ServiceUpgrade& service = plan.service;
-  const bool is_blocked =
-      tell_obstacles(plan) || !plan.obstacles.empty() || !service.obstacles.empty();
-  for (const std::string& line : service.obstacles)
-    std::puts(line.c_str());
-  if (service.possible > service.present) {
-    fmt::print("the service uses version {}, and --finish raises it to {}\n",
-               service.present,
-               service.possible);
-  } else if (service.present > 1 || !service.obstacles.empty()) {
-    fmt::print("the service uses version {}\n", service.present);
-  }
-  return static_cast<int>(is_blocked ? ExitCode::kRefused : ExitCode::kDone);
-}
-
-int upgrade(const MemberArguments& arguments) {
-  if (arguments.check == arguments.finish) {
-    return complain("upgrade: say --check or --finish", ExitCode::kUsage);
-  }
-  const auto call = prepare(arguments);
-  if (!call) return static_cast<int>(ExitCode::kUsage);
-  if (arguments.check)
-    return arguments.format == 0 ? check_upgrade(*call) : check_format(*call, arguments.format);
-  std::optional<std::uint32_t> reached;
-  UpgradePlan plan;
-  const int code = run_visibly(*call, [&](Client& client, ListOfMembers seen, const auto& control) {
-    ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
-                                 .format = arguments.format == 0 ? kFormat3 : arguments.format};
-    if (seen.format < request.format) {
-      for (const std::string& line :
-           older_listeners(survey_for_upgrade(*call, client), request.format))
-        warn(line);
-    }
-    auto list = real::change_and_wait(client, request, std::move(seen), control);
-    if (list && arguments.format == 0) {
-      plan = plan_upgrade(*call);
-      request.format = kNewestFormat;
-      if (!tell_obstacles(plan) && plan.obstacles.empty() && list->format < kNewestFormat)
-        list = real::change_and_wait(client, request, *list, control);
-    }
-    if (list) reached = list->format;
-    return list;
-  });
-  if (code == 0 && !plan.obstacles.empty())
-    return complain("the upgrade is not finished; remove the obstacles above, and repeat it",
-                    ExitCode::kRefused);
-  if (reached && !plan.is_only_for_service()) say_finished(*reached);
-  if (code != 0) return code;
-  if (!plan.service.other_names.empty()) return static_cast<int>(ExitCode::kRefused);
-  if (reached < kFormat4 && plan.service.possible > plan.service.present)
-    return complain("the service's next version needs format 4", ExitCode::kRefused);
-  return raise_service_version(*call, plan.service);
-}
-
-// Requires: `command` has the arguments ID and HOST:PORT.
 void add_keep_key(CLI::App& command, MemberArguments& arguments) {
   command.add_flag(
       "--keep-key",
@@ -673,6 +454,7 @@ void add_config_options(CLI::App& command, MemberArguments& arguments) {
       ->needs("--write");
 }
 
+// Requires: `command` has the arguments ID and HOST:PORT.
 void add_move_options(CLI::App& command, MemberArguments& arguments) {
   command.add_option(argument_name("CLIENTS-HOST:PORT"),
                      arguments.client_address,
@@ -692,24 +474,6 @@ void add_move_options(CLI::App& command, MemberArguments& arguments) {
       ->needs(all);
 }
 
-void add_upgrade_command(CLI::App& app, const std::function<void(int exit_code)>& done) {
-  const auto arguments = std::make_shared<MemberArguments>();
-  CLI::App* const command =
-      add_command(app, "upgrade", "Finish an upgrade, or check what blocks it", *arguments);
-  command->add_flag("--check", arguments->check, "Only check whether --finish is possible");
-  command->add_flag("--finish",
-                    arguments->finish,
-                    "Switch to the current formats, which older releases cannot read");
-  command
-      ->add_option("--format",
-                   arguments->format,
-                   "Stop at an older format: 2, 3 or 4, which the releases 0.2.0, 0.3.0 and 0.4.0 "
-                   "read (default: the newest format)")
-      ->check(CLI::Range(kFormat2, kFormat4));
-  command->footer(kUpgradeFooter);
-  command->callback([=] { done(upgrade(*arguments)); });
-}
-
 }  // namespace
 
 real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) {
@@ -723,6 +487,36 @@ real::ClientResult<ListOfMembers> await_list(Client& client, Duration patience) 
     list = client.members(std::max(end - client.dialer().now(), pause));
   }
   return list;
+}
+
+int run_visibly(const Call& call, const VisibleChange& change) {
+  Client client(call.client);
+  auto seen = await_list(client, call.patience);
+  if (!seen) return complain(seen.error());
+  const std::size_t before = seen->members.size();
+  const Interruption interruption;
+  const bool is_terminal = ::isatty(STDERR_FILENO) != 0;
+  const auto report = [&](const std::string& text) {
+    if (text.empty()) return;
+    std::fprintf(stderr, is_terminal ? "\r\033[K%s" : "%s\n", real::terminal_text(text).c_str());
+  };
+  const auto list =
+      change(client,
+             std::move(*seen),
+             real::ChangeControl{.timeout = call.patience,
+                                 .report = report,
+                                 .is_interrupted = [&] { return interruption.has_come(); },
+                                 .request_timeout_max = protocol_client::kDistantRequestTimeout});
+  if (is_terminal) std::fputs("\r\033[K", stderr);
+  if (!list && list.error().kind == ErrorKind::kUnknown)
+    return complain(list.error().text, ExitCode::kUnknown);
+  if (!list) return complain(list.error());
+  std::printf("members: %s\n", names_of(list->members).c_str());
+  if (list->members.size() == 1 && before > 1) {
+    warn("only member " + names_of(list->members) + " is left: " + kRiskOfOneMember +
+         "; `holdfast member add` adds others");
+  }
+  return static_cast<int>(ExitCode::kDone);
 }
 
 void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>& done) {
@@ -787,15 +581,12 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       add("cancel", "Stop a change after its present step", [](const MemberArguments& arguments) {
         return change(arguments, Purpose::kCancel);
       });
-  cancelling.first->footer(
-      "Exit codes: 0 no change is under way any more, 2 bad usage or configuration, 6 refused,\n"
-      "7 no answer in time, 8 outcome unknown: see `holdfast member list`.");
+  cancelling.first->footer(kCancelFooter);
   cancelling.first->add_flag(
       "--two", cancelling.second->two, "Cancel even if only two members remain");
   const auto config =
       add("config", "Print the current [[members]] for configuration files", show_config);
   add_config_options(*config.first, *config.second);
-  add_upgrade_command(app, done);
 }
 
 }  // namespace holdfast::tools

@@ -36,6 +36,7 @@
 #include "tools/holdfast/revoke.h"
 #include "tools/holdfast/roles.h"
 #include "tools/holdfast/service.h"
+#include "tools/holdfast/upgrade.h"
 
 namespace holdfast::tools {
 namespace {
@@ -144,6 +145,7 @@ int holdfast_main(int argc, char** argv) {
   add_revoke_command(app, done);
   add_service_commands(app, done);
   add_member_commands(app, done);
+  add_upgrade_command(app, done);
   add_listener_commands(app, done);
   add_bench_command(app, done);
   add_directory_commands(app, done);
