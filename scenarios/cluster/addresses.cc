@@ -39,9 +39,11 @@ protocol_link::Address AddressBook::resolve(const protocol_link::Address& addres
   const NodeId machine = machine_at(address);
   const bool is_gone = stage_ != Stage::kBothNames && is_renumbered(machine) &&
                        address.host == host_of(machine, HostName::kConfigured);
-  return {host_of(is_gone || address == cut_off_ ? kNoSuchMachine : partner_of(machine),
-                  HostName::kConfigured),
-          address.port};
+  const bool is_cut_off =
+      cut_off_ && machine_at(*cut_off_) == machine && cut_off_->port == address.port;
+  return {
+      host_of(is_gone || is_cut_off ? kNoSuchMachine : partner_of(machine), HostName::kConfigured),
+      address.port};
 }
 
 bool AddressBook::begin_renumbering(NodeId machine) {

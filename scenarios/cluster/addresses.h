@@ -65,7 +65,7 @@ class AddressBook {
   // no machine is or was renumbered.
   void exchange(NodeId a, NodeId b) { exchanged_ = {a, b}; }
 
-  // No new connection reaches `address`, until the next call.
+  // No new connection reaches `address`, under either name of its machine, until the next call.
   void cut_off(std::optional<protocol_link::Address> address) { cut_off_ = std::move(address); }
 
   // True once the operator has said `--old-machine-is-off`.
