@@ -49,8 +49,10 @@ PLUGIN = r"""
 #include <holdfast/client.h>
 extern "C" const char* open_client(const char* file) {
   static std::string said;
-  const auto client = holdfast::Client::open(file);
-  said = client ? "opened" : client.error();
+  const auto options = holdfast::load_client_options(file);
+  said = options ? "opened" : options.error();
+  if (const auto client = holdfast::Client::open(file); !client && client.error() != said)
+    said = "two different errors";
   return said.c_str();
 }
 """

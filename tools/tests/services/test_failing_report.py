@@ -17,7 +17,8 @@ def warden(programs, tmp_path):
 
 
 @pytest.mark.parametrize(("failure", "why"), [("crash", "report() crashed with ABRT"),
-                                              ("throw", "report() failed: no percentage")])
+                                              ("throw", "report() failed: no percentage"),
+                                              ("hang", "report() took too long")])
 def test_a_report_that_fails_is_turned_off(warden, failure, why):
     warden.found()
     warden.run("submit", f"put report {failure}")
@@ -25,6 +26,8 @@ def test_a_report_that_fails_is_turned_off(warden, failure, why):
         assert why in warden.event(member, "service_report_failed")
     if failure == "crash":
         assert all(warden.exit_code(member) == -signal.SIGABRT for member in MEMBERS)
+    if failure == "hang":
+        warden.kill(*MEMBERS)
     for member in MEMBERS:
         warden.restart(member)
     warden.await_ready(*MEMBERS)

@@ -13,7 +13,7 @@
 //   deep, exit           stop the machine
 //
 // A query is a key, which crashes if it is `crash` and exists.  The mistake `forgets` loses the key
-// `k` in restore().  While the key `report` has the value `crash` or `throw`, report() does that.
+// `k` in restore().  While the key `report` is `crash`, `throw` or `hang`, report() does that.
 
 #include <algorithm>
 #include <chrono>
@@ -27,6 +27,7 @@
 #include <utility>
 
 #include <holdfast/service.h>
+#include <unistd.h>
 
 namespace {
 
@@ -82,6 +83,8 @@ class Warden {
 
   void report(holdfast::ServiceMetrics& metrics) const {
     if (query("report") == "crash") std::abort();
+    while (query("report") == "hang")
+      ::pause();
     if (query("report") == "throw") throw std::runtime_error("no percentage");
     metrics.gauge("warden_keys", "Keys\nin \\all", values_.size(), {{"kind", "a \"quoted\" one"}});
     metrics.gauge("not a name", "", 1);

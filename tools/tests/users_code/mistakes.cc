@@ -129,6 +129,7 @@ class Counter {
 
   std::string apply(const holdfast::Command& command) {
     err_in("apply");
+    if (!command.is_from_tick && command.bytes != "c") throw_at("odd_command");
     is_due_ = !command.is_from_tick;
     count_ += makes("static_state") ? next_static_number() : 1;
     if (makes("deep_apply")) letters_of(command.bytes);

@@ -17,6 +17,7 @@ LOOKS = {"reads_file": r'open\w*\("/proc/self/comm"\)', "finds_file": r'\w*stat\
          "process_id": "getpid"}
 # The mistakes of a service that both `run` and `explore` find.
 OF_SERVICE = {"static_state": "deterministic.*save", "static_tick": r"deterministic.*tick\(\)",
+              "odd_command": "survives_bad_commands.*damaged.*odd_command",
               "restore_throws": "restore_undoes_save.*restore_throws",
               "report_throws": "reports_metrics.*report_throws",
               "condition_throws": r"mine.*mistakes.cc:\d+ throws",
