@@ -319,11 +319,12 @@ class Tail {
   // Without `from` and --since, printing begins after the last acknowledged entry.
   int run(std::optional<Position> from) {
     real::Backoff backoff(client_.options());
+    next_ = from;
     checks_start_ = from.has_value();
     Instant answered = real::monotonic_now();
     while (interrupt_signal() == 0) {
       const Instant asked = real::monotonic_now();
-      const auto worked = follow(from);
+      const auto worked = follow();
       const Instant now = real::monotonic_now();
       // The flush also notices a closed standard output while there are no new entries.
       if (!printer_.output.flush()) return 0;
@@ -335,10 +336,10 @@ class Tail {
         answered = real::monotonic_now();
         if (*worked) continue;
       } else if (worked.error().kind == ErrorKind::kTruncated) {
-        if (!printer_.since_ms || !from) return complain_of_truncation(worked.error());
+        if (!printer_.since_ms || !next_) return complain_of_truncation(worked.error());
         // The entries to be read were truncated before any was printed.  So the search for the
         // first entry at or after --since is repeated, and fails if they may have been wanted.
-        from.reset();
+        next_.reset();
       } else {
         if ((awaits_quorum_ || source_.has_moved()) && !options_.has_deadline) answered = now;
         if (worked.error().kind == ErrorKind::kNotAllowed ||
@@ -407,29 +408,29 @@ class Tail {
   }
 
   // Reads and prints one page.  Returns true if more entries may be available at once.
-  tl::expected<bool, Failed> follow(std::optional<Position>& from) {
-    if (!from) {
+  tl::expected<bool, Failed> follow() {
+    if (!next_) {
       const auto first = find_first();
       if (!first) {
         source_.leave();
         return tl::unexpected(first.error());
       }
-      from = *first;
+      next_ = *first;
     }
-    const auto page = source_.read(*from);
+    const auto page = source_.read(*next_);
     if (!page) return tl::unexpected(page.error());
     if (checks_start_ && page->entries.empty()) {
       const auto checked = source_.choose().and_then(
-          [&](const Address& at) { return check_start(*from, client_, at); });
+          [&](const Address& at) { return check_start(*next_, client_, at); });
       if (!checked && checked.error().kind == ErrorKind::kPastEnd)
         return tl::unexpected(checked.error());
       checks_start_ = !checked;
     }
     for (const real::ReadEntry& entry : page->entries) {
       printer_.print(entry);
-      from = entry.position.next();
+      next_ = entry.position.next();
     }
-    if (page->next) from = *page->next;
+    if (page->next) next_ = *page->next;
     if (page->entries.empty()) set_timeout(kTailTimeout);
     if (options_.has_deadline && page->entries.empty() && !source_.warning().empty())
       return tl::unexpected(Failed{.kind = ErrorKind::kNotReady, .text = source_.warning()});
@@ -443,6 +444,8 @@ class Tail {
   Client client_;
   real::TailSource source_;
   Printer printer_;
+  // The position of the next page, once it is known.
+  std::optional<Position> next_;
   // If no quorum answered when the command started, this is the first position that the queried
   // machine lacked then.  Printing begins there.
   std::optional<Position> first_unseen_;
