@@ -122,7 +122,8 @@ def test_a_fix_in_apply_is_named_before_it_answers(new):
     for member in (2, 3):
         warden.restart(member, "mistake=fix")
         warden.await_service(member, "suspended")
-    warden.run("submit", "put k c", code=NO_ANSWER, deadline="1s")
+    # The outcome is unknown if the time ends during an attempt.  The last line shows no effect.
+    warden.run("submit", "put k c", code=(NO_ANSWER, UNKNOWN), deadline="1s")
     warden.run("service", "snapshot", code=REFUSED)
     warden.roll()
     assert [warden.run("query", key) for key in "kj"] == ["none", "b"]
@@ -357,16 +358,20 @@ def test_the_finish_during_a_change_of_the_members_waits_for_every_program(new):
     warden.kill(2)
     remove = ("member", "remove", 3, 4, "--two")
 
+    def listed():
+        return json.loads(warden.run("member", "list", "--json"))
+
     def has_begun():
         warden.run(*remove, code=None, deadline="2s")
-        return json.loads(warden.run("member", "list", "--json"))["goal"]
+        return listed()["goal"]
 
     warden.wait(has_begun, "the change begins")
     assert "member 2: does not answer" in warden.run("upgrade", "--finish", code=REFUSED)
     assert warden.status(1)["service"]["version"] == 1
     warden.launch(2, "release=2")
     warden.await_ready(2)
-    warden.run(*remove)
+    warden.wait(lambda: not listed()["goal"], "the change ends by itself")
+    assert [member["member"] for member in listed()["members"]] == [1, 2]
     assert "the service uses version 2" in warden.run("upgrade", "--finish")
 
 

@@ -76,7 +76,8 @@ class Wardens:
     def offline(self, *arguments, code=0):
         done = subprocess.run(self.line(*arguments), cwd=self.folder, capture_output=True,
                               text=True, timeout=2 * PATIENCE, check=False)
-        assert code in (None, done.returncode), done
+        codes = code if isinstance(code, tuple) else (code,)
+        assert code is None or done.returncode in codes, done
         return (done.stdout + done.stderr).strip()
 
     def run(self, *arguments, code=0, deadline=f"{PATIENCE}s"):
