@@ -42,7 +42,7 @@ int main(int argc, char** argv) {
   Simulation<Queue> queue("queue");
   queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
   queue.check("fenced", fences);
-  // A worker may crash with a lease, which must not keep its job from the others for ever.
+  // If a worker crashes, its lease must expire, so that another worker can take the job.
   queue.eventually("leases_end",
                    [](const Queue& state) { return state.query("").ends_with(" 0 leased"); });
   return main_of(argc, argv, {queue});
