@@ -15,7 +15,7 @@ holdfast_layer(storage
     # Work on a damaged directory.
     NEXT_UNIT repair/damaged_survivor.cc repair/findings.cc repair/rebuild.cc repair/repairing_store.cc
     repair/replacement.cc repair/salvage.cc repair/version_merge.cc
-  DEPS protocol codec store_files
+  DEPS protocol codec storage_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)
 
 holdfast_rest_is_for_developers()

@@ -1,18 +1,19 @@
 #pragma once
 
-// Declares the namespaces protocol_link, protocol_client and protocol_service.  These three
-// layers hold the networking and request handling that production and the simulator share.  Each
-// layer can use the names of the layers before it without qualification.  The namespace
-// holdfast::real imports all three, so the names that releases up to 0.2.0 declared there still
-// work.
+// Declares the namespaces of the folders text, link, client, service and server in protocol/.
+// These layers hold the networking and request handling that production and the simulator share.
+// Each layer can use the names of the layers before it without qualification, and holdfast::real
+// can use them all.
 //
-// protocol_link also covers protocol/text, and protocol_service covers protocol/server.  A short
-// name such as `client` would make a user's own `client` ambiguous after `using namespace
-// holdfast`.
+// The names have the prefix protocol_, because a short name such as `client` would make a user's
+// own `client` ambiguous after `using namespace holdfast`.
 
 namespace holdfast {
 
+namespace protocol_text {}
+
 namespace protocol_link {
+using namespace protocol_text;
 class Timer;
 }  // namespace protocol_link
 
@@ -30,11 +31,17 @@ using protocol_client::Channel;
 using protocol_link::Timer;
 }  // namespace protocol_service
 
-namespace real {
+namespace protocol_server {
 using namespace protocol_service;
 using protocol_client::Channel;
 using protocol_link::Timer;
-// Defined in real/wire/tls.h.  The three layers above only pass pointers to it along.
+}  // namespace protocol_server
+
+namespace real {
+using namespace protocol_server;
+using protocol_client::Channel;
+using protocol_link::Timer;
+// Defined in real/wire/tls.h.  The layers above only pass pointers to it along.
 class Tls;
 }  // namespace real
 

@@ -1,5 +1,5 @@
 # What a member does for its clients, in production and in the simulator.  The library keeps its released name.
-holdfast_layer(service
+holdfast_layer(server
   HEADERS address_guard.h admission.h append_batcher.h appends.h attendance.h backup_pins.h ballast_keeper.h client_connection.h client_connections.h
     clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
     quorum_clock.h request_handler.h restore/restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
@@ -14,7 +14,7 @@ holdfast_layer(service
     # The disk, and operators' changes.
     NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
     wanted_retention.cc
-  DEPS protocol calls link replicator)
+  DEPS protocol protocol_client link service)
 
 holdfast_rest_is_for_developers()
 

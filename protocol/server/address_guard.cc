@@ -16,7 +16,7 @@
 #include "protocol/server/wanted_members.h"
 #include "protocol/text/terminal_text.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // At most this many requests have their addresses checked at a time, because each check opens
@@ -461,4 +461,4 @@ Dispatcher::Reply AddressGuard::with_check_status(Dispatcher::Reply reply) const
       };
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -23,7 +23,7 @@
 #include "protocol/server/dispatcher.h"
 #include "protocol/server/forwarder.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class AddressGuard {
  public:
@@ -57,4 +57,4 @@ class AddressGuard {
   std::uint64_t last_ = 0;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

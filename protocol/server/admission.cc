@@ -5,7 +5,7 @@
 #include "protocol/client/request_traits.h"
 #include "protocol/server/wanted_retention.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 bool removes_all_roles(const Request& request) {
@@ -122,4 +122,4 @@ std::optional<Failed> Admission::admit(Request& request, Reply& reply) {
   return refusal;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -15,7 +15,7 @@
 #include "protocol/link/loop.h"
 #include "protocol/replica/members.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // What a machine knows of those who call it.
 enum class Callers : std::uint8_t {
@@ -63,4 +63,4 @@ class Admission {
   Instant next_warning_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

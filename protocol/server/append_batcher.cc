@@ -4,7 +4,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 AppendBatcher::AppendBatcher(Loop& loop, std::function<void()> wait_ended)
     : loop_(loop),
@@ -37,4 +37,4 @@ void AppendBatcher::on_answered(std::size_t entries) {
   in_progress_ -= entries;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

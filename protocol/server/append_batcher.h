@@ -11,7 +11,7 @@
 #include "protocol/server/batch_policy.h"
 #include "protocol/server/request_handler.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class AppendBatcher {
  public:
@@ -48,4 +48,4 @@ class AppendBatcher {
   Instant timer_at_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -8,7 +8,7 @@
 
 #include "protocol/server/leadership.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Refuses an append if an earlier attempt of it could be in the log unnoticed.  That attempt would
@@ -136,4 +136,4 @@ std::vector<AppendOutcome> append_all(const Node& node,
   return outcomes;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -8,7 +8,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 Failed too_large(std::size_t bytes, std::size_t bytes_max);
 
@@ -22,4 +22,4 @@ std::vector<AppendOutcome> append_all(const Node& node,
                                       const AppendRequest& request,
                                       EntryTime time);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

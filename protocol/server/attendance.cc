@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Responses carry whole milliseconds.
@@ -67,4 +67,4 @@ void Attendance::add_gone(Branch& branch, Instant now) const {
     if (listener.is_gone) branch.gone.push_back({address, since(listener.seen, now)});
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

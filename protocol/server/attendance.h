@@ -13,7 +13,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/members/feeds.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class Attendance {
  public:
@@ -57,4 +57,4 @@ class Attendance {
   std::set<std::string> members_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

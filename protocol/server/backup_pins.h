@@ -11,7 +11,7 @@
 
 #include "protocol/model/member_list.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class BackupPins {
  public:
@@ -45,4 +45,4 @@ class BackupPins {
   std::map<std::string, Pin> pins_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

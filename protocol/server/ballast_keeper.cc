@@ -5,7 +5,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Returns the size of the ballast, a file that only reserves disk space.  Returns 0 if the file is
@@ -124,4 +124,4 @@ int BallastedFiles::open(const std::string& path, Opening how, std::unique_ptr<O
   return error;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -14,7 +14,7 @@
 
 #include "protocol/link/journal.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 struct BallastSizes {
   std::uint64_t bytes = 32 << 20;
@@ -120,4 +120,4 @@ class BallastedFiles final : public Files {
   const MakeRoom make_room_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -15,7 +15,7 @@
 #include "protocol/env/namespaces.h"
 #include "protocol/env/time.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class BatchPolicy {
  public:
@@ -51,4 +51,4 @@ class BatchPolicy {
   std::array<std::size_t, 3> most_{};
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

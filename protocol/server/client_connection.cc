@@ -6,7 +6,7 @@
 
 #include "protocol/client/codec.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 ClientConnection::ClientConnection(const Context& context, NodeId member, Events events)
     : context_(context),
@@ -90,4 +90,4 @@ std::string client_address_in(const ListOfMembers& list, NodeId member) {
   return listed == list.members.end() ? "" : listed->client_address;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -15,7 +15,7 @@
 #include "protocol/link/hello.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class ClientConnection {
  public:
@@ -83,4 +83,4 @@ class ClientConnection {
 // Returns the client address of `member` in `list`, or "" if the member is not listed.
 std::string client_address_in(const ListOfMembers& list, NodeId member);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

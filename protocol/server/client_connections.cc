@@ -9,7 +9,7 @@
 #include "protocol/client/request_traits.h"
 #include "protocol/server/dispatcher.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Members that forward writes name themselves in their hellos, and keep their connections for a
@@ -366,4 +366,4 @@ void ClientConnections::drop(std::uint64_t number) {
   callers_.erase(number);
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

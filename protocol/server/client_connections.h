@@ -19,7 +19,7 @@
 #include "protocol/link/refusal_log.h"
 #include "protocol/server/page_budget.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 struct ClientConnectionsOptions {
   // A client's first frame is a *hello*, which says which cluster and member the client wants to
@@ -126,4 +126,4 @@ class ClientConnections {
   Timer progress_due_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 constexpr Duration kAnswerMax = Duration::seconds(1);
@@ -86,4 +86,4 @@ std::uint64_t ClockReadings::time_for_entry(const Configuration& members, Now no
   return distance(now.wall_ms, latest_ms) <= kOwnErrorMaxMs ? now.wall_ms : latest_ms;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

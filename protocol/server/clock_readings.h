@@ -19,7 +19,7 @@
 
 #include "protocol/model/membership.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class ClockReadings {
  public:
@@ -78,4 +78,4 @@ class ClockReadings {
   std::map<NodeId, Reading> readings_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -6,7 +6,7 @@
 
 #include "protocol/text/units.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Free space is checked this often.  That is long compared with the cost of a check, and short
@@ -90,4 +90,4 @@ void DiskGauge::look_at_silence() {
                  "device errors, and replace the disk if it does not recover"}});
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

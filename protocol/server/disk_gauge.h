@@ -13,7 +13,7 @@
 #include "protocol/link/journal.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class DiskGauge {
  public:
@@ -82,4 +82,4 @@ class DiskGauge {
   Duration silent_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

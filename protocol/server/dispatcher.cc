@@ -11,7 +11,7 @@
 #include "protocol/link/hello.h"
 #include "protocol/service/replicator.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 std::uint64_t log_time_ahead_of(const Node& node, std::uint64_t wall_ms) {
   constexpr std::uint64_t kAheadMinMs = 10'000;
@@ -257,4 +257,4 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
   });
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

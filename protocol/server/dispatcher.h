@@ -27,7 +27,7 @@
 #include "protocol/server/waiting_queries.h"
 #include "protocol/server/waiting_reads.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // A member gives up on a request when 1/kTimeoutParts of the client's timeout is left, so that its
 // response still arrives in time.
@@ -164,4 +164,4 @@ class Dispatcher {
 // Returns the value for MemberStatus::log_time_ahead_ms.
 std::uint64_t log_time_ahead_of(const Node& node, std::uint64_t wall_ms);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

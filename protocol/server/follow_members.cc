@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 std::vector<MemberAddress> listed_members(const Node& node) {
   std::vector<MemberAddress> all;
@@ -39,4 +39,4 @@ std::map<NodeId, LinkState> links_to_members(const Node& node, const Mesh& mesh)
   return links;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -6,7 +6,7 @@
 #include "protocol/link/mesh.h"
 #include "protocol/node.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // Returns the members in the node's present member list that have an address there.  The result is
 // empty before the first change of members, because no list is stored until then.
@@ -21,4 +21,4 @@ void follow_members(const Node& node, Mesh& mesh);
 // machines that were removed, so that they can be told.
 std::map<NodeId, LinkState> links_to_members(const Node& node, const Mesh& mesh);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

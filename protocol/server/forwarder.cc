@@ -12,7 +12,7 @@
 #include "protocol/client/dialer.h"
 #include "protocol/client/request_traits.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // The forwarder checks its writes this many times per heartbeat interval, and pauses for one such
@@ -490,4 +490,4 @@ Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::
               node_.members().list() ? dispatcher_.members().members : std::vector<ListedClient>()};
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -27,7 +27,7 @@
 #include "protocol/server/client_connection.h"
 #include "protocol/server/dispatcher.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class Forwarder {
  public:
@@ -148,4 +148,4 @@ class Forwarder {
   Timer timer_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 ErrorKind error_kind_of_failure(Failure failure) {
@@ -110,4 +110,4 @@ std::optional<Failed> Leadership::lead(Instant deadline) {
                 .coordinator = coordinator};
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

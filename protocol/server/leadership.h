@@ -11,7 +11,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/node.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class Leadership {
  public:
@@ -47,4 +47,4 @@ class Leadership {
 // Converts the failure of an election or a write into the error that a client receives.
 Failed failed_write(Failure failure);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -4,7 +4,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Reads that wait for memory are also checked this often, for their deadlines, and because a read
@@ -97,4 +97,4 @@ void PageBudget::check() {
     call();
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -19,7 +19,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/link/loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // Must be owned by a std::shared_ptr.  Use it, and destroy its charges, only on the loop's thread.
 class PageBudget : public std::enable_shared_from_this<PageBudget> {
@@ -76,4 +76,4 @@ class PageBudget : public std::enable_shared_from_this<PageBudget> {
   Timer timer_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // While appends wait for readings of the other members' clocks, the timer ticks 4 times per
@@ -202,4 +202,4 @@ void QuorumClock::warn(ClockReadings::Now now) {
       Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -21,7 +21,7 @@
 #include "protocol/server/clock_readings.h"
 #include "protocol/server/dispatcher.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class QuorumClock {
  public:
@@ -96,4 +96,4 @@ class QuorumClock {
   Timer timer_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

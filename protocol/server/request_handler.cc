@@ -14,7 +14,7 @@
 #include "protocol/service/replicator.h"
 #include "protocol/text/units.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // A running backup keeps the positions that it has yet to copy from being truncated (a pin).  It
@@ -723,4 +723,4 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
   return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

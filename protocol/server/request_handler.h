@@ -17,8 +17,10 @@
 #include "protocol/server/stamp_search.h"
 
 namespace holdfast::protocol_service {
-
 class Replicator;
+}  // namespace holdfast::protocol_service
+
+namespace holdfast::protocol_server {
 
 // A request that has not started yet, and the function that takes its response.
 struct PendingRequest {
@@ -166,4 +168,4 @@ class RequestHandler {
   Replicator* service_ = nullptr;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

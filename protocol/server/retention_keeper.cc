@@ -7,7 +7,7 @@
 #include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using Purpose = RetentionRequest::Purpose;
@@ -100,4 +100,4 @@ void RetentionKeeper::carry_out() {
        .now_ms = earliest_ms - std::min(earliest_ms, ClockReadings::kErrorMaxMs)});
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

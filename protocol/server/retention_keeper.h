@@ -16,7 +16,7 @@
 #include "protocol/server/dispatcher.h"
 #include "protocol/server/quorum_clock.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class RetentionKeeper {
  public:
@@ -55,4 +55,4 @@ class RetentionKeeper {
   Timer timer_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -12,7 +12,7 @@
 #include "protocol/server/wanted_retention.h"
 #include "protocol/service/replicator.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Wraps `reply` in a check that the request is answered only once.  `is_answered` is shared,
@@ -232,4 +232,4 @@ bool Server::is_ready() const {
   return node_.is_ready() && why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -32,7 +32,7 @@
 #include "protocol/server/retention_keeper.h"
 #include "protocol/server/shutdown.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class Server {
  public:
@@ -179,4 +179,4 @@ class Server {
   Attendance attendance_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

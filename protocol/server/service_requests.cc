@@ -7,7 +7,7 @@
 #include "protocol/server/request_handler.h"
 #include "protocol/service/replicator.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // A machine that knows no coordinator may be the only one without the service, which the others
@@ -143,4 +143,4 @@ RequestHandler::Answer RequestHandler::answer(const ServiceRequest& request,
   return status();
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // At a shutdown, kHandOver limits the wait for another member to become coordinator.
@@ -92,4 +92,4 @@ bool Shutdown::may_yet_answer(NodeId other) const {
          node_.silence_of(other) <= node_.options().election_timeout;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -17,7 +17,7 @@
 #include "protocol/node.h"
 #include "protocol/server/dispatcher.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class Shutdown {
  public:
@@ -71,4 +71,4 @@ class Shutdown {
   Timer timer_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -6,7 +6,7 @@
 
 #include "protocol/env/lowered_limits.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // A search reads at most this many positions at a time while it skips positions without entries.
@@ -182,4 +182,4 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
   return report;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -15,7 +15,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/log.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // An election may replace an append by a NOP and keep later ones, whose totals then include bytes
 // that the log never had.  This maps the last position of such NOPs to the position of the next
@@ -51,4 +51,4 @@ ReadResult<RetentionReport> plan_retention(const LearnedLog& log,
                                            const Retention& retention,
                                            std::uint64_t now_ms);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

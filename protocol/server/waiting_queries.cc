@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Commands wait while a round runs, so it has at most this many questions.
@@ -159,4 +159,4 @@ void WaitingQueries::send_replies() {
     reply();
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -17,7 +17,7 @@
 #include "protocol/server/request_handler.h"
 #include "protocol/service/query_round.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class WaitingQueries {
  public:
@@ -94,4 +94,4 @@ class WaitingQueries {
   Timer sweep_due_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

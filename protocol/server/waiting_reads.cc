@@ -7,7 +7,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 WaitingReads::WaitingReads(Loop& loop, std::size_t reads_max, Host host)
     : loop_(loop),
@@ -73,4 +73,4 @@ void WaitingReads::check() {
   if (earliest != Instant::never()) check_by(earliest);
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

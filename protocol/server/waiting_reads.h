@@ -13,7 +13,7 @@
 #include "protocol/link/loop.h"
 #include "protocol/server/request_handler.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class WaitingReads {
  public:
@@ -70,4 +70,4 @@ class WaitingReads {
   const std::shared_ptr<WaitingReads*> self_ = std::make_shared<WaitingReads*>(this);
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -5,7 +5,7 @@
 #include "protocol/link/address.h"
 #include "protocol/text/terminal_text.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using ChangePurpose = ChangeMembersRequest::Purpose;
@@ -162,4 +162,4 @@ std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& member
   return all;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

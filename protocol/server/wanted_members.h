@@ -11,7 +11,7 @@
 #include "protocol/client/messages.h"
 #include "protocol/model/member_list.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // Returns the members that the log should have after `request`, given the present list `now`.
 // `founders` are the members in the configuration, with their addresses.  `waits_for` says what an
@@ -25,4 +25,4 @@ tl::expected<std::vector<ListedMember>, std::string> wanted_members(
 
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -8,7 +8,7 @@
 #include "protocol/client/roles.h"
 #include "protocol/text/terminal_text.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using Purpose = RetentionRequest::Purpose;
@@ -202,4 +202,4 @@ std::optional<Failed> apply_settings(const Request& request,
   return std::nullopt;
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

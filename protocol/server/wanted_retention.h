@@ -4,7 +4,7 @@
 
 #include "protocol/client/messages.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // Returns the hold that the command `holdfast restore` adds to a log that it restores from a
 // backup.  A hold has a name and a position, and prevents the automatic deletion of entries at or
@@ -29,4 +29,4 @@ std::optional<Failed> apply_settings(const Request& request,
                                      std::uint64_t now_ms,
                                      MemberList& list);
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 namespace {
 
 // Returns the length in bytes of the first character of `text`, or 0 if it is a control character
@@ -59,4 +59,4 @@ std::string terminal_lines(std::string_view text) {
   return escape_except(text, "\n\t");
 }
 
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

@@ -8,7 +8,7 @@
 
 #include "protocol/env/namespaces.h"
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 
 // Returns `text` as a single line.  Control characters (C0, DEL and C1) and bytes that are not
 // UTF-8 become \n, \r, \t or \xNN.  Everything else is kept, including backslashes, so a second
@@ -18,4 +18,4 @@ std::string terminal_text(std::string_view text);
 // Like terminal_text(), but keeps newlines and tabs.
 std::string terminal_lines(std::string_view text);
 
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

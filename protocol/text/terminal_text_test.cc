@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 namespace {
 
 TEST(TerminalText, EscapesControlCharacters) {
@@ -35,4 +35,4 @@ RC_GTEST_PROP(TerminalText, LeavesNothingToEscape, (const std::string& text)) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

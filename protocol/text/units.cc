@@ -9,7 +9,7 @@
 
 #include "protocol/env/check.h"
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 namespace {
 
 struct Unit {
@@ -212,4 +212,4 @@ std::string size_text(std::uint64_t bytes) {
   return text.append(" ").append(unit->name);
 }
 
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

@@ -12,7 +12,7 @@
 #include "protocol/env/namespaces.h"
 #include "protocol/env/time.h"
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 
 // Parses a duration such as "250ms", "1.5 h", "1w", "1h30m" or "6 minutes": numbers with units, the
 // largest unit first, where "m" means minutes.  The result is rounded down to microseconds.  The
@@ -35,4 +35,4 @@ std::string duration_words(Duration time);
 // Formats a size for people, rounded down: "80 MiB", "1.5 GiB", "12 B".
 std::string size_text(std::uint64_t bytes);
 
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace holdfast::protocol_link {
+namespace holdfast::protocol_text {
 namespace {
 
 TEST(Units, TimesAreRead) {
@@ -104,4 +104,4 @@ TEST(Units, WhatIsWrittenReadsBack) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_link
+}  // namespace holdfast::protocol_text

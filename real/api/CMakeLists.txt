@@ -5,15 +5,15 @@
 # Our sources include each other by paths from the root, such as "protocol/model/types.h", which a program may have as
 # well.  So others get copies, all below holdfast/, that include each other by where they lie (StageHeaders.cmake).
 set(HOLDFAST_API ${PROJECT_BINARY_DIR}/api)
-set(client_layers env model text link calls real_wire real_calls)
-set(member_layers fiber codec replica paxos recovery members protocol store_files storage replicator service real_trace
+set(client_layers env model text link protocol_client real_wire real_client)
+set(member_layers fiber codec replica paxos recovery members protocol storage_files storage service server real_trace
   real_ports real_config real_disk real_record real_member)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
   sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
 # What holdfast::serve links besides a member's layers, and what it shares with holdfast::testing.
-set(serve_layers real_service real_backup real_server real_grpc daemon)
+set(serve_layers real_endpoints real_backup real_daemon real_grpc daemon)
 set(shared_layers rpc tool_common)
 foreach(component client member shared serve testing)
   string(TOUPPER ${component} name)
@@ -69,7 +69,7 @@ function(holdfast_api name)
 endfunction()
 
 set(public_headers client.h)
-holdfast_api(client LAYER real_calls)
+holdfast_api(client LAYER real_client)
 if(HOLDFAST_HAS_MEMBER)
   list(APPEND public_headers member.h log.h service.h)
   holdfast_api(member LAYER real_member LIBS holdfast_client)

@@ -312,7 +312,7 @@ BackupResult<BackupSurvey> survey_backup(
 }
 
 Position resume_position(const BackupHead& head, std::uint64_t cluster) {
-  return protocol_service::resume_position(head.end, head.taken, ticks_in(cluster));
+  return protocol_server::resume_position(head.end, head.taken, ticks_in(cluster));
 }
 
 std::string resume_text(const BackupHead& head, std::uint64_t cluster) {

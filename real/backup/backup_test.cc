@@ -240,7 +240,7 @@ TEST_F(BackupTest, AnotherBackupIsAnotherCluster) {
 TEST(ResumePosition, LiesAboveEveryEarlierCluster) {
   constexpr std::uint64_t kNow = 1'800'000'000;
   const auto at = [](Position end, std::uint64_t taken, std::uint64_t seconds) {
-    return protocol_service::resume_position(end, taken, seconds * kRestoreTicksPerSecond);
+    return protocol_server::resume_position(end, taken, seconds * kRestoreTicksPerSecond);
   };
   const Position first = at({9}, kNow - 60, kNow);
   EXPECT_EQ(first, Position{kNow << 20});

@@ -9,15 +9,15 @@ target_compile_options(holdfast_toml INTERFACE "-DTOML_ASSERT(expr)=static_cast<
 set_source_files_properties(config_reader.cc PROPERTIES COMPILE_DEFINITIONS TOML_IMPLEMENTATION)
 
 # What a program needs that calls a cluster.
-holdfast_layer(real_calls
+holdfast_layer(real_client
   HEADERS append_stream.h client.h client_socket.h cluster_config.h retry.h session.h
   SOURCES append_stream.cc client.cc client_socket.cc cluster_config.cc config_reader.cc config_reader.h retry.cc session.cc toml.h
-  DEPS model calls real_wire)
-target_link_libraries(holdfast_real_calls PRIVATE $<BUILD_INTERFACE:holdfast_toml>)
+  DEPS model protocol_client real_wire)
+target_link_libraries(holdfast_real_client PRIVATE $<BUILD_INTERFACE:holdfast_toml>)
 
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_client_test PROGRAM network_tests
   SOURCES append_stream_test.cc client_socket_test.cc client_test.cc cluster_config_test.cc
-  DEPS real_calls real_ports)
+  DEPS real_client real_ports)
 set_tests_properties(real_client_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)

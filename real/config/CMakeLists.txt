@@ -7,7 +7,7 @@ holdfast_layer(real_config
     NEXT_UNIT no_thread.cc text_journal.cc
     # Need no other library.
     NEXT_UNIT descriptors.cc exit_code.cc
-  DEPS protocol real_ports real_calls
+  DEPS protocol real_ports real_client
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_link_libraries(holdfast_real_config PRIVATE $<BUILD_INTERFACE:holdfast_toml>)
 

@@ -69,7 +69,7 @@ std::string in_quotes(std::string_view value) {
     }
   }
   // That leaves bytes that are no UTF-8, and the control characters above ASCII.
-  return protocol_link::terminal_text(out) + '"';
+  return protocol_text::terminal_text(out) + '"';
 }
 
 }  // namespace

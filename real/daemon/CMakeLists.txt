@@ -12,7 +12,7 @@ add_custom_command(
 
 # The daemon: doors for clients, an end, and what operators see.  prometheus-cpp, which is slow to compile, stays in
 # one file.
-holdfast_layer(real_server
+holdfast_layer(real_daemon
   HEADERS certificate_keeper.h contact_log.h crash_watch.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h report_failure.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
   SOURCES
@@ -21,15 +21,15 @@ holdfast_layer(real_server
     watchdog.cc ${page}
     # Only these need prometheus-cpp.
     NEXT_UNIT daemon.cc metrics.cc
-  DEPS real_config real_disk replicator service real_record real_member real_service real_backup real_calls real_ports
+  DEPS real_config real_disk service server real_record real_member real_endpoints real_backup real_client real_ports
   LIBS fmt::fmt prometheus-cpp::core nlohmann_json::nlohmann_json)
-target_include_directories(holdfast_real_server SYSTEM PRIVATE ${generated})
+target_include_directories(holdfast_real_daemon SYSTEM PRIVATE ${generated})
 
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_server_test PROGRAM member_tests
   SOURCES http_pages_test.cc status_poller_test.cc metrics_test.cc preflight_test.cc recording_test.cc successor_test.cc watchdog_test.cc
-  DEPS real_server)
+  DEPS real_daemon)
 # Of what protoc makes of recordings.
 target_include_directories(member_tests SYSTEM PRIVATE ${generated})
 set_tests_properties(real_server_test PROPERTIES LABELS real TIMEOUT 120)

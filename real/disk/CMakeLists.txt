@@ -2,7 +2,7 @@
 holdfast_layer(real_disk
   HEADERS ballast.h disk_watch.h machine_files.h periodic_sync.h sync_gaps.h
   SOURCES ballast.cc disk_watch.cc machine_files.cc periodic_sync.cc sync_gaps.cc
-  DEPS env real_config service
+  DEPS env real_config server
   LIBS leveldb::leveldb)
 
 holdfast_rest_is_for_developers()

@@ -14,7 +14,7 @@ set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 holdfast_layer(real_record
   HEADERS flight_record.h recorded_calls.h recording.h recording_file.h replay.h
   SOURCES flight_record.cc recorded_calls.cc recording.cc recording_file.cc replay.cc ${base}.cc ${base}.h
-  DEPS protocol codec service real_config
+  DEPS protocol codec server real_config
   LIBS fmt::fmt protobuf::libprotobuf-lite)
 target_include_directories(holdfast_real_record SYSTEM PRIVATE ${generated})
 

@@ -2,4 +2,4 @@
 holdfast_layer(sim_backups
   HEADERS backup.h damaged_disk.h directory_audit.h rescuer.h
   SOURCES backup.cc damaged_disk.cc directory_audit.cc rescuer.cc
-  DEPS service sim storage properties)
+  DEPS server sim storage properties)

@@ -21,8 +21,8 @@ constexpr std::uint64_t kRestoredAtSeconds = 1'800'000'000;
 constexpr Position kEarlierResume{std::uint64_t{1} << 50};
 
 Position resume_of(const protocol_client::BackupRange& backup) {
-  const std::uint64_t ticks = kRestoredAtSeconds * protocol_service::kRestoreTicksPerSecond;
-  return protocol_service::resume_position(backup.end, kRestoredAtSeconds - 60, ticks);
+  const std::uint64_t ticks = kRestoredAtSeconds * protocol_server::kRestoreTicksPerSecond;
+  return protocol_server::resume_position(backup.end, kRestoredAtSeconds - 60, ticks);
 }
 
 // Returns the first and the last word of an event that is a position of a call.
@@ -139,7 +139,7 @@ std::vector<std::uint64_t> with_slots(const RestoreGaps& gaps,
 }
 
 void restore(const Backup& backup, const NodeOptions& member, ReplicaStore& store) {
-  protocol_service::BackupRestorer restorer(store, backup.range, resume_of(backup.range));
+  protocol_server::BackupRestorer restorer(store, backup.range, resume_of(backup.range));
   for (const ReadEntry& entry : backup.entries) {
     const auto added = restorer.add(entry);
     HOLDFAST_CHECK(added.has_value(), entry.position);

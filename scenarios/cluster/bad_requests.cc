@@ -182,7 +182,7 @@ std::optional<protocol_client::Failed> send_by_rpc(RpcClient& rpc,
   RpcExchange request{.request = bad.body, .certificate = bad.certificate};
   if (const auto* const read = std::get_if<protocol_client::ReadRequest>(&bad.body))
     request.request =
-        protocol_service::RpcReading{.from = read->from, .to = read->to, .linearizable = true};
+        protocol_server::RpcReading{.from = read->from, .to = read->to, .linearizable = true};
   return RpcClient::failure_of(*rpc.call(bad.method, at, std::move(request)));
 }
 

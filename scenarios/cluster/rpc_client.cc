@@ -11,7 +11,7 @@ namespace holdfast::scenarios {
 
 using protocol_client::ClientResult;
 using protocol_client::ErrorKind;
-using protocol_service::RpcReading;
+using protocol_server::RpcReading;
 
 std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
                                                    NodeId at,
@@ -77,7 +77,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
   // Responses keep their order, so one request with the long default timeout delays all later ones.
   const bool has_timeouts = calls_.below(3) != 0;
   while (appends.size() < count) {
-    protocol_service::RpcAppends& request = requests.emplace_back();
+    protocol_server::RpcAppends& request = requests.emplace_back();
     if (has_timeouts || calls_.below(2) == 0) request.timeout = calls_.timeout() / 2;
     for (auto left = calls_.below(batch_max + 1); left > 0 && appends.size() < count; --left) {
       appends.push_back(calls_.called(calls_.new_entry(bytes)));

@@ -53,9 +53,9 @@ class RpcClient {
  private:
   bool read(const std::string& method,
             NodeId at,
-            const protocol_service::RpcReading& reading,
+            const protocol_server::RpcReading& reading,
             std::optional<Position> must_include);
-  std::string choose_start(protocol_service::RpcReading& reading, std::uint32_t back);
+  std::string choose_start(protocol_server::RpcReading& reading, std::uint32_t back);
 
   ClientCalls& calls_;
   // An entry that was read, for reads that start at its time.

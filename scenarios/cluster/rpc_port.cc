@@ -41,7 +41,7 @@ class RpcPort::Transport : public Decisions {
     arrived();
   }
 
-  void finish(const protocol_service::RpcEnd& how) override {
+  void finish(const protocol_server::RpcEnd& how) override {
     if (port_.is_closed_) {
       exchange_->end = how;
       under_way_.clear();
@@ -66,7 +66,7 @@ class RpcPort::Transport : public Decisions {
   protocol_link::Timer arrival_;
 };
 
-class RpcPort::Unary final : public Transport<protocol_service::RpcUnaryCall> {
+class RpcPort::Unary final : public Transport<protocol_server::RpcUnaryCall> {
  public:
   using Transport::Transport;
 
@@ -76,7 +76,7 @@ class RpcPort::Unary final : public Transport<protocol_service::RpcUnaryCall> {
   }
 };
 
-class RpcPort::Read final : public Transport<protocol_service::RpcReadCall> {
+class RpcPort::Read final : public Transport<protocol_server::RpcReadCall> {
  public:
   using Transport::Transport;
 
@@ -89,13 +89,13 @@ class RpcPort::Read final : public Transport<protocol_service::RpcReadCall> {
   }
 };
 
-class RpcPort::AppendStream final : public Transport<protocol_service::RpcAppendStreamCall> {
+class RpcPort::AppendStream final : public Transport<protocol_server::RpcAppendStreamCall> {
  public:
   using Transport::Transport;
 
  private:
   // One, two or three requests arrive together, as far as the call has room for them.
-  void read(const protocol_service::RpcStreamLoad& held) override {
+  void read(const protocol_server::RpcStreamLoad& held) override {
     held_ = held;
     if (std::exchange(is_reading_, true)) return;
     after_delay([this] {
@@ -104,14 +104,14 @@ class RpcPort::AppendStream final : public Transport<protocol_service::RpcAppend
       const auto& requests = std::get<RpcExchange::Stream>(exchange().request);
       if (taken_ == requests.size()) return stop_reading(std::nullopt);
       const std::size_t count = 1 + (requests.size() + taken_) % 3;
-      std::vector<protocol_service::RpcAppends> arrived;
+      std::vector<protocol_server::RpcAppends> arrived;
       while (arrived.size() < count && taken_ < requests.size() && !held_.is_full())
-        held_ += protocol_service::RpcStreamLoad::of(arrived.emplace_back(requests[taken_++]));
+        held_ += protocol_server::RpcStreamLoad::of(arrived.emplace_back(requests[taken_++]));
       take(std::move(arrived));
     });
   }
 
-  void write(const std::vector<std::vector<protocol_service::RpcAppended>>& responses) override {
+  void write(const std::vector<std::vector<protocol_server::RpcAppended>>& responses) override {
     after_delay([this, responses] {
       for (const auto& results : responses)
         exchange().results.push_back(results);
@@ -119,7 +119,7 @@ class RpcPort::AppendStream final : public Transport<protocol_service::RpcAppend
     });
   }
 
-  protocol_service::RpcStreamLoad held_;
+  protocol_server::RpcStreamLoad held_;
   bool is_reading_ = false;
   std::size_t taken_ = 0;
 };
@@ -128,7 +128,7 @@ void RpcPort::accept(const std::shared_ptr<RpcExchange>& exchange) {
   if (const auto* const body = std::get_if<RpcExchange::Body>(&exchange->request)) {
     calls_.push_back(std::make_shared<Unary>(*this, exchange, *body));
   } else if (const auto* const read =
-                 std::get_if<protocol_service::RpcReading>(&exchange->request)) {
+                 std::get_if<protocol_server::RpcReading>(&exchange->request)) {
     calls_.push_back(std::make_shared<Read>(*this, exchange, *read));
   } else {
     calls_.push_back(std::make_shared<AppendStream>(*this, exchange));

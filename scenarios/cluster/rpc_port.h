@@ -17,10 +17,10 @@ namespace holdfast::scenarios {
 
 struct RpcExchange {
   using Body = decltype(protocol_client::Request::body);
-  using Stream = std::vector<protocol_service::RpcAppends>;
+  using Stream = std::vector<protocol_server::RpcAppends>;
 
   // The client's request.
-  std::variant<Body, protocol_service::RpcReading, Stream> request;
+  std::variant<Body, protocol_server::RpcReading, Stream> request;
   Certificate certificate = Certificate::kReader;
   // The client cancels the call after `lifetime`.  It may have announced that as its deadline.
   Duration lifetime{};
@@ -31,11 +31,11 @@ struct RpcExchange {
   // The answers that have reached the client.
   std::optional<protocol_client::Response> response{};
   std::vector<protocol_client::Entries> pages{};
-  std::vector<std::vector<protocol_service::RpcAppended>> results{};
-  std::optional<protocol_service::RpcEnd> end{};
+  std::vector<std::vector<protocol_server::RpcAppended>> results{};
+  std::optional<protocol_server::RpcEnd> end{};
 };
 
-class RpcPort : public protocol_service::RpcEndpoint {
+class RpcPort : public protocol_server::RpcEndpoint {
  public:
   using RpcEndpoint::RpcEndpoint;
 
@@ -51,7 +51,7 @@ class RpcPort : public protocol_service::RpcEndpoint {
   class Read;
   class AppendStream;
 
-  std::vector<std::shared_ptr<protocol_service::RpcCall>> calls_;
+  std::vector<std::shared_ptr<protocol_server::RpcCall>> calls_;
   bool is_closed_ = false;
 };
 

@@ -31,7 +31,7 @@ constexpr std::size_t kMemberConnectionsMax = 16;
 constexpr std::size_t kEntryOverheadBytes = 256;
 // The ballast is a file that a member deletes to get space when its disk is full.  The ratio of its
 // size to ClientSettings::reserve_bytes is about the same as in production.
-constexpr protocol_service::BallastSizes kBallast{.bytes = 256 << 10};
+constexpr protocol_server::BallastSizes kBallast{.bytes = 256 << 10};
 
 // Returns the memory budget for replies to reads.  In runs with short send queues it is so small
 // that a few readers fill it.  In other runs it is large, so that replies keep their full size.
@@ -64,8 +64,8 @@ std::shared_ptr<ReplicaStore> store_with_ballast(
   // The store's pointer owns the files too, because disk jobs may keep a store after its process
   // has ended.
   const auto ballasted =
-      std::make_shared<protocol_service::BallastedFiles>(files, [&files](const std::string& file) {
-        protocol_service::BallastKeeper::give_up(files, file, kBallast);
+      std::make_shared<protocol_server::BallastedFiles>(files, [&files](const std::string& file) {
+        protocol_server::BallastKeeper::give_up(files, file, kBallast);
       });
   std::shared_ptr<ReplicaStore> store = make(*ballasted);
   return {store.get(), [ballasted, store](ReplicaStore*) mutable { store.reset(); }};
@@ -150,8 +150,8 @@ SimServer::SimServer(SimServerPorts& ports, Node& node, const ClientSettings& se
       client_connections_(ports.loop(),
                           *this,
                           connection_options_,
-                          std::bind_front(&protocol_service::Server::handle, &server_)),
-      rpc_(ports.loop(), std::bind_front(&protocol_service::Server::handle, &server_)) {
+                          std::bind_front(&protocol_server::Server::handle, &server_)),
+      rpc_(ports.loop(), std::bind_front(&protocol_server::Server::handle, &server_)) {
   streams_.tune(host_.tuning);
   rpc_.share(client_connections_.page_budget());
   ports_.send_by(&mesh_);
@@ -199,8 +199,8 @@ protocol_link::NetworkOptions SimServer::network_options() const {
   return options;
 }
 
-protocol_service::Server::Host SimServer::server_host() {
-  using Reply = protocol_service::Server::Reply;
+protocol_server::Server::Host SimServer::server_host() {
+  using Reply = protocol_server::Server::Reply;
   const auto observe = [this](const protocol_client::Request& request, Reply reply) -> Reply {
     return [answered = host_.asked(request),
             reply = std::move(reply)](protocol_client::Response response) {
@@ -216,7 +216,7 @@ protocol_service::Server::Host SimServer::server_host() {
   return {.loop = ports_.loop(),
           .journal = *this,
           .ballast = ballast_,
-          .machine = {.step = [](const protocol_service::Dispatcher::Host::Body& body) { body(); },
+          .machine = {.step = [](const protocol_server::Dispatcher::Host::Body& body) { body(); },
                       .connected = [this] { return mesh_.versions(); },
                       .wall_ms = host_.wall_ms},
           .dial = dial(),
@@ -229,11 +229,11 @@ protocol_service::Server::Host SimServer::server_host() {
           .requests_waiting = [this] { return client_connections_.waiting() + rpc_.waiting(); }};
 }
 
-protocol_service::Server::Settings SimServer::server_settings() const {
+protocol_server::Server::Settings SimServer::server_settings() const {
   if (settings_.is_production != 0) {
     return {.limits = {.founders = founders_of(node_.options(), host_.addresses)},
             .roles = host_.roles,
-            .callers = protocol_service::Callers::kIdentified,
+            .callers = protocol_server::Callers::kIdentified,
             .hello = connection_options_.hello,
             .connection_limits = connection_options_.limits};
   }
@@ -242,7 +242,7 @@ protocol_service::Server::Settings SimServer::server_settings() const {
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
                      .founders = founders_of(node_.options(), host_.addresses)},
           .roles = host_.roles,
-          .callers = protocol_service::Callers::kIdentified,
+          .callers = protocol_server::Callers::kIdentified,
           .hello = connection_options_.hello,
           .connection_limits = connection_options_.limits,
           .call_deadline = settings_.bound / kWelcomeParts,
@@ -254,9 +254,9 @@ protocol_service::Server::Settings SimServer::server_settings() const {
           }};
 }
 
-protocol_service::ClientConnectionsOptions SimServer::connection_options() const {
+protocol_server::ClientConnectionsOptions SimServer::connection_options() const {
   const NodeOptions& node = node_.options();
-  protocol_service::ClientConnectionsOptions options{
+  protocol_server::ClientConnectionsOptions options{
       .hello = {.party = protocol_link::Party::kClient,
                 .version_max = protocol_link::kClientVersion,
                 .cluster = node.cluster,
@@ -271,7 +271,7 @@ protocol_service::ClientConnectionsOptions SimServer::connection_options() const
       .read_memory_bytes = read_memory_bytes_of(settings_),
       .are_entries_moving = [this] { return server_.are_entries_moving(); }};
   if (settings_.is_production == 0) return options;
-  protocol_service::ClientConnectionsOptions production{
+  protocol_server::ClientConnectionsOptions production{
       .hello = options.hello, .are_entries_moving = options.are_entries_moving};
   production.limits.frame_bytes_max = options.limits.frame_bytes_max;
   return production;
@@ -295,7 +295,7 @@ void SimServer::accept(protocol_link::ConnectionPtr connection) {
 }
 
 void SimServer::follow_members() {
-  protocol_service::follow_members(node_, mesh_);
+  protocol_server::follow_members(node_, mesh_);
 }
 
 Network& SimServer::network_of_copy() {
@@ -389,7 +389,7 @@ std::string SimServer::excess() const {
   const NodeOptions& node = node_.options();
   const std::size_t pages = client_connections_.page_budget()->bytes();
   if (const std::size_t max = connection_options_.read_memory_bytes + node.entry_bytes_max +
-                              protocol_service::PageBudget::kEntryOverheadBytes;
+                              protocol_server::PageBudget::kEntryOverheadBytes;
       pages > max) {
     return over(pages, max, "bytes of pages wait for readers");
   }

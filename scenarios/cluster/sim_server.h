@@ -1,7 +1,7 @@
 #pragma once
 
 // The server of a simulated member, in runs with clients.  It runs the same
-// protocol_service::Server and protocol_link::Mesh as the production daemon holdfastd, over
+// protocol_server::Server and protocol_link::Mesh as the production daemon holdfastd, over
 // simulated connections, disks and clocks.
 
 #include <deque>
@@ -150,7 +150,7 @@ class SimServer final : private protocol_link::Journal,
   // Takes a call of the gRPC API.
   void accept_rpc(const std::shared_ptr<RpcExchange>& exchange) { rpc_.accept(exchange); }
 
-  protocol_service::Server& server() { return server_; }
+  protocol_server::Server& server() { return server_; }
 
   void on_term() { server_.on_term(); }
 
@@ -199,9 +199,9 @@ class SimServer final : private protocol_link::Journal,
   void on_line(ConnectionId line, const Frame& frame);
   void accept(protocol_link::ConnectionPtr connection);
   protocol_link::NetworkOptions network_options() const;
-  protocol_service::ClientConnectionsOptions connection_options() const;
-  protocol_service::Server::Host server_host();
-  protocol_service::Server::Settings server_settings() const;
+  protocol_server::ClientConnectionsOptions connection_options() const;
+  protocol_server::Server::Host server_host();
+  protocol_server::Server::Settings server_settings() const;
 
   SimServerPorts& ports_;
   Node& node_;
@@ -219,10 +219,10 @@ class SimServer final : private protocol_link::Journal,
   std::vector<protocol_link::ConnectionPtr> unanswered_;
   protocol_link::Mesh mesh_;
   std::optional<protocol_link::Mesh> mesh_of_copy_;
-  protocol_service::BallastKeeper ballast_;
-  const protocol_service::ClientConnectionsOptions connection_options_;
-  protocol_service::Server server_;
-  protocol_service::ClientConnections client_connections_;
+  protocol_server::BallastKeeper ballast_;
+  const protocol_server::ClientConnectionsOptions connection_options_;
+  protocol_server::Server server_;
+  protocol_server::ClientConnections client_connections_;
   RpcPort rpc_;
 };
 

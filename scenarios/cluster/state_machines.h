@@ -15,9 +15,9 @@
 
 #include "scenarios/plan/run_plan.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 class Server;
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server
 
 namespace holdfast::scenarios {
 
@@ -34,7 +34,7 @@ class StateMachines : public sim::Observer {
   virtual std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) = 0;
 
   // In a run with clients: called when a member's state machine has been created.
-  virtual void connect(Host&, protocol_service::Server&) {}
+  virtual void connect(Host&, protocol_server::Server&) {}
 
   // If this is not null, the founders are restored from it.  May be called before begin().
   virtual const Backup* restored_from() const { return nullptr; }

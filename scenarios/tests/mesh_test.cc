@@ -75,7 +75,7 @@ class Machine final : public Process {
               network_callbacks()) {
     site_.mesh = &mesh_;
     if (id == kClone) return;
-    const auto follow = [this] { protocol_service::follow_members(*node_, mesh_); };
+    const auto follow = [this] { protocol_server::follow_members(*node_, mesh_); };
     const auto invited = [this, &world, id](NodeId as) {
       site_.options.self = as;
       world.end_process(id);

@@ -1,5 +1,5 @@
 # LevelDB's files above the file port, and the format of its write-ahead log.
-holdfast_layer(store_files
+holdfast_layer(storage_files
   HEADERS directory_syncing_env.h fail_stop_env.h file_checks.h file_env.h log_file.h log_sectors.h null_logger.h
     overlay_env.h paced_writes.h spare_logs.h synced_file.h synced_lengths_env.h table_block.h table_scan.h
     watched_file.h

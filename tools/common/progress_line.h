@@ -33,7 +33,7 @@ class ProgressLine {
   void show(const std::string& text) {
     next_ = Time::now() + std::chrono::milliseconds(500);
     shown_ = true;
-    std::fprintf(stderr, "\r\033[K%s", protocol_link::terminal_text(text).c_str());
+    std::fprintf(stderr, "\r\033[K%s", protocol_text::terminal_text(text).c_str());
   }
 
  private:

@@ -18,7 +18,7 @@ holdfast_layer(commands PARSED tool
           examine/folder.cc readers.cc revoke.cc upgrade.cc
           # Includes the headers of the core.
           NEXT_UNIT examine/machine.cc
-  DEPS tool_common real_server
+  DEPS tool_common real_daemon
   LIBS fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(holdfast program/main.cc)

@@ -2,7 +2,7 @@
 holdfast_layer(daemon PARSED tool
   HEADERS command_line.h replay_backup.h
   SOURCES command_line.cc replay_backup.cc serve.cc
-  DEPS tool_common real_server real_grpc
+  DEPS tool_common real_daemon real_grpc
   LIBS $<BUILD_INTERFACE:CLI11::CLI11>)
 
 if(HOLDFAST_DAEMON)

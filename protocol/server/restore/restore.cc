@@ -8,7 +8,7 @@
 #include "protocol/node.h"
 #include "protocol/server/wanted_retention.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 constexpr Ballot kRestoredBallot{1};
@@ -129,4 +129,4 @@ StoreResult<void> BackupRestorer::flush() {
   return store_.write(std::exchange(batch_, {}));
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -10,7 +10,7 @@
 #include "protocol/model/replica_store.h"
 #include "protocol/replica/options.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // Returns the limits and holds with which a restored cluster starts: those of the backup, plus
 // restored_hold() (wanted_retention.h) if there is an age limit.  That hold stops the age limit
@@ -60,4 +60,4 @@ class BackupRestorer {
   std::size_t bytes_ = 0;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

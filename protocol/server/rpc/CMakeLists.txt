@@ -2,4 +2,4 @@
 holdfast_layer(rpc
   HEADERS append_stream_call.h call.h read_call.h watch_call.h
   SOURCES append_stream_call.cc call.cc read_call.cc watch_call.cc
-  DEPS service)
+  DEPS server)

@@ -7,7 +7,7 @@
 
 #include "protocol/client/append_many.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 RpcStreamLoad RpcStreamLoad::of(const RpcAppends& request) {
   RpcStreamLoad load{.requests = 1, .entries = request.entries.size()};
@@ -143,4 +143,4 @@ void RpcAppendStreamCall::end_if_done() {
   refusal_ ? fail(*refusal_) : end({});
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

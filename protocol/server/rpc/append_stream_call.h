@@ -13,7 +13,7 @@
 
 #include "protocol/server/rpc/call.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // One request message of the stream.
 struct RpcAppends {
@@ -116,4 +116,4 @@ class RpcAppendStreamCall : public RpcCall {
   std::size_t writing_ = 0;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -7,7 +7,7 @@
 
 #include "protocol/client/request_traits.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 bool is_awaited_at_shutdown(const Request& request) {
@@ -94,4 +94,4 @@ void RpcUnaryCall::begin() {
   });
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -20,7 +20,7 @@
 #include "protocol/link/loop.h"
 #include "protocol/server/page_budget.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class RpcCall;
 
@@ -161,4 +161,4 @@ class RpcUnaryCall : public RpcCall {
   Question question_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

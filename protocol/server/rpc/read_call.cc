@@ -6,7 +6,7 @@
 
 #include "protocol/client/causes.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // One wait for an entry lasts at most this long, because the member is not told when a client
@@ -161,4 +161,4 @@ void RpcReadCall::written() {
   choose_range();
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

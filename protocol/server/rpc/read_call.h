@@ -8,7 +8,7 @@
 
 #include "protocol/server/rpc/call.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 // The parameters of the gRPC method Read or Tail, each of which streams pages of entries.
 struct RpcReading {
@@ -60,4 +60,4 @@ class RpcReadCall : public RpcCall {
   Timer again_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

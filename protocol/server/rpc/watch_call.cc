@@ -4,7 +4,7 @@
 
 #include "protocol/env/hash.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // One wait lasts at most this long, because the member is not told when a client leaves.
@@ -33,4 +33,4 @@ void RpcWatchCall::send(const Response& response) {
   write(answered);
 }
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -8,7 +8,7 @@
 
 #include "protocol/server/rpc/call.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 struct RpcWatching {
   WatchRequest watch = {};
@@ -37,4 +37,4 @@ class RpcWatchCall : public RpcCall {
   RpcWatching watching_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

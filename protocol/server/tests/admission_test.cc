@@ -8,7 +8,7 @@
 #include "protocol/server/tests/test_loop.h"
 #include "protocol/server/wanted_retention.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 class UnreadJournal final : public Journal {
@@ -110,4 +110,4 @@ TEST(FirstRolesOfALog, AllowExactlyWhatFileAndLogAllowedTogether) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -5,7 +5,7 @@
 
 #include "protocol/server/tests/test_loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 class AppendBatcherTest : public ::testing::Test {
@@ -59,4 +59,4 @@ TEST_F(AppendBatcherTest, StopsWaitingForClientsThatDoNotComeBack) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

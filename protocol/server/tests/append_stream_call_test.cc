@@ -14,7 +14,7 @@
 #include "protocol/client/append_many.h"
 #include "protocol/server/tests/test_loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using ::testing::ElementsAre;
@@ -120,4 +120,4 @@ TEST_F(AppendStreamCallTest, TheEntriesThatWaitForTheMemberAreLimited) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

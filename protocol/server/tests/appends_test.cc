@@ -6,7 +6,7 @@
 
 #include "protocol/tests/test_cluster.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 class AppendAll : public ::testing::Test {
@@ -59,4 +59,4 @@ TEST_F(AppendAll, AnUnknownKeyIsTooOldIfItMayBeTruncated) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 TEST(BackupPins, APinEndsWithItsBackupOrAfterItsLifetime) {
@@ -26,4 +26,4 @@ TEST(BackupPins, TheirNumberIsLimited) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

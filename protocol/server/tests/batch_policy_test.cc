@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 TEST(BatchPolicy, WhoIsAloneWaitsForNobody) {
@@ -52,4 +52,4 @@ TEST(BatchPolicy, WaitsLongerForMore) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

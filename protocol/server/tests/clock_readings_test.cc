@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 constexpr std::uint64_t kTrueMs = 1'800'000'000'000;
@@ -106,4 +106,4 @@ RC_GTEST_PROP(ClockReadings, TheTrueTimeLiesBetweenTheBounds, ()) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -10,7 +10,7 @@
 #include "protocol/server/tests/test_loop.h"
 #include "protocol/tests/test_cluster.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_first_release) {
@@ -40,4 +40,4 @@ TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_first_relea
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -7,7 +7,7 @@
 
 #include "protocol/tests/test_cluster.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Each waiting fiber polls on its own timer, and the order of those timers must not decide which
@@ -37,4 +37,4 @@ TEST(Leadership, those_who_wait_for_an_election_go_on_in_the_order_in_which_they
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

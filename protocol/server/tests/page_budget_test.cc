@@ -9,7 +9,7 @@
 
 #include "protocol/server/tests/test_loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 // Returns a page whose entries are at the even positions from 10 on.  Each entry counts `bytes`
@@ -119,4 +119,4 @@ RC_GTEST_FIXTURE_PROP(PageBudgetTest, PagesExceedTheBudgetByLessThanAnEntry, ())
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

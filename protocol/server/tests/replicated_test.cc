@@ -11,7 +11,7 @@
 #include "protocol/service/reports.h"
 #include "protocol/service/service_state.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using Kind = ServiceRecord::Kind;
@@ -186,4 +186,4 @@ TEST_F(SessionTable, RefusesWhatItMayHaveForgottenAlsoAfterARestore) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -11,7 +11,7 @@
 #include "protocol/server/stamp_search.h"
 #include "protocol/server/wanted_retention.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using ::testing::HasSubstr;
@@ -239,4 +239,4 @@ TEST(StampSearch, UnsureEntriesGoOnlyWithALaterSureOne) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

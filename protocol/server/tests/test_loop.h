@@ -9,7 +9,7 @@
 
 #include "protocol/link/loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 
 class TestLoop final : public Loop {
  public:
@@ -59,4 +59,4 @@ class TestLoop final : public Loop {
   std::vector<std::shared_ptr<TestAlarm>> alarms_;
 };
 
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

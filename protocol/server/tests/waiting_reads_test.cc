@@ -8,7 +8,7 @@
 
 #include "protocol/server/tests/test_loop.h"
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 class WaitingReadsTest : public ::testing::Test {
@@ -84,4 +84,4 @@ TEST_F(WaitingReadsTest, APostedCheckDoesNothingAfterDestruction) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

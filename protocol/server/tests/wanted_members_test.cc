@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace holdfast::protocol_service {
+namespace holdfast::protocol_server {
 namespace {
 
 using ChangePurpose = ChangeMembersRequest::Purpose;
@@ -109,4 +109,4 @@ TEST(WantedMembers, one_change_at_a_time) {
 }
 
 }  // namespace
-}  // namespace holdfast::protocol_service
+}  // namespace holdfast::protocol_server

@@ -17,7 +17,7 @@ set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-w")
 holdfast_layer(real_grpc
   HEADERS calls.h convert.h credentials.h grpc_endpoint.h grpc_log.h payload.h
   SOURCES calls.cc convert.cc credentials.cc grpc_endpoint.cc grpc_log.cc payload.cc ${sources} ${headers}
-  DEPS real_service rpc
+  DEPS real_endpoints rpc
   LIBS gRPC::grpc++ protobuf::libprotobuf ZLIB::ZLIB)
 if(TARGET absl::log_initialize)
   target_link_libraries(holdfast_real_grpc PRIVATE absl::log_initialize absl::log_sink_registry)

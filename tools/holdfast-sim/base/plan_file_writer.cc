@@ -48,7 +48,7 @@ std::string write_plan_file(const std::string& path,
   }
   comment += "written by " + program_line(digest) + "\n" + std::string(about);
   return write_file(
-      path, scenarios::save_plan_file(plan, recording, protocol_link::terminal_lines(comment)));
+      path, scenarios::save_plan_file(plan, recording, protocol_text::terminal_lines(comment)));
 }
 
 std::string compared_with(const scenarios::Recording& recorded, const SeedRecord& record) {

@@ -5,7 +5,7 @@
 namespace holdfast::tools {
 
 std::string printable(std::string_view text) {
-  const std::string lines = protocol_link::terminal_lines(text);
+  const std::string lines = protocol_text::terminal_lines(text);
   std::string out;
   out.reserve(lines.size());
   // GitHub Actions executes an output line that begins with "::" as a command, even after white
@@ -26,11 +26,11 @@ std::string printable(std::string_view text) {
 }
 
 std::string printable_line(std::string_view text) {
-  return printable(protocol_link::terminal_text(text));
+  return printable(protocol_text::terminal_text(text));
 }
 
 std::string xml_escaped(std::string_view text) {
-  std::string valid = protocol_link::terminal_lines(text);
+  std::string valid = protocol_text::terminal_lines(text);
   // XML forbids the characters U+FFFE and U+FFFF.
   for (const unsigned last : {0xbeu, 0xbfu}) {
     const std::string refused{'\xef', '\xbf', static_cast<char>(last)};

@@ -323,7 +323,7 @@ void put_request(const protocol_client::Request& request, ServiceMessage& out) {
     out.details += fmt::format(", by {}", client_text(caller));
   }
   if (request.forward) out.details += ", may be forwarded";
-  out.details += ", timeout " + protocol_link::write_duration(request.patience);
+  out.details += ", timeout " + protocol_text::write_duration(request.patience);
 }
 
 void put_hello(const protocol_link::Hello& hello, ServiceMessage& out) {
@@ -374,7 +374,7 @@ std::optional<ServiceMessage> decode_service_message(std::string_view frame) {
   } else {
     return std::nullopt;
   }
-  out.text = protocol_link::terminal_text(out.text);
+  out.text = protocol_text::terminal_text(out.text);
   return out;
 }
 

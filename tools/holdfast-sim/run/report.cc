@@ -264,7 +264,7 @@ std::string to_markdown(const Report& report) {
   text += incidents_section(report) + stories_section(report);
   for (const Notes& notes : report.notes)
     text += list_section(notes.title, notes.lines);
-  return protocol_link::terminal_lines(text) + "\n";
+  return protocol_text::terminal_lines(text) + "\n";
 }
 
 std::string to_annotations(const Report& report) {
@@ -288,7 +288,7 @@ std::string to_annotations(const Report& report) {
 }
 
 std::string publish(const Report& report, const ReportFiles& files) {
-  if (files.annotate) fmt::print("{}", protocol_link::terminal_lines(to_annotations(report)));
+  if (files.annotate) fmt::print("{}", protocol_text::terminal_lines(to_annotations(report)));
   std::fflush(stdout);
   std::string problem;
   if (!files.json.empty()) {

@@ -2,7 +2,7 @@
 # malloc and replaces the functions of locks.
 add_executable(holdfast-sim-exec check_command.cc check_command.h main.cc placeholders.cc placeholders.h
   server_test.h servers.cc servers.h test_file.cc test_file.h)
-target_link_libraries(holdfast-sim-exec PRIVATE holdfast::posix holdfast::real_calls holdfast_toml holdfast_warnings)
+target_link_libraries(holdfast-sim-exec PRIVATE holdfast::posix holdfast::real_client holdfast_toml holdfast_warnings)
 target_compile_options(holdfast-sim-exec PRIVATE -O1)
 target_link_options(holdfast-sim-exec PRIVATE LINKER:-z,now)
 add_dependencies(holdfast-sim holdfast-sim-exec)

@@ -157,7 +157,7 @@ testing::Check check_by_command(const ServerTest::CheckCommand& command) {
       return testing::Objection::undecided(
           fmt::format("{} has not ended within {}; make it faster, or raise `check_timeout`",
                       program,
-                      protocol_link::write_duration(command.limit)));
+                      protocol_text::write_duration(command.limit)));
     }
     if (end->error != 0)
       throw std::runtime_error(program + " cannot be run: " + std::strerror(end->error));

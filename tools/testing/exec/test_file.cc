@@ -233,7 +233,7 @@ class TestReader final : public real::ConfigReader {
                              "timeout",
                              R"(a time such as "500ms")",
                              Need::kOptional,
-                             protocol_link::parse_duration)
+                             protocol_text::parse_duration)
                           .value_or(program.timeout);
     if (!flag(root(), "disk_errors").value_or(true)) program.without = testing::disk_errors();
     if (!root().contains("date")) return;
@@ -293,7 +293,7 @@ class TestReader final : public real::ConfigReader {
                            "check_timeout",
                            R"(a time such as "1m")",
                            Need::kOptional,
-                           protocol_link::parse_duration)
+                           protocol_text::parse_duration)
                         .value_or(command.limit);
     if (command.limit <= Duration() || command.limit > kCheckTimeoutMax)
       fail(*root().get("check_timeout"), "check_timeout", "must be above 0, and at most 100s");

@@ -113,7 +113,7 @@ void ProcessAdapter::on_disconnect(NodeId other) {
 
 void ProcessAdapter::on_request(const std::string& name, std::int64_t number) {
   input('r', fmt::format("{} {}", name, number), [this, name, number] {
-    say(name, {number});
+    emit(name, {number});
     process_->on_request(name, number);
   });
 }
@@ -204,7 +204,7 @@ Files& ProcessAdapter::files() {
   return *host_.files();
 }
 
-void ProcessAdapter::say(std::string_view what, const std::vector<std::int64_t>& values) {
+void ProcessAdapter::emit(std::string_view what, const std::vector<std::int64_t>& values) {
   if (!is_word(what)) {
     throw std::invalid_argument(
         fmt::format("emit(\"{}\"): that is not a word; use letters, digits, - and _", what));

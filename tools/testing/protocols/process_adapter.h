@@ -133,7 +133,7 @@ class ProcessAdapter final : private NodeContext,
 
   void save(std::string bytes) override;
   Files& files() override;
-  void say(std::string_view what, const std::vector<std::int64_t>& values) override;
+  void emit(std::string_view what, const std::vector<std::int64_t>& values) override;
   void save_and_wait(const std::string& bytes) override;
   void set_timer(const std::string& name, Duration after) override;
   void cancel_timer(const std::string& name) override;

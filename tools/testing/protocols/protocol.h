@@ -55,10 +55,7 @@ class NodeContext {
 
   // Reports an observation to the judges, which check the protocol's properties (ProtocolJudge),
   // and adds it to the timeline that is printed after a failure.  `what` is one word.
-  void emit(std::string_view what, const std::vector<std::int64_t>& values) { say(what, values); }
-
-  // An older name for emit(), kept so that existing programs compile.
-  virtual void say(std::string_view what, const std::vector<std::int64_t>& values) = 0;
+  virtual void emit(std::string_view what, const std::vector<std::int64_t>& values) = 0;
 
   void send(NodeId to, std::string bytes) {
     ports().network.send(to, std::make_shared<const std::string>(std::move(bytes)));

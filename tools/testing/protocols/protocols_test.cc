@@ -160,7 +160,7 @@ TEST(UserProtocol, AJudgeMayObjectToTheEnd) {
 }
 
 TEST(UserProtocol, TheEarlierNamesStillWork) {
-  Protocol protocol = counter([](Station& station, std::int64_t) { station.say("earlier", {}); });
+  Protocol protocol = counter([](Station& station, std::int64_t) { station.emit("earlier", {}); });
   const auto objects = [](JudgeMemory&, const Saying& saying) {
     return saying.what == "earlier" ? "heard" : "";
   };

@@ -119,7 +119,7 @@ class ServiceRun final : public HostedRun {
     log_calls_ = kFirstLogCall;
   }
 
-  void connect(Host& host, protocol_service::Server& server) override {
+  void connect(Host& host, protocol_server::Server& server) override {
     if (auto* const service = dynamic_cast<Replicator*>(host.machine())) server.serve(*service);
   }
 
