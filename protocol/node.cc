@@ -21,8 +21,8 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
-  // A StandingRequest asks for a machine's state.  From storage format 3 on (`founding` is set), a
-  // coordinator attaches its member list, so a request without one is not known to be a member's.
+  // A StandingRequest asks for a machine's state.  In a log that has a `founding`, a coordinator
+  // attaches its member list, so a request without one is not known to be a member's.
   if (std::holds_alternative<StandingRequest>(body))
     return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
@@ -153,7 +153,6 @@ void Node::receive(const Frame& frame, bool may_hold) {
 }
 
 ChangeResult Node::mark_moved(NodeId member, const std::string& address, Instant deadline) {
-  if (members_.format() < kFormat3) return {};
   const std::uint64_t version = members_.version();
   const auto reply = standing_query_.ask(address, deadline);
   if (!reply || reply->id != member || !reply->lineage || version != members_.version())
@@ -380,8 +379,7 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
           [&](StandingRequest& request) { reply_with_status(line, message.version, request); },
           [&](StandingReply& reply) {
             changer_.newcomers().on_reply(line, message.version, reply);
-            const bool lacks_list = !message.list && message.version > members_.version();
-            lacks_list ? list_search_.ask_as_listener(line) : list_search_.end(line);
+            list_search_.end(line);
             standing_query_.on_reply(line, reply);
           },
           [&](BarrierRequest&) { reply_to_barrier(line); },
@@ -506,7 +504,11 @@ bool Node::report_term() {
   return true;
 }
 
+// A directory that begins to recover without a list is reported too, because it then talks to fewer
+// releases (protocol/server/follow_members.h).
 bool Node::report_members() {
+  const bool is_blank = !members_.list() && image().metadata().status == Status::kEmpty;
+  if (std::exchange(was_blank_, is_blank) && !is_blank) members_reported_ = false;
   if (std::exchange(members_reported_, true)) return false;
   if (callbacks_.members) callbacks_.members();
   return true;
@@ -584,16 +586,11 @@ WriteBatch initial_batch(const NodeOptions& options,
                             .incarnation = {},
                             .known = {},
                             .settled = {},
-                            .list = {},
+                            .list = founding_list(options.membership),
                             .directory = {},
                             .rounds_reserved = 0};
-  // A founder without this list cannot get a different first list chosen, because that needs a
-  // confirmation by every founder.
-  if (options.first_format > kFormat2) {
-    batch.metadata->list = founding_list(options.membership, options.first_format);
-    if (random)
-      batch.metadata->founding = {options.self, *random, options.membership.founders().quorum()};
-  }
+  if (random)
+    batch.metadata->founding = {options.self, *random, options.membership.founders().quorum()};
   if (auto tombstone = tombstone_for(Begin{first, std::nullopt}, Begin{})) {
     batch.actions.push_back(std::move(*tombstone));
   }

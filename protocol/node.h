@@ -156,9 +156,14 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     return changer_.change_settings(edit, deadline);
   }
 
+  // See Changer::await_current_list().
+  ChangeResult await_current_list(Instant deadline) {
+    return changer_.await_current_list(deadline);
+  }
+
   // Durably takes the process at `address` as `member`, so that no other directory of that member
   // counts here any more.  Fails with kDeadline if it does not answer as a voter, and with
-  // kBadMembers if it is an older copy.  Does nothing before format 3.  Call only from a fiber.
+  // kBadMembers if it is an older copy.  Call only from a fiber.
   ChangeResult mark_moved(NodeId member, const std::string& address, Instant deadline);
 
   // Says in words what an unfinished membership change is waiting for.  Empty unless this member is
@@ -353,6 +358,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // has ended.
   std::uint64_t reported_term_ = 0;
   bool members_reported_ = true;
+  // Whether the directory was EMPTY and had no list at the end of the last step.
+  bool was_blank_ = false;
   // An id for Callbacks::invited that has not been reported to the application yet.
   std::optional<NodeId> invitation_;
   std::deque<std::pair<RequestId, Message>> own_answers_;
@@ -360,7 +367,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
 // Returns the writes that turn an empty data directory into that of a VOTING member.  They are made
 // once, on an operator's explicit command.  The log starts at `first`: every position below counts
-// as truncated.  In format 3, `random` tells this log from others with the same configuration
+// as truncated.  `random` tells this log from others with the same configuration
 // (protocol/model/founding.h).
 WriteBatch initial_batch(const NodeOptions& options,
                          Position first,

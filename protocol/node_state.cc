@@ -189,7 +189,7 @@ void Recovery::add_state(StateHash& hash) const {
 }
 
 void Witness::add_state(StateHash& hash) const {
-  if (!is_on() && w_.members.format() < kFormat3) return;
+  if (!is_on() && !w_.options.keeps_marks) return;
   add_to(hash, marks_);
   hash.add(marked_by_.size());
   for (const NodeId id : marked_by_)

@@ -319,7 +319,6 @@ RC_GTEST_PROP(Runs, SayWhatSingleEntriesSay, ()) {
     envelope.sender = {1};
     envelope.body = body;
     const Frame singly = codec.encode(envelope);
-    envelope.packs_runs = true;
     RC_ASSERT(*codec.encode(codec.decode(*codec.encode(envelope)).value()) == *singly);
   }
 }

@@ -29,7 +29,7 @@ MemberListPtr pick_list() {
   }
   if (pick_bool()) {
     const std::string name = *rc::gen::arbitrary<std::string>();
-    list.format = kFormat3;
+    list.format = kFormat4;
     list.access.roles["append"] = {};
     list.access.roles["read"] = {name, "*"};
     list.access.owners["a"] = name;

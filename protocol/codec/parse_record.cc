@@ -176,7 +176,7 @@ bool Parser::retention(const log::Retention& in, std::string_view where, MemberL
 }
 
 bool Parser::list(const log::MemberList& in, std::string_view where, MemberListPtr& out) {
-  MemberList read{.version = in.version(), .founders = in.founders()};
+  MemberList read{.version = in.version(), .founders = in.founders(), .format = kUnstatedFormat};
   if (!understood(in, where) || !known(in.known(), where, read.known)) return false;
   if (read.version == 0) return fail(where, "list.version", "is 0 or missing");
   if (in.member_size() < 1 || in.member_size() > 255 || in.goal_size() > 255) {
@@ -220,7 +220,7 @@ bool Parser::watermarks(const log::Metadata& in, Watermarks& out) {
 
 bool Parser::format(std::uint32_t in, std::string_view where, std::uint32_t& out) {
   out = in;
-  return (kFormat2 < in && in <= kNewestFormat) || number_fail(where, "format", in);
+  return (kUnstatedFormat < in && in <= kNewestFormat) || number_fail(where, "format", in);
 }
 
 bool Parser::voter_mark(const log::VoterMark& in, std::string_view where, VoterMark& out) {

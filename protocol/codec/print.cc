@@ -84,7 +84,7 @@ void print_list(const MemberList& list, log::MemberList& out) {
   for (const ListedMember& member : list.goal)
     print_member(member, *out.add_goal());
   print_known(list.known, out);
-  if (list.format != kFormat2) out.set_format(list.format);
+  if (list.format != kUnstatedFormat) out.set_format(list.format);
   if (list.access != Access()) out.set_access(encode_access(list.access));
   for (const std::uint64_t number : list.gaps.numbers())
     out.add_gaps(number);
@@ -151,7 +151,7 @@ void print_body(const PromiseRequest& m, wire::Envelope& envelope) {
   if (m.position) out.set_position(m.position->value);
   if (m.settles) out.set_settles(m.settles->value);
   if (m.whole) out.set_whole(true);
-  if (m.format != kFormat2) out.set_format(m.format);
+  if (m.format != kUnstatedFormat) out.set_format(m.format);
 }
 
 void print_body(const PromiseReply& m, wire::Envelope& envelope) {
@@ -172,14 +172,14 @@ void print_body(const PromiseReply& m, wire::Envelope& envelope) {
   if (says_something(m.begin)) print_begin(m.begin, *out.mutable_begin());
 }
 
-void print_body(const WriteRequest& m, wire::Envelope& envelope, bool packs_runs) {
+void print_body(const WriteRequest& m, wire::Envelope& envelope) {
   HOLDFAST_REQUIRE(m.rest.size() < WriteRequest::kPositionsMax, m.rest.size());
   HOLDFAST_REQUIRE(m.rest.size() <= Position::max().value - m.position.value, m.position);
   wire::WriteRequest& out = *envelope.mutable_write_request();
   out.set_ballot(m.ballot.value);
   out.set_position(m.position.value);
   const auto is_append = [](const Value& value) { return value.type == ValueType::kAppend; };
-  if (packs_runs && is_append(m.value) && std::ranges::all_of(m.rest, is_append)) {
+  if (is_append(m.value) && std::ranges::all_of(m.rest, is_append)) {
     out.set_type(log::Action::APPEND);
     RunWriter run(*out.mutable_run());
     for (std::size_t i = 0; i <= m.rest.size(); ++i)
@@ -220,7 +220,7 @@ void print_body(const FetchRequest& m, wire::Envelope& envelope) {
   if (m.is_abridged) out.set_abridged(true);
 }
 
-void print_fetched(const FetchReply& m, wire::FetchReply& out, bool packs_runs) {
+void print_fetched(const FetchReply& m, wire::FetchReply& out) {
   if (!m.actions.empty()) {
     HOLDFAST_REQUIRE(m.from <= m.actions.front().position, m.from, m.actions.front().position);
     HOLDFAST_REQUIRE(m.actions.back().position <= m.upto, m.actions.back().position, m.upto);
@@ -230,15 +230,15 @@ void print_fetched(const FetchReply& m, wire::FetchReply& out, bool packs_runs) 
   std::vector<const Action*> run;
   for (auto action = m.actions.begin(); action != m.actions.end(); ++action) {
     run.push_back(&*action);
-    if (packs_runs && action + 1 != m.actions.end() && continues_run(*action, action[1])) continue;
+    if (action + 1 != m.actions.end() && continues_run(*action, action[1])) continue;
     run.size() == 1 ? print(*action, *out.add_actions()) : print(run, *out.add_runs());
     run.clear();
   }
   if (says_something(m.begin)) print_begin(m.begin, *out.mutable_begin());
 }
 
-void print_body(const FetchReply& m, wire::Envelope& envelope, bool packs_runs) {
-  print_fetched(m, *envelope.mutable_fetch_reply(), packs_runs);
+void print_body(const FetchReply& m, wire::Envelope& envelope) {
+  print_fetched(m, *envelope.mutable_fetch_reply());
 }
 
 void print_body(const RecoverRequest& m, wire::Envelope& envelope) {
@@ -340,15 +340,14 @@ void print_body(const FeedRequest& m, wire::LineMessage& message) {
   if (!m.http_address.empty()) out.set_http_address(m.http_address);
 }
 
-void print_body(const FeedReply& m, wire::LineMessage& message, bool packs_runs) {
+void print_body(const FeedReply& m, wire::LineMessage& message) {
   wire::FeedReply& out = *message.mutable_feed_reply();
   for (const DirectoryId listener : m.path)
     out.add_path(listener.value);
   if (m.age != Duration()) out.set_age_ns(static_cast<std::uint64_t>(m.age.ns()));
   for (const std::string& address : m.others)
     out.add_others(address);
-  if (m.refusal == FeedRefusal::kNone)
-    return print_fetched(m.learned, *out.mutable_learned(), packs_runs);
+  if (m.refusal == FeedRefusal::kNone) return print_fetched(m.learned, *out.mutable_learned());
   out.set_refusal(static_cast<std::uint32_t>(m.refusal));
 }
 
@@ -377,13 +376,6 @@ void print_body(const BarrierReply& m, wire::LineMessage& message) {
   wire::BarrierReply& out = *message.mutable_barrier_reply();
   if (m.is_known) out.set_known(true);
   if (m.upto) out.set_upto(m.upto->value);
-}
-
-// This overload serves the messages that cannot contain runs (several entries packed into one
-// record), and so ignores `packs_runs`.
-template <typename Body, typename Out>
-void print_body(const Body& body, Out& out, bool /*packs_runs*/) {
-  print_body(body, out);
 }
 
 }  // namespace
@@ -424,7 +416,8 @@ void print(const Metadata& metadata, log::Metadata& out) {
     printed.set_member(member.value);
     print_watermark(watermark, printed);
   }
-  if (metadata.confirmed_format != kFormat2) out.set_confirmed_format(metadata.confirmed_format);
+  if (metadata.confirmed_format != kUnstatedFormat)
+    out.set_confirmed_format(metadata.confirmed_format);
   if (metadata.count != 0) out.set_count(metadata.count);
   print_boots(metadata.boots, out);
   print_marks(metadata.marks, out);
@@ -453,7 +446,7 @@ void print(const Envelope& envelope, wire::Envelope& out) {
   if (envelope.version != 0) out.set_version(envelope.version);
   if (envelope.count) out.set_count(*envelope.count);
   if (envelope.list) print_list(*envelope.list, *out.mutable_list());
-  std::visit([&](const auto& body) { print_body(body, out, envelope.packs_runs); }, envelope.body);
+  std::visit([&](const auto& body) { print_body(body, out); }, envelope.body);
 }
 
 void print(const LineMessage& message, wire::LineMessage& out) {
@@ -466,7 +459,7 @@ void print(const LineMessage& message, wire::LineMessage& out) {
   if (message.chosen.upto.value != 0) out.set_chosen_upto(message.chosen.upto.value);
   if (message.version != 0) out.set_version(message.version);
   if (message.list) print_list(*message.list, *out.mutable_list());
-  std::visit([&](const auto& body) { print_body(body, out, message.packs_runs); }, message.body);
+  std::visit([&](const auto& body) { print_body(body, out); }, message.body);
 }
 
 }  // namespace holdfast::codec

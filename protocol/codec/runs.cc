@@ -1,6 +1,6 @@
-// This file prints and parses the records that storage format 3 adds: runs (several appends packed
-// into one record), notes (state that changes too often for the metadata record) and summaries
-// (which positions and idempotency keys the store has learned).
+// This file prints and parses three kinds of record: runs (several appends packed into one record),
+// notes (state that changes too often for the metadata record) and summaries (which positions and
+// idempotency keys the store has learned).
 
 #include "protocol/env/hash.h"
 

@@ -17,7 +17,6 @@ namespace holdfast {
 #define HOLDFAST_LIMITS(X)                                                                     \
   X(kLazyPositions, "lazy_positions", 1, 32, "learned records that wait for a write")          \
   X(kLazyBytes, "lazy_bytes", 64, 8192, "bytes of learned records that wait for a write")      \
-  X(kFlowBytes, "flow_bytes", 16, 4096, "bytes of appends that put off storing a watermark")   \
   X(kLargeReply, "large_reply_bytes", 64, 2048, "a larger reply is not queued twice")          \
   X(kLongPositions, "long_positions", 1, 32, "a catch-up of more positions is long")           \
   X(kLongBytes, "long_bytes", 64, 4096, "a catch-up with such a reply is long")                \

@@ -85,6 +85,7 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
                              Duration patience,
                              OpenGoal open) {
   const Instant deadline = w_.scheduler.now() + patience;
+  if (ChangeResult waited = await_current_list(deadline); !waited.ok()) return waited;
   const bool was_current = version == w_.members.version();
   const std::uint64_t members_before = w_.members.describe().members_version();
   news_.await([&] { return !changes_retention_; });
@@ -119,23 +120,43 @@ ChangeResult Changer::change_retention(const Edit& edit, Instant deadline) {
 }
 
 ChangeResult Changer::change_settings(const ListEdit& edit, Instant deadline) {
+  if (ChangeResult waited = await_current_list(deadline); !waited.ok()) return waited;
   if (!news_.await_until(deadline, [&] { return !stepping_; })) {
     return {.failure = Failure::kBusy, .why = "a change of the members is under way; try again"};
   }
   if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
-  HOLDFAST_REQUIRE(w_.members.version() > 0);
   MemberList next = w_.members.describe();
   if (std::string why = edit(next); !why.empty()) {
     return {.failure = Failure::kBadMembers, .why = std::move(why)};
   }
   if (next == *w_.members.list()) return {};
-  ++next.version;
-  ++next.retention_changes;
+  return write_settings(std::move(next));
+}
+
+// Writes `next`, which differs from the present list only in its settings, as the next list.
+ChangeResult Changer::write_settings(MemberList next) {
+  // Operators see a log's first list as version 1, as they do in a new log.
+  if (next.version++ != 0) ++next.retention_changes;
   const Stepping stepping(*this);
   changes_retention_ = true;
-  const std::vector<NodeId> required =
-      next.format > w_.members.format() ? w_.members.now().members : std::vector<NodeId>();
-  return coordinator_.change_members(std::move(next), required);
+  return coordinator_.change_members(std::move(next));
+}
+
+// Brings the list of an older log to format 4.  This is an ordinary list, and a quorum is enough:
+// until it is chosen, members of this release do not talk to those of earlier ones.
+ChangeResult Changer::migrate_list() {
+  MemberList next = w_.members.describe();
+  next.format = kFormat4;
+  ChangeResult written = write_settings(std::move(next));
+  if (written.ok()) w_.ports.tracer.reach(Point::kListMigrated);
+  return written;
+}
+
+ChangeResult Changer::await_current_list(Instant deadline) {
+  const auto is_over = [&] { return w_.members.has_current_list() || !coordinator_.elected(); };
+  if (!news_.await_until(deadline, is_over))
+    return {.failure = Failure::kBusy, .why = "the log is being migrated; try again"};
+  return {.failure = w_.members.has_current_list() ? Failure::kNone : Failure::kNotElected};
 }
 
 // Takes the first step of a membership change, which stores `list.goal`, the wanted members, in the
@@ -168,7 +189,8 @@ ChangeResult Changer::begin(MemberList& list, Duration patience) {
 
 void Changer::drive() {
   while (true) {
-    if (stepping_ || !coordinator_.elected() || !has_open_goal()) {
+    if (stepping_ || !coordinator_.elected() ||
+        (w_.members.has_current_list() && !has_open_goal())) {
       if (!stepping_) {
         waits_for_.clear();
         newcomers_.dismiss();
@@ -177,7 +199,9 @@ void Changer::drive() {
       news_.wait();
       continue;
     }
-    {
+    if (!w_.members.has_current_list()) {
+      if (migrate_list().ok()) continue;
+    } else {
       const Stepping stepping(*this);
       MemberList list = w_.members.describe();
       const std::vector<MachineStatus> statuses = look(list, Instant::never());
@@ -269,7 +293,7 @@ ChangeResult Changer::take(MemberStep step, const MemberList& list) {
     step.next = list;
     ++step.next.version;
   }
-  return coordinator_.change_members(std::move(step.next), founders_kept(list));
+  return coordinator_.change_members(std::move(step.next));
 }
 
 ChangeResult Changer::hand_over(const MemberList& next) {
@@ -280,20 +304,6 @@ ChangeResult Changer::hand_over(const MemberList& next) {
     return {.failure = Failure::kDeadline, .why = "no other member is ready to coordinate"};
   }
   return {.failure = elector_.hand_over(to->id) ? Failure::kHandedOver : Failure::kNotElected};
-}
-
-// Returns the initial members that the log's first membership change keeps, or none for a later
-// change.  All of them must confirm the change, because one that does not may run a release without
-// member lists, and could no longer take part.
-std::vector<NodeId> Changer::founders_kept(const MemberList& list) const {
-  std::vector<NodeId> kept;
-  if (w_.members.version() > 0) return kept;
-  for (const ListedMember& member : list.members) {
-    const bool stays = std::ranges::any_of(
-        list.goal, [&](const ListedMember& wanted) { return is_same(member, wanted); });
-    if (stays) kept.push_back(member.id);
-  }
-  return kept;
 }
 
 bool Changer::has_reached(const std::vector<ListedMember>& goal) const {

@@ -58,7 +58,7 @@ class Changer {
   // Applies `edit` to the retention settings.  They are stored in the member list, so this writes a
   // new list with the same members and goal.  If a membership change is under way, the new list is
   // written between two of that change's lists.  Fails with kBadMembers if `edit` refuses.  Call
-  // only from a fiber, on the coordinator.  Requires: the log already stores a member list.
+  // only from a fiber, on the coordinator.
   ChangeResult change_retention(const Edit& edit, Instant deadline);
 
   // Like change_retention(), for any setting of the list.  `edit` must leave the members alone.  If
@@ -66,8 +66,12 @@ class Changer {
   using ListEdit = std::function<std::string(MemberList&)>;
   ChangeResult change_settings(const ListEdit& edit, Instant deadline);
 
-  // The background loop that continues an unfinished change while this member is the coordinator.
-  // Run it in its own fiber.
+  // Waits until drive() has migrated the list of an older log, as all functions above do first.
+  // Fails with kBusy or kNotElected.  Call only from a fiber.
+  ChangeResult await_current_list(Instant deadline);
+
+  // The background loop that migrates an older list and continues an unfinished change while this
+  // member is the coordinator.  Run it in its own fiber.
   void drive();
 
   // Call when a term of this member as coordinator has begun or ended, or the members have changed.
@@ -94,11 +98,12 @@ class Changer {
   std::vector<MachineStatus> look(MemberList& list, Instant deadline);
   ChangeResult take(MemberStep step, const MemberList& list);
   ChangeResult hand_over(const MemberList& next);
+  ChangeResult write_settings(MemberList next);
+  ChangeResult migrate_list();
 
   bool has_open_goal() const { return !w_.members.describe().goal.empty(); }
 
   bool has_reached(const std::vector<ListedMember>& goal) const;
-  std::vector<NodeId> founders_kept(const MemberList& list) const;
 
   Proposer::Wiring w_;
   Coordinator& coordinator_;
@@ -106,7 +111,7 @@ class Changer {
   Newcomers newcomers_;
   Event news_;
   // `stepping_` is true while change(), drive() or change_settings() is preparing or writing a
-  // member list.  `changes_retention_` is true if the function doing so is change_settings().
+  // member list.  `changes_retention_` is true if the function doing so changes only settings.
   bool stepping_ = false;
   bool changes_retention_ = false;
   // For each member that has not answered a status request, the time of the first unanswered

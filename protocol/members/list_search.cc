@@ -17,11 +17,6 @@ void ListSearch::ask(Instant now) {
   channel_.say(line, StandingRequest{});
 }
 
-void ListSearch::ask_as_listener(ConnectionId line) {
-  if (std::ranges::any_of(lines_, [&](const auto& entry) { return entry.second == line; }))
-    channel_.say(line, FeedRequest{.directory = {}, .from = {}, .last_resort = true});
-}
-
 void ListSearch::end(ConnectionId line) {
   if (std::erase_if(lines_, [&](const auto& entry) { return entry.second == line; }) != 0)
     channel_.hang_up(line);

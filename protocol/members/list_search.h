@@ -27,10 +27,6 @@ class ListSearch {
   // Call for each reply, after its list was adopted.
   void end(ConnectionId line);
 
-  // Call instead of end() if a StandingReply has the version of a newer list, but not the list.
-  // Release 0.2.0 sends its list only to listeners.
-  void ask_as_listener(ConnectionId line);
-
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 

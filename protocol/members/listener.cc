@@ -115,9 +115,8 @@ void Listener::begin_again() {
 bool Listener::find_next() {
   // After losing the machine that it copied from, the listener normally restarts its search,
   // because earlier refusals are outdated.  If that machine may be cut off, the search continues
-  // instead.  Such a machine may accept the listener again (in release 0.2.0, or without automatic
-  // elections), and restarts would never reach the last round, in which the coordinator accepts
-  // listeners too.
+  // instead.  Such a machine may accept the listener again (without automatic elections), and
+  // restarts would never reach the last round, in which the coordinator accepts listeners too.
   const bool may_be_cut_off = w_.options.elections != Elections::kByElector ||
                               behind_ > kBehindMax ||
                               (reply_ && reply_->refusal == FeedRefusal::kOutOfDate);
@@ -209,7 +208,7 @@ void Listener::ask() {
   move_up();
   FeedRequest question = request();
   question.last_resort = last_resort_;
-  question.bytes_max = window_.plan(w_.members.format()).bytes_max;
+  question.bytes_max = window_.plan().bytes_max;
   // Until this listener has compared its log with that of the machine it copies from, the request
   // begins one position early.  store() then checks that both have the same value there.
   const bool is_compared = is_fed_ && reply_ &&

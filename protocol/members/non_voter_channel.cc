@@ -53,7 +53,6 @@ void NonVoterChannel::say(ConnectionId line, LineBody body, Attachment telling) 
                       .version = members_.version(),
                       .list = telling == Attachment::kMembers ? members_.list() : MemberListPtr(),
                       .body = std::move(body),
-                      .packs_runs = members_.format() >= kFormat3,
                       .founding = members_.founding()}));
 }
 

@@ -65,8 +65,8 @@ void UpstreamProbe::cancel() {
 
 void UpstreamProbe::on_reply(ConnectionId line, const FeedReply& reply) {
   if (line != line_) return;
-  // A member of release 0.2.0 accepts a listener even if the member is cut off from the cluster, so
-  // the reply is also checked for whether the member is behind this listener.
+  // A member that is cut off from the cluster may not know that yet, and accept a listener.  So the
+  // reply is also checked for whether the member is behind this listener.
   const FetchReply& learned = reply.learned;
   const bool is_behind = learned.upto < learned.from && learned.from < request_().from;
   if (reply.refusal == FeedRefusal::kNone && !is_behind && reply.path.size() + 1 < search_.depth) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// The settings that say who may do what, and who has changed what (docs/operate/access.md).  They
-// need format 3.  The protocol only stores and replicates them.
+// The settings that say who may do what, and who has changed what (docs/operate/access.md).  The
+// protocol only stores and replicates them.
 
 #include <cstddef>
 #include <cstdint>
@@ -38,7 +38,7 @@ struct Access {
   std::map<std::string, std::string> owners{};
   // The client that last changed "roles", "limits", "revocations", and each "hold NAME".
   std::map<std::string, Author> authors{};
-  // The certificates with these keys get nothing.  This needs format 4.
+  // The certificates with these keys get nothing.
   KeyNames revoked{};
 
   bool operator==(const Access&) const = default;

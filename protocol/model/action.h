@@ -48,8 +48,8 @@ struct Stamp {
   // The total size in bytes of this entry and of all stamped entries before it.  Only the
   // difference between two totals is meaningful.
   std::uint64_t total_bytes = 0;
-  // From format 3 on.  A time is *unsure* if no quorum of clocks agreed on it, so that the entry
-  // may be much younger.  This is then the position at which the run of such entries began; else 0.
+  // A time is *unsure* if no quorum of clocks agreed on it, so that the entry may be much younger.
+  // This is then the position at which the run of such entries began; else 0.
   Position unsure_from{};
 
   bool is_unsure() const { return unsure_from != Position{}; }

@@ -19,7 +19,7 @@ namespace holdfast {
 
 class Founding {
  public:
-  // Knows no number, as in a log that was founded in format 2.
+  // Knows no number, as in a log that began without a member list.
   Founding() = default;
 
   // Only the low 24 bits of `number` count.

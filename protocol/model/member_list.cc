@@ -40,7 +40,7 @@ std::uint64_t MemberList::digest() const {
         digest,
         std::uint64_t{member.value} << 32 | std::uint64_t{registered.value} << 16 | voted.value);
   }
-  if (format != kFormat2) digest = mix(digest, format);
+  if (format != kUnstatedFormat) digest = mix(digest, format);
   if (access != Access()) digest = mix(digest, hash_bytes(encode_access(access)));
   for (const std::uint64_t number : gaps.numbers())
     digest = mix(digest, number);

@@ -75,13 +75,14 @@ struct Retention {
   const Hold* lowest_hold() const;
 };
 
-// The format of what members store and send (docs/operate/upgrading.md).  Release 0.2.0 reads
-// format 2 only, release 0.3.0 also format 3, and release 0.4.0 also format 4.
-inline constexpr std::uint32_t kFormat2 = 2;
-inline constexpr std::uint32_t kFormat3 = 3;
+// A format says which releases can read what the members of a log store and send.  It does not
+// change how a member behaves.  Release 0.4.0 reads format 4, and format 5 adds the gaps of
+// restores.  Logs in older formats are migrated to format 4 (docs/internals/protocol.md, 13).
 inline constexpr std::uint32_t kFormat4 = 4;
 inline constexpr std::uint32_t kFormat5 = 5;
 inline constexpr std::uint32_t kNewestFormat = kFormat5;
+// What a record or message without a field for the format means.
+inline constexpr std::uint32_t kUnstatedFormat = 2;
 
 struct MemberList {
   // Rises by one with each new list.  Version 0 is the configured list of founders, which is not
@@ -102,8 +103,9 @@ struct MemberList {
   Retention retention{};
   // The number of versions that changed nothing but settings, such as `retention` or `format`.
   std::uint64_t retention_changes = 0;
-  // Never falls, and rises only after every member has confirmed that it reads the new format.
-  std::uint32_t format = kFormat2;
+  // Never falls, and rises above kFormat4 only after every member has confirmed that it reads the
+  // new format.
+  std::uint32_t format = kNewestFormat;
   Access access{};
   // From format 5 on.  A restore sets them, and they never change.
   RestoreGaps gaps{};

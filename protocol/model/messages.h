@@ -59,7 +59,7 @@ struct PromiseRequest {
   bool whole = false;
   // Allowed only with `whole`: the format of the new list.  A release that does not know the format
   // drops the request.
-  std::uint32_t format = kFormat2;
+  std::uint32_t format = kUnstatedFormat;
 };
 
 // Paxos phase 1b.
@@ -135,8 +135,8 @@ struct FetchRequest {
 
   Position from;
   Position to;  // The range includes this position.
-  // From format 3 on: a reply with several actions has at most this size, counted by bytes_of().
-  // With 0, the answering machine's NodeOptions::fetch_bytes_max applies.
+  // A reply with several actions has at most this size, counted by bytes_of().  With 0, the
+  // answering machine's NodeOptions::fetch_bytes_max applies.
   std::uint64_t bytes_max = 0;
   // From wire version 5 on: the reply has abridged() values, which are good only for a comparison.
   bool is_abridged = false;
@@ -170,7 +170,7 @@ struct RecoverReply {
   Position end;
   // The ballot of the replica's highest implicit promise.
   Ballot promised;
-  // From format 3 on, for a member that registers: the replica's marks of the other members.
+  // For a member that registers: the replica's marks of the other members.
   VoterMarks marks{};
 };
 
@@ -230,8 +230,8 @@ struct WatermarkNotice {
 };
 
 // A starting member asks for the highest watermark that the receiver remembers for it, in order to
-// detect that its own data directory is an outdated copy.
-// From format 3 on, any member also asks a voter whose boot it has not checked yet.
+// detect that its own data directory is an outdated copy.  Any member also asks a voter whose boot
+// it has not checked yet.
 struct RecallRequest {
   // The sender's mark of the receiver.
   std::optional<VoterMark> mark{};
@@ -244,8 +244,7 @@ struct RecallReply {
   // remembers none.
   std::optional<Watermark> watermark;
 
-  // The following fields exist from format 3 on.  `mark` is that of the requesting member, and
-  // `lineage` that of the answering one, if it votes.
+  // `mark` is that of the requesting member, and `lineage` that of the answering one, if it votes.
   std::optional<VoterMark> mark{};
   std::optional<Lineage> lineage{};
   // The answering member's votes under the requesting member's ballots that are not learned.  If
@@ -300,11 +299,9 @@ struct Envelope {
   // The sender's member list.  It is included only for a receiver that has an older list.
   MemberListPtr list{};
   Message body;
-  // Set by voters from format 3 on: the durable count of the directory, or 0 while this boot is not
-  // on the disk yet (protocol/model/lineage.h).
+  // Set by voters: the durable count of the directory, or 0 while this boot is not on the disk yet
+  // (protocol/model/lineage.h).
   std::optional<std::uint64_t> count{};
-  // From format 3 on: consecutive appends are encoded as runs (run.h).  Decoding leaves it false.
-  bool packs_runs = false;
   // The sender's Metadata::founding.
   Founding founding{};
 };

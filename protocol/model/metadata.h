@@ -55,30 +55,28 @@ struct Metadata {
   // without a vote).  If empty, the machine chooses a source itself.
   std::vector<std::string> upstreams{};
   // The watermark that each other member has announced: the incarnation, the highest implicit
-  // promise and the last position on that member's disk (protocol/model/watermark.h).  The
-  // watermarks are stored only if `list` is set.  Metadata without a list must stay readable by
-  // release 0.1.0, which would refuse this field.
+  // promise and the last position on that member's disk (protocol/model/watermark.h).
   Watermarks watermarks{};
 
   // This replica has never used a ballot with a round above this number.  The round is the counter
   // in the high bits of a Ballot.
   std::uint64_t rounds_reserved = 0;
 
-  // The newest format that this member has confirmed to a coordinator.  Storing it keeps an older
-  // release from opening the directory between the confirmation and the list of that format.
-  std::uint32_t confirmed_format = kFormat2;
+  // The newest format that this member has confirmed to a coordinator, or to which it has migrated
+  // the directory.  It keeps an older release from opening the directory before the list does.
+  std::uint32_t confirmed_format = kUnstatedFormat;
 
-  // From format 3 on (protocol/model/lineage.h).  A store that opens reports the count of its last
-  // batch (WriteBatch::count), and a running replica leaves that number here.
+  // See protocol/model/lineage.h.  A store that opens reports the count of its last batch
+  // (WriteBatch::count), and a running replica leaves that number here.
   std::uint64_t count = 0;
   std::vector<Lineage::Boot> boots{};
   VoterMarks marks{};
 
-  // Empty unless the log was founded in format 3.
+  // Empty if the log began without a member list.
   Founding founding{};
 
-  // From format 4 on: learned positions whose records damage has destroyed.  Those that are learned
-  // again or truncated no longer count (docs/internals/proofs.md, 15).
+  // The learned positions whose records damage has destroyed.  Those that are learned again or
+  // truncated no longer count (docs/internals/proofs.md, 15).
   IntervalSet lost{};
 
   bool operator==(const Metadata&) const = default;
@@ -89,7 +87,7 @@ struct Metadata {
 
   // The newest format that the directory may hold.  No older release opens it.
   std::uint32_t stored_format() const {
-    return std::max(confirmed_format, list ? list->format : kFormat2);
+    return std::max(confirmed_format, list ? list->format : kUnstatedFormat);
   }
 
   bool is_rebuilt_empty() const { return status == Status::kEmpty && promised != Ballot{}; }

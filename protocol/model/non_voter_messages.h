@@ -92,7 +92,7 @@ struct StandingReply {
   std::string client_address;
   std::string http_address{};
   std::string grpc_address{};
-  // Set by voters from format 3 on.
+  // Set by voters.
   std::optional<Lineage> lineage{};
 
   bool operator==(const StandingReply&) const = default;
@@ -133,8 +133,6 @@ struct LineMessage {
   // The sender's member list.  It is included only if the receiver needs it.
   MemberListPtr list{};
   LineBody body;
-  // See Envelope::packs_runs.
-  bool packs_runs = false;
   // The sender's Metadata::founding.
   Founding founding{};
 };

@@ -134,7 +134,9 @@ namespace holdfast {
   X(kRunVoted, "acceptor: one decision votes for several positions", false)                       \
   X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
   X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true) \
-  X(kBootAsked, "marks: a frame of a boot that is not checked prompts a recall", true)
+  X(kBootAsked, "marks: a frame of a boot that is not checked prompts a recall", true)            \
+  X(kDirectoryMigrated, "start: a directory in an older format is migrated", true)                \
+  X(kListMigrated, "members: a coordinator has migrated the list of an older log", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

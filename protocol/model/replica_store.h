@@ -126,8 +126,8 @@ struct WriteBatch {
   // other batches, as when a member fetches old entries.  A store that keeps sorted files, such as
   // LevelDB, can put these records into files of their own, which then need no merging.
   bool apart = false;
-  // The count of the directory with this batch, or 0 before format 3 (protocol/model/lineage.h).
-  // Requires: it never falls, and `metadata` has the same count.
+  // The count of the directory with this batch (protocol/model/lineage.h).  Requires: it never
+  // falls, and `metadata` has the same count.
   std::uint64_t count = 0;
 
   bool empty() const { return !metadata && actions.empty(); }

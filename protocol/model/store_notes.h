@@ -1,7 +1,6 @@
 #pragma once
 
-// The two kinds of record that a store of format 3 keeps beside its newest entry
-// (docs/internals/storage.md).
+// The two kinds of record that a store keeps beside its newest entry (docs/internals/storage.md).
 
 #include <cstdint>
 #include <optional>

@@ -178,9 +178,8 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     await_other_rounds(deadline);
     if (!await_begin(deadline)) return false;
     if (image.first_missing(Position{}) > to) break;
-    const auto gaps = image.missing(Position{},
-                                    means == Means::kFetch ? fetchable_upto(to) : to,
-                                    window_.plan(w_.members.format()).requests);
+    const auto gaps = image.missing(
+        Position{}, means == Means::kFetch ? fetchable_upto(to) : to, window_.plan().requests);
     if (gaps.empty() || patience.over(w_.scheduler.now())) return false;
     if (w_.replica.overloaded() && !w_.replica.make_room(deadline)) return false;
     if (w_.options.mesos_compat.d8) {
@@ -260,7 +259,7 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
     hash.add(std::uint64_t{learned} << 1 | std::uint64_t{silence});
   });
   Scope scope(w_.scheduler);
-  const CopyWindow::Round round = window_.plan(w_.members.format());
+  const CopyWindow::Round round = window_.plan();
   std::size_t questions = 0;
   for (const Interval& gap : gaps) {
     // A long gap is split into several ranges, which are fetched in parallel.

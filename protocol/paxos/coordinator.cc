@@ -182,7 +182,7 @@ Coordinator::Started Coordinator::start_append(std::uint64_t term,
   value.stamp.time_ms = time.ms;
   // A time is unsure if no quorum of clocks agreed on it.  Position::max() only flags that here,
   // and stamp() replaces it once the entry has a position.
-  if (time.is_unsure && w_.members.format() >= kFormat3) value.stamp.unsure_from = Position::max();
+  if (time.is_unsure) value.stamp.unsure_from = Position::max();
   return start(term, std::move(value));
 }
 
@@ -286,12 +286,11 @@ void Coordinator::fill_window() {
   }
 }
 
-// Gives an entry its stamp: its time and the log's cumulative size.  Release 0.1.0 refuses both
-// stamps and member lists, so stamps begin only once the log has a member list.  After the first
-// stamped entry, every entry is stamped.
+// Gives an entry its stamp: its time and the log's cumulative size.  After the first stamped entry,
+// every entry is stamped.
 void Coordinator::stamp(Value& value, Position position) {
   if (value.type != ValueType::kAppend) return;
-  if (stamp_ || (value.stamp && w_.members.list())) {
+  if (stamp_ || value.stamp) {
     stamp_ = stamp_.next(
         value.stamp.time_ms, value.size(), value.stamp.is_unsure() ? position : Position{});
   }
@@ -573,7 +572,7 @@ bool Coordinator::drain(std::uint64_t term) {
   return elected() && term_ == term;
 }
 
-ChangeResult Coordinator::change_members(MemberList next, const std::vector<NodeId>& required) {
+ChangeResult Coordinator::change_members(MemberList next) {
   if (!elected()) return {.failure = Failure::kNotElected};
   if (changing_ || retiring_) return {.failure = Failure::kBusy};
   if (next.version != w_.members.version() + 1) return {.failure = Failure::kNewMembers};
@@ -606,7 +605,7 @@ ChangeResult Coordinator::change_members(MemberList next, const std::vector<Node
   {
     const Changing changing(*this, term);
     if (!drain(term)) return {.failure = stepped_down_for_};
-    if (ChangeResult confirmed = confirm(next, required); !confirmed.ok()) return confirmed;
+    if (ChangeResult confirmed = confirm(next); !confirmed.ok()) return confirmed;
     const Failure written = write_list(std::move(next));
     if (written != Failure::kNone) return {.failure = written};
   }
@@ -621,8 +620,10 @@ bool Coordinator::writes_list() const {
 
 // Has members confirm that they have learned the log so far, before the member list `next` is
 // written.  Together with the joining members, they must also be a quorum of `next`.  Otherwise
-// nothing could be chosen after the change.
-ChangeResult Coordinator::confirm(const MemberList& next, const std::vector<NodeId>& required) {
+// nothing could be chosen after the change.  A list that finishes an upgrade needs every member,
+// because a member that runs the previous release could not read it.
+ChangeResult Coordinator::confirm(const MemberList& next) {
+  const bool needs_all = next.format > std::max(kFormat4, w_.members.describe().format);
   // Appends are blocked during the confirmation, so it gets only a part of `write_deadline`.
   const Duration patience = w_.options.write_deadline / 4;
   const std::uint64_t term = term_;
@@ -636,7 +637,7 @@ ChangeResult Coordinator::confirm(const MemberList& next, const std::vector<Node
     const auto stay = static_cast<std::size_t>(
         std::ranges::count_if(accepted, [&](NodeId id) { return next.find(id) != nullptr; }));
     return Quorum(next.members.size()).reached(stay + newcomers) &&
-           std::ranges::all_of(required, [&](NodeId id) { return has(accepted, id); });
+           (!needs_all || stay == w_.members.count());
   };
   const PromiseOutcome confirmed = proposer_.confirm(
       ballot_, acknowledged_, suffice, w_.scheduler.now() + patience, next.format);

@@ -185,11 +185,11 @@ class Coordinator {
   bool retire();
 
   // Writes `next` as the new member list, while appends wait.  `next` must differ from the current
-  // list by at most one member.  First a quorum, and every member in `required`, must confirm that
-  // they have everything written so far.  If they do not, the call fails with kDeadline, nothing is
-  // written, and this member remains the coordinator.  On success, a quorum of the new members has
-  // the list on disk.  Call only from a fiber.
-  ChangeResult change_members(MemberList next, const std::vector<NodeId>& required);
+  // list by at most one member.  First a quorum, or all members if `next` finishes an upgrade, must
+  // confirm that they have everything written so far.  If they do not, the call fails with
+  // kDeadline, nothing is written, and this member remains the coordinator.  On success, a quorum
+  // of the new members has the list on disk.  Call only from a fiber.
+  ChangeResult change_members(MemberList next);
 
   // Call when another component has just broadcast a message.  Every message tells its receivers
   // which positions are chosen, so the coordinator can postpone its next ChosenNotice (a message
@@ -302,7 +302,7 @@ class Coordinator {
   void stamp(Value& value, Position position);
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
-  ChangeResult confirm(const MemberList& next, const std::vector<NodeId>& required);
+  ChangeResult confirm(const MemberList& next);
   // Returns true if the window contains a new member list.
   bool writes_list() const;
   void send_run();

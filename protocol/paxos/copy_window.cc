@@ -7,9 +7,9 @@
 
 namespace holdfast {
 
-CopyWindow::Round CopyWindow::plan(std::uint32_t format) const {
+CopyWindow::Round CopyWindow::plan() const {
   if (bytes_ == 0) return {options_.fetches_in_flight, options_.fetch_positions_max};
-  const bool is_sized = format >= kFormat3 && options_.catch_up_answer_bytes() != 0;
+  const bool is_sized = options_.catch_up_answer_bytes() != 0;
   const std::size_t answer =
       std::min(bytes_, is_sized ? options_.catch_up_answer_bytes() : options_.fetch_bytes_max);
   const std::size_t each = last_.bytes / last_.positions;

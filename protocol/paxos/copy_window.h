@@ -31,8 +31,7 @@ class CopyWindow {
 
   bool is_on() const { return options_.catch_up_bytes != 0; }
 
-  // `format` is that of the log.
-  Round plan(std::uint32_t format) const;
+  Round plan() const;
 
   void on_reply(const FetchReply& reply);
 

@@ -107,7 +107,7 @@ class Proposer {
                          Position upto,
                          const Suffice& suffice,
                          Instant deadline,
-                         std::uint32_t format = kFormat2);
+                         std::uint32_t format = kUnstatedFormat);
 
   // Runs Paxos at `position` until this replica has learned the position or has truncated it.
   // Returns false if `patience` runs out first.  Call only from a fiber.

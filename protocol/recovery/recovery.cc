@@ -356,11 +356,9 @@ void Recovery::attend_first_start() {
   using Wait = RecoveryReport::Wait;
   if (first_start && starting && count(heard, Status::kEmpty) == 0) {
     w_.ports.tracer.reach(Point::kVotingFirst);
-    // The list is stored no later than the status, so the log never works in an older format.
-    if (w_.options.first_format > kFormat2) {
-      draw_founding(w_);
-      w_.replica.take_over(founding_list(w_.options.membership, w_.options.first_format));
-    }
+    // The list is stored no later than the status, so a new log is never taken for an old one.
+    draw_founding(w_);
+    w_.replica.take_over(founding_list(w_.options.membership));
     w_.replica.become_voting();
     return;
   }

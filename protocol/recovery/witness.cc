@@ -90,10 +90,8 @@ bool Witness::hear(const Envelope& envelope) {
     if (!is_checked(envelope)) ask_for_boot(envelope.sender);
     // The notice of what the sender has on disk is ignored until this member has accepted the
     // sender's process as the current one (is_marked()).  A second process on a copied directory
-    // could otherwise make the original look old.  `envelope.count` shows that the log's format has
-    // this check, even if this member has lost its disk and does not know the format.
-    const bool has_marks = envelope.count || w_.members.format() >= kFormat3;
-    if (has_marks && !is_marked(envelope)) return true;
+    // could otherwise make the original look old.
+    if (w_.options.keeps_marks && !is_marked(envelope)) return true;
     remember(envelope.sender, notice->watermark);
     w_.replica.keep_witnessed(remembered_, marks_);
     return true;
@@ -122,7 +120,7 @@ std::optional<VoterMark> Witness::mark_of(NodeId member) const {
 // same member list.  Under different lists no vote counts anyway, and one id may mean different
 // members.
 bool Witness::shares_marks(const Envelope& envelope) const {
-  return w_.members.format() >= kFormat3 && envelope.version == w_.members.version();
+  return w_.options.keeps_marks && envelope.version == w_.members.version();
 }
 
 bool Witness::is_marked(const Envelope& envelope) const {
@@ -247,11 +245,6 @@ void Witness::on_request(const Envelope& envelope, const RecallRequest& request)
   // member therefore asks again.
   if ((awaited_.contains(member) || !is_checked(envelope)) && envelope.request != kInReturn)
     recall(member, kInReturn);
-  // The sender may have forgotten in its restart what this member last announced to have on disk,
-  // so the announcement is repeated.  From log format 3 on it is not, because it could prompt
-  // another RecallRequest.
-  if (announced_ != Watermark{} && w_.members.format() < kFormat3)
-    w_.peers.ask(member, RequestId{}, WatermarkNotice{announced_});
 }
 
 // A process is accepted as the current one of its member (marked) only from a reply, because a

@@ -9,9 +9,9 @@
 // passed.  If a remembered watermark is higher than that of the directory, the member recovers as
 // if it had lost its disk (docs/internals/protocol.md, 9.2).
 //
-// From format 3 on, members also keep a *mark* of each voter (protocol/model/lineage.h).  Two
-// voters take only recalls from each other until each has checked the other's boot against its
-// mark, however long after the start they meet.
+// Members also keep a *mark* of each voter (protocol/model/lineage.h).  Two voters take only
+// recalls from each other until each has checked the other's boot against its mark, however long
+// after the start they meet.
 
 #include <cstddef>
 #include <map>

@@ -59,10 +59,10 @@ std::optional<std::vector<NodeId>> find_members(std::uint64_t digest, const Conf
   return two_flips(digest, set);
 }
 
-MemberListPtr founding_list(const Membership& founders, std::uint32_t format) {
+MemberListPtr founding_list(const Membership& founders) {
   MemberList list = Members(founders).describe();
   list.version = 1;
-  list.format = format;
+  list.format = kNewestFormat;
   return MemberListPtr(std::move(list));
 }
 

@@ -20,9 +20,9 @@ namespace holdfast {
 // removing up to two ids in total.
 std::optional<std::vector<NodeId>> find_members(std::uint64_t digest, const Configuration& near);
 
-// Returns the list with which these founders begin a log in `format`.  It has no addresses, so that
-// all founders create the same one.
-MemberListPtr founding_list(const Membership& founders, std::uint32_t format);
+// Returns the list with which these founders begin a log.  It has no addresses, so that all
+// founders create the same one.
+MemberListPtr founding_list(const Membership& founders);
 
 // Returns text such as "1, 2, 5".
 std::string to_text(const std::vector<NodeId>& members);

@@ -51,7 +51,8 @@ class Members {
   // change.
   std::uint64_t version() const { return list_ ? list_->version : 0; }
 
-  std::uint32_t format() const { return list_ ? list_->format : kFormat2; }
+  // Returns false while this machine has no list, or one that a coordinator has yet to migrate.
+  bool has_current_list() const { return list_ && list_->format >= kFormat4; }
 
   // The result is valid until the next list is taken over.
   const RestoreGaps& gaps() const { return list_ ? list_->gaps : no_gaps_; }
@@ -75,7 +76,7 @@ class Members {
   // version is 0.
   MemberList describe() const {
     if (list_) return *list_;
-    MemberList list{.founders = founders_};
+    MemberList list{.founders = founders_, .format = kUnstatedFormat};
     for (const NodeId id : now_.members)
       list.members.push_back({.id = id});
     return list;

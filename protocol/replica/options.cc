@@ -151,7 +151,7 @@ constexpr Setting kSettings[] = {
         "entry_bytes_max", &NodeOptions::entry_bytes_max, {.simulated = 1 << 10}, "largest entry"),
     number("key_positions",
            &NodeOptions::key_positions,
-           {.max = kKeyPositionsMax, .simulated = 1024},
+           {.max = kKeyPositionsMax, .simulated = 1024, .only_in = Place::kSimulator},
            "positions whose keys are remembered; with a configuration file always the maximum"),
     bytes("unwritten_bytes_max",
           &NodeOptions::unwritten_bytes_max,

@@ -173,9 +173,9 @@ struct NodeOptions {
   // Node::reset_upstreams() has stored others.  If there are none, it may use any machine.
   std::vector<std::string> upstreams{};
 
-  // The format in which initial_batch() founds a log.  Above kFormat2 the log starts with a member
-  // list, and needs no `holdfast upgrade --finish`.
-  std::uint32_t first_format = kFormat2;
+  // For tests only.  Without the counts and marks of directories (protocol/model/lineage.h), a
+  // restart adds far fewer states to a search, but an older copy may go unnoticed.
+  bool keeps_marks = true;
 
   // A long catch-up keeps up to this many bytes in flight, and takes `catch_up_share` per cent of
   // the time while clients append (protocol/paxos/copy_window.h).  With 0, the `fetch_` settings

@@ -77,7 +77,6 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .version = members_.version(),
                   .body = std::move(message),
                   .count = count_ ? count_() : std::nullopt,
-                  .packs_runs = members_.format() >= kFormat3,
                   .founding = members_.founding()};
 }
 

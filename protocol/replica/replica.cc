@@ -4,19 +4,12 @@
 #include <limits>
 #include <utility>
 
-#include "protocol/env/lowered_limits.h"
-
 #include "protocol/model/events.h"
 #include "protocol/replica/learner.h"
 #include "protocol/replica/member_lists.h"
 
 namespace holdfast {
 namespace {
-
-// Members store what the others have announced to have on their disks.  Before log format 3, that
-// write is put off by kWitnessedDelay if more than kFlowBytes were appended since the last one.
-constexpr Duration kWitnessedDelay = Duration::seconds(10);
-constexpr std::uint64_t kFlowBytes = 256 << 10;
 
 std::uint64_t word(std::optional<Position> p) {
   return p ? p->value : kNoPosition;
@@ -112,7 +105,6 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   const auto first = restored.first;
   commits_.restore_count(metadata.count);
   image_.restore(std::move(restored));
-  witnessed_at_bytes_ = image_.last_stamp().total_bytes;
   if (image_.metadata().cluster == 0) {
     image_.metadata().cluster = options_.cluster;
     image_.metadata().log = options_.log;
@@ -124,6 +116,7 @@ std::optional<StoreError> Replica::restore(Restored restored) {
     image_.metadata().member = options_.self;
     commits_.stage(image_.metadata());
   }
+  migrate_directory();
   if (image_.metadata().config != 0) members_.set_founders(image_.metadata().config);
   if (image_.metadata().list) members_.take_over(image_.metadata().list);
   members_.learn_founding(image_.metadata().founding);
@@ -141,6 +134,16 @@ std::optional<StoreError> Replica::restore(Restored restored) {
   eraser_.start(first);
   scrubber_.start();
   return std::nullopt;
+}
+
+// Raises the format of an older directory in the first batch of this boot, so that no older release
+// opens what the later batches store.  No promise, vote or list changes.
+void Replica::migrate_directory() {
+  Metadata& metadata = image_.metadata();
+  if (metadata.stored_format() >= kFormat4) return;
+  if (metadata.status != Status::kEmpty) ports_.tracer.reach(Point::kDirectoryMigrated);
+  metadata.confirmed_format = kFormat4;
+  commits_.stage(metadata);
 }
 
 void Replica::record_restored() {
@@ -683,31 +686,10 @@ void Replica::take_over(const MemberListPtr& list) {
 
 void Replica::keep_witnessed(const Watermarks& watermarks, const VoterMarks& marks) {
   Metadata& metadata = image_.metadata();
-  if (!metadata.list || (metadata.watermarks == watermarks && metadata.marks == marks)) return;
-  const bool only_ends_rose =
-      std::ranges::equal(metadata.watermarks, watermarks, [](const auto& was, const auto& is) {
-        return was.first == is.first && was.second.incarnation == is.second.incarnation &&
-               was.second.promised == is.second.promised;
-      });
+  if (metadata.watermarks == watermarks && metadata.marks == marks) return;
   metadata.watermarks = watermarks;
   metadata.marks = marks;
-  // While many entries are appended, the write of the metadata is delayed.  The metadata has the
-  // lowest key, so among entries it makes LevelDB's tables overlap, and LevelDB rewrites them.
-  // From log format 3 on, the store avoids that by itself.
-  const bool appends_flow = image_.last_stamp().total_bytes - witnessed_at_bytes_ >
-                            lowered(Limit::kFlowBytes, kFlowBytes);
-  if (members_.format() >= kFormat3 || !only_ends_rose || !appends_flow) return stage_witnessed();
-  if (std::exchange(witnessed_waits_, true)) return;
-  scheduler_.spawn([this] {
-    scheduler_.sleep_for(kWitnessedDelay);
-    witnessed_waits_ = false;
-    stage_witnessed();
-  });
-}
-
-void Replica::stage_witnessed() {
-  witnessed_at_bytes_ = image_.last_stamp().total_bytes;
-  commits_.stage_uncounted(image_.metadata());
+  commits_.stage_uncounted(metadata);
 }
 
 void Replica::keep_upstreams(std::vector<std::string> upstreams) {

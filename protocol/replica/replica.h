@@ -131,8 +131,7 @@ class Replica {
   // without a vote (Metadata::upstreams).
   void keep_upstreams(std::vector<std::string> upstreams);
 
-  // Stores what this member remembers of the others (protocol/recovery/witness.h).  Does nothing
-  // until the log has stored a member list, because release 0.1.0 would refuse the metadata.
+  // Stores what this member remembers of the others (protocol/recovery/witness.h).
   void keep_witnessed(const Watermarks& watermarks, const VoterMarks& marks);
 
   // Returns the value for Envelope::count.
@@ -265,11 +264,11 @@ class Replica {
   // Returns the state that the acceptor's rules need for position `p`.  Requires: the record at `p`
   // is not only on the disk.
   AcceptorView view(std::optional<Position> p) const;
+  void migrate_directory();
   void record_restored();
   bool has_this_boot(const Metadata& metadata) const;
   void stage_boot();
   void end_repair();
-  void stage_witnessed();
   void send(const Asker& asker, Message reply);
   // Sends `reply` when all changes staged so far are durable, and calls `said` just before sending.
   template <typename Said>
@@ -328,9 +327,6 @@ class Replica {
   DurableWatermark watermark_;
   // The durable count of the directory, or 0 until the disk has this boot.
   std::uint64_t count_ = 0;
-  // Stamp::total_bytes when the watermarks were last staged, and whether newer ones wait.
-  std::uint64_t witnessed_at_bytes_ = 0;
-  bool witnessed_waits_ = false;
 };
 
 }  // namespace holdfast

@@ -6,8 +6,7 @@
 namespace holdfast {
 
 std::optional<std::uint64_t> Replica::count() const {
-  if (members_.format() < kFormat3 || image_.metadata().status != Status::kVoting)
-    return std::nullopt;
+  if (!options_.keeps_marks || image_.metadata().status != Status::kVoting) return std::nullopt;
   return count_;
 }
 
@@ -23,8 +22,8 @@ bool Replica::has_this_boot(const Metadata& metadata) const {
 }
 
 // Adds this run of the process to the metadata's list of boots.  begin_commit() calls this first,
-// so the boot is written in the same batch as the status or member list that makes the data
-// directory start counting its synced batches.
+// so the boot is written in the same batch as the status that makes the data directory start
+// counting its synced batches.
 void Replica::stage_boot() {
   Metadata& metadata = image_.metadata();
   if (!count() || has_this_boot(metadata)) return;

@@ -48,10 +48,8 @@ void Scrubber::run() {
         last_.is_in_round ? pause : std::max(pause, w_.options.scrub_interval - *last_.age));
     step(w_.options.scrub_bytes / kStepsPerSecond + 1);
     if (!last_.is_in_round) w_.ports.tracer.reach(Point::kScrubbed);
-    const Metadata& metadata = w_.image.metadata();
-    if (metadata.list && metadata.list->format >= kFormat3 &&
-        (!last_.is_in_round || steps % lowered(Limit::kStepsPerNote, kStepsPerNote) == 0))
-      w_.commits.stage_uncounted(metadata);
+    if (!last_.is_in_round || steps % lowered(Limit::kStepsPerNote, kStepsPerNote) == 0)
+      w_.commits.stage_uncounted(w_.image.metadata());
   }
 }
 

@@ -22,9 +22,6 @@ std::string ms(Duration time) {
 
 }  // namespace
 
-DiskGauge::DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes)
-    : DiskGauge(loop, journal, reserve, std::move(free_bytes), Hooks()) {}
-
 DiskGauge::DiskGauge(
     Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes, Hooks hooks)
     : loop_(loop),

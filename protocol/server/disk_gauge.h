@@ -37,16 +37,6 @@ class DiskGauge {
   // when fewer than `reserve` bytes are free, so it is never low if `reserve` is 0.
   DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes, Hooks hooks);
 
-  // Programs for earlier releases construct a real::DiskWatch without hooks, and add them later.
-  DiskGauge(Loop& loop, Journal& journal, std::uint64_t reserve, FreeBytes free_bytes);
-
-  void watch_silence(std::function<Duration()> ask, Duration limit = kSilence) {
-    hooks_.commit_waits = std::move(ask);
-    hooks_.silence_limit = limit;
-  }
-
-  void tell(std::function<void()> looked) { hooks_.checked = std::move(looked); }
-
   // Checks the disk now, and periodically from now on.
   void begin();
 

@@ -59,9 +59,9 @@ RequestHandler::Host Dispatcher::handler_host() {
               }};
 }
 
-// An upgrade is finished by writing a member list in the log format `format`.  Returns why that is
-// not possible yet, such as a member that is down or runs an older release, or "" if it is.
-std::string Dispatcher::unready_for(std::uint32_t format) const {
+// Returns why the upgrade cannot be finished yet, such as a member that is down or runs the
+// previous release, or "" if it can.
+std::string Dispatcher::obstacle_to_finish() const {
   const auto connected = host_.connected();
   for (const NodeId id : node_.members().now().members) {
     if (id == node_.options().self) continue;
@@ -69,14 +69,7 @@ std::string Dispatcher::unready_for(std::uint32_t format) const {
     if (!connected.contains(id)) {
       return name + " is not connected, and every member takes part in the finish: start it";
     }
-    if (connected.at(id) < kListsVersion) {
-      return name + " runs an older release, which knows no changes of members: upgrade it first";
-    }
-    if (format >= kFormat3 && connected.at(id) < kFormat3Version)
-      return name + " runs release 0.2.0, which cannot read format 3: upgrade it first";
-    if (format >= kFormat4 && connected.at(id) < kFormat4Version)
-      return name + " runs release 0.3.0, which cannot read format 4: upgrade it first";
-    if (format >= kFormat5 && connected.at(id) < kFormat5Version)
+    if (connected.at(id) < kWireVersion)
       return name + " runs release 0.4.0, which cannot read format 5: upgrade it first";
   }
   return "";
@@ -106,9 +99,8 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (request.polls) return staleness();
   if (!node_.coordinating()) return std::nullopt;
   const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
-  if (change != nullptr &&
-      (node_.members().version() == 0 || change->format > node_.members().format())) {
-    std::string why = unready_for(change->format);
+  if (change != nullptr && change->format > std::max(kFormat4, node_.members().describe().format)) {
+    std::string why = obstacle_to_finish();
     if (!why.empty()) return Failed{.kind = ErrorKind::kChangeRefused, .text = std::move(why)};
   }
   const auto* const hand_over = std::get_if<HandOverRequest>(&request.body);
@@ -169,7 +161,7 @@ void Dispatcher::serve(Replicator& service,
   handler_.leave_log_to(&service);
   const auto time = [this]() -> std::optional<EntryTime> {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
-    return has_times() ? entry_time() : EntryTime{};
+    return entry_time();
   };
   const auto room = [disk = limits_.disk] {
     constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
@@ -208,7 +200,7 @@ void Dispatcher::end_turn() {
   turn_set_ = false;
   std::vector<PendingRequest> all = std::exchange(queued_, {});
   const std::optional<EntryTime> time = entry_time();
-  const bool waits_for_time = !time && node_.coordinating() && has_times();
+  const bool waits_for_time = !time && node_.coordinating();
   if (!waits_for_time) {
     std::vector<PendingRequest> appends = batcher_.take_batch();
     std::ranges::move(appends, std::back_inserter(all));

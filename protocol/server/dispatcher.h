@@ -111,8 +111,6 @@ class Dispatcher {
 
   std::uint64_t wall_ms() const { return host_.wall_ms ? host_.wall_ms() : 0; }
 
-  bool has_times() const { return handler_.has_times(); }
-
   // New entries get their timestamp from this source, or from the machine's clock if no source is
   // set.  While the source returns nothing, a coordinator keeps appends waiting.  Call on_time()
   // when the source may know the time again.
@@ -137,7 +135,7 @@ class Dispatcher {
   void begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time);
   RequestHandler::Host handler_host();
   std::optional<std::uint64_t> wanted_bytes() const;
-  std::string unready_for(std::uint32_t format) const;
+  std::string obstacle_to_finish() const;
   std::optional<Failed> staleness() const;
   std::optional<Failed> refusal_of(const Request& request) const;
 

@@ -12,14 +12,18 @@ std::vector<MemberAddress> listed_members(const Node& node) {
   return all;
 }
 
+std::uint16_t oldest_peer_version(const Node& node) {
+  if (!node.is_open()) return kWireVersion;
+  const MemberListPtr& list = node.members().list();
+  const bool takes_previous_release =
+      list ? list->format == kFormat4 : node.image().metadata().status == Status::kEmpty;
+  return takes_previous_release ? kWireVersionMin : kWireVersion;
+}
+
 void follow_members(const Node& node, Mesh& mesh) {
+  mesh.require_version(oldest_peer_version(node));
   const MemberListPtr& list = node.members().list();
   if (!list) return;
-  if (list->format >= kFormat3) {
-    mesh.require_version(list->format >= kFormat5   ? kFormat5Version
-                         : list->format >= kFormat4 ? kFormat4Version
-                                                    : kFormat3Version);
-  }
   std::vector<MemberAddress> all = listed_members(node);
   for (const MemberAddress& configured : mesh.options().members) {
     const ListedMember* const listed = list->find(configured.id);

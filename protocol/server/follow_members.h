@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -8,9 +9,14 @@
 
 namespace holdfast::protocol_server {
 
-// Returns the members in the node's present member list that have an address there.  The result is
-// empty before the first change of members, because no list is stored until then.
+// Returns the members in the node's present member list that have an address there.  The list with
+// which a log begins has none.
 std::vector<MemberAddress> listed_members(const Node& node);
+
+// Returns the oldest version of the members' protocol that `node` may speak now.  Release 0.4.0
+// cannot read format 5.  In a log that is not migrated yet it keeps no marks, so that an older copy
+// of a directory would go unnoticed.  An empty directory has yet to learn which log it is in.
+std::uint16_t oldest_peer_version(const Node& node);
 
 // Makes `mesh`, which manages the connections between members, connect to the members in the node's
 // present list.  A member without an address in the list is reached at its configured address.

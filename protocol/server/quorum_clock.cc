@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace holdfast::protocol_server {
@@ -11,11 +10,9 @@ namespace {
 
 // While appends wait for readings of the other members' clocks, the timer ticks 4 times per
 // Settings::interval.  The wait ends after 3 intervals, because members that cannot read each
-// other's clocks must still take appends.  It lasts 60 intervals if the log's format cannot flag a
-// timestamp as unreliable and a quorum has been reached before.
+// other's clocks must still take appends.
 constexpr int kTicksPerInterval = 4;
 constexpr int kTicksWaitedMax = 3 * kTicksPerInterval;
-constexpr int kTicksWaitedLong = 60 * kTicksPerInterval;
 // While the members' wall clocks agree, they are read only once per this many Settings::interval.
 constexpr int kIntervalsAtRest = 10;
 // This timeout covers both connecting to a member and its answer.
@@ -62,7 +59,7 @@ ClockReadings::Now QuorumClock::read_clocks() {
 }
 
 bool QuorumClock::is_needed() const {
-  return node_.is_ready() && dispatcher_.has_times() && !node_.listener().listens();
+  return node_.is_ready() && !node_.listener().listens();
 }
 
 bool QuorumClock::agrees(ClockReadings::Now now) const {
@@ -77,24 +74,12 @@ bool QuorumClock::waits(ClockReadings::Now now) const {
   return std::ranges::any_of(node_.members().now().members, is_awaited) && !agrees(now);
 }
 
-// Returns for how many timer ticks appends wait for readings of a quorum's clocks.  The wait is
-// longer in log format 2, which cannot flag a timestamp as unreliable, but only if a quorum has
-// been reached before, which shows that no closed port prevents the readings.
-int QuorumClock::ticks_to_wait(ClockReadings::Now now) const {
-  const Configuration& members = node_.members().now();
-  const auto reached =
-      std::ranges::count_if(members.members, [this](NodeId id) { return reached_.contains(id); });
-  const bool is_worth_it = !has_format_3() && !readings_.bounds(members, now) &&
-                           members.quorum().reached(static_cast<std::size_t>(reached) + 1);
-  return is_worth_it ? kTicksWaitedLong : kTicksWaitedMax;
-}
-
 std::optional<EntryTime> QuorumClock::time_for_entry() {
   if (!is_needed()) return std::nullopt;
   const ClockReadings::Now now = read_clocks();
   const Configuration& members = node_.members().now();
   if (!waits(now)) {
-    if (!has_format_3() || agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
+    if (agrees(now)) return EntryTime{readings_.time_for_entry(members, now)};
     // The members' clocks disagree, so the entry gets the earliest possible time, flagged as
     // unreliable.  A time in the future would carry over to all later entries.
     return EntryTime{readings_.bounds(members, now).value_or(ClockReadings::Bounds()).earliest_ms,
@@ -110,12 +95,11 @@ void QuorumClock::tick() {
   timer_.set(now.steady + (is_polling_fast_ ? interval_ / kTicksPerInterval : interval_));
   std::erase_if(requests_, [&](const auto& each) {
     const ClockRequest& request = each.second;
-    return now.steady - request.asked > kRequestTimeout ||
-           (request.probe && request.probe->has_ended());
+    return now.steady - request.asked > kRequestTimeout || request.probe->has_ended();
   });
   if (!is_needed()) return;
   const std::vector<NodeId>& members = node_.members().now().members;
-  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > ticks_to_wait(now))
+  if (is_polling_fast_ && node_.coordinator() && ++ticks_waited_ > kTicksWaitedMax)
     settled_.insert(members.begin(), members.end());
   if (!waits(now)) {
     ticks_waited_ = 0;
@@ -128,7 +112,7 @@ void QuorumClock::tick() {
     if (member != node_.options().self && !requests_.contains(member)) ask(member);
 }
 
-void QuorumClock::probe(NodeId member) {
+void QuorumClock::ask(NodeId member) {
   const auto address = mesh_().reached_at(member);
   if (!address) return;
   const auto found = [this, member](const Welcome& welcome) {
@@ -136,29 +120,9 @@ void QuorumClock::probe(NodeId member) {
     request.asked = request.probe->greeted_at().value_or(request.asked);
     take(member, welcome.clock_ms);
   };
-  requests_[member] = {nullptr,
-                       context_.loop.now(),
+  requests_[member] = {context_.loop.now(),
                        std::make_unique<WelcomeProbe>(
                            context_.loop, context_.dial, *address, mesh_().options().hello, found)};
-}
-
-void QuorumClock::ask(NodeId member) {
-  if (has_format_3()) return probe(member);
-  const auto up = [this, member] {
-    ClockRequest& request = requests_.at(member);
-    request.asked = context_.loop.now();
-    reached_.insert(member);
-    if (!request.connection->send({.id = 1, .body = StatusRequest{}}).value_or(false))
-      requests_.erase(member);
-  };
-  const auto answered = [this, member](const Response& response) {
-    const auto* const status = std::get_if<MemberStatus>(&response.body);
-    take(member, status == nullptr ? 0 : status->clock_ms);
-  };
-  const auto ended = [this, member](const std::string&) { requests_.erase(member); };
-  requests_[member] = {std::make_unique<ClientConnection>(
-                           context_, member, ClientConnection::Events{up, answered, ended}),
-                       context_.loop.now()};
 }
 
 void QuorumClock::take(NodeId member, std::uint64_t clock_ms) {
@@ -172,15 +136,11 @@ void QuorumClock::warn(ClockReadings::Now now) {
   if (now.steady < next_warning_) return;
   const auto known = readings_.bounds(node_.members().now(), now);
   std::string why;
-  if (!known && has_format_3()) {
+  if (!known) {
     why = "too few members tell their time; the times of entries are unsure";
-  } else if (!known) {
-    why =
-        "too few members tell their time at their client addresses; entries get the latest "
-        "time that this member knows";
   } else if (!agrees(now)) {
     why = "the clocks of the members that answer differ by " + seconds_text(known->width_ms()) +
-          (has_format_3() ? "; the times of entries are unsure" : "; entries get the later time");
+          "; the times of entries are unsure";
   } else if (now.wall_ms > known->latest_ms + ClockReadings::kErrorMaxMs) {
     why = "this member's clock is " + seconds_text(now.wall_ms - known->latest_ms) +
           " ahead of a quorum's; entries get the quorum's time";

@@ -4,8 +4,8 @@
 // timestamps for new log entries from them (docs/operate/retention.md, Clocks).  The timestamps go
 // to the Dispatcher, which starts clients' appends.
 //
-// If the log's entries carry timestamps, every member reads the clocks, and not only the
-// coordinator.  This way a newly elected coordinator already has readings.
+// Every member reads the clocks, and not only the coordinator.  This way a newly elected
+// coordinator already has readings.
 
 #include <cstdint>
 #include <map>
@@ -28,9 +28,8 @@ class QuorumClock {
   struct Settings {
     // While the clocks disagree, they are read once per interval; while they agree, less often.
     Duration interval;
-    // Returns the connections between the members.  From format 3 on, clocks are read at the
-    // addresses for members, which members always reach.  Release 0.2.0 tells its time only at its
-    // client address.
+    // Returns the connections between the members.  Clocks are read at the addresses for members,
+    // which members always reach.
     std::function<Mesh&()> mesh;
   };
 
@@ -50,25 +49,18 @@ class QuorumClock {
 
  private:
   struct ClockRequest {
-    std::unique_ptr<ClientConnection> connection;
     // When the request was sent; until the connection is up, when the attempt to connect began.
     Instant asked;
-    // In place of `connection`.
-    std::unique_ptr<WelcomeProbe> probe{};
+    std::unique_ptr<WelcomeProbe> probe;
   };
 
   ClockReadings::Now read_clocks();
   bool is_needed() const;
   bool agrees(ClockReadings::Now now) const;
   bool waits(ClockReadings::Now now) const;
-  int ticks_to_wait(ClockReadings::Now now) const;
-
-  bool has_format_3() const { return node_.members().format() >= kFormat3; }
-
   std::optional<EntryTime> time_for_entry();
   void tick();
   void ask(NodeId member);
-  void probe(NodeId member);
   void take(NodeId member, std::uint64_t clock_ms);
   void warn(ClockReadings::Now now);
 
@@ -84,8 +76,6 @@ class QuorumClock {
   // waiting.  Unless the clocks of a quorum agree, appends wait until all other members are in this
   // set.
   std::set<NodeId> settled_;
-  // The other members that this one has ever reached at their client addresses.
-  std::set<NodeId> reached_;
   // The number of timer ticks for which appends have waited.  A tick counts only while a
   // coordinator is known, because only then is a quorum known to be running and able to answer.
   int ticks_waited_ = 0;

@@ -81,7 +81,7 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
 }
 
 ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
-  if (format <= node.members().format()) return {};
+  if (format <= node.members().describe().format) return {};
   const auto raise = [format](MemberList& list) {
     list.format = std::max(list.format, format);
     return std::string();
@@ -238,8 +238,7 @@ std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& st
                                  : ", which the hold " + hold->name + " keeps from position " +
                                        std::to_string(hold->from.value) + " on")};
   }
-  const bool knows_time = starting.wall_ms != StartingRequest::kTimeUnknown;
-  if (!knows_time && has_times()) {
+  if (starting.wall_ms == StartingRequest::kTimeUnknown) {
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "nothing written: this member has only just been elected; retry"};
   }
@@ -381,8 +380,10 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
     return members();
   }
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
+  if (!node_.await_current_list(deadline).ok())
+    return Failed{.kind = ErrorKind::kNotReady, .text = "the log is being migrated; retry"};
   if (progress_of(request, members()) != ChangeProgress::kAbsent ||
-      !wanted_members(present_list(), request, host_.founders)) {
+      !wanted_members(present_list(), request)) {
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return *failed;
     if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   }
@@ -402,7 +403,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   // A finish that is typed again has nothing to write, so an unfinished change is no obstacle.
   if (finishes && !now.goal.empty() && progress_of(request, members()) == ChangeProgress::kDone)
     return members();
-  auto goal = wanted_members(now, request, host_.founders, node_.change_waits_for());
+  auto goal = wanted_members(now, request, node_.change_waits_for());
   if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
   const bool replaces =
       request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
@@ -410,8 +411,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
                                              now.version,
                                              deadline - node_.scheduler().now(),
                                              replaces ? OpenGoal::kReplaced : OpenGoal::kStays);
-  if (result.ok() && finishes && node_.members().list())
-    result = raise_format(node_, request.format, deadline);
+  if (result.ok() && finishes) result = raise_format(node_, request.format, deadline);
   if (auto refusal = refusal_in(result)) return std::move(*refusal);
   ListOfMembers after = members();
   const ChangeProgress progress = progress_of(request, after);
@@ -626,7 +626,6 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
                   .text = "the change is made, but its report failed; repeat it: " + failed.text};
   }
   report->access = std::move(access);
-  report->has_times = has_times();
   if (!carries_out || !report->is_due) return std::move(*report);
   // The truncation is refused if the log's limit on age or size has changed while it was being
   // planned, because a raised limit may keep entries that the plan would delete.
@@ -671,21 +670,14 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     const std::size_t bytes_max =
         std::max({list.size(), node_.options().entry_bytes_max, kListBytesAlways});
     refusal = apply_settings(starting.request, starting.wall_ms, list);
-    if (!refusal && list.format >= kFormat3 && list.size() > bytes_max)
+    if (!refusal && list.size() > bytes_max)
       refusal = refuse(ErrorKind::kBadRequest,
                        "the settings would exceed entry_bytes_max; remove holds or names");
     return refusal ? refusal->text : "";
   };
   if (MemberList wanted = node_.members().describe();
-      !node_.members().list() || !edit(wanted).empty() || wanted == *node_.members().list()) {
+      !edit(wanted).empty() || wanted == node_.members().describe()) {
     if (auto failed = confirm_list(reader_, deadline - node_.scheduler().now())) return failed;
-  }
-  if (!node_.members().list()) {
-    return refuse(
-        ErrorKind::kChangeRefused,
-        "the members' directories still have the format of release 0.1.0, which knows "
-        "no retention or roles: run `holdfast upgrade --finish` once; after that 0.1.0 cannot "
-        "open them");
   }
   const bool holds = request.purpose == RetentionRequest::Purpose::kHold;
   const auto too_late = [&](const char* rest) {

@@ -90,9 +90,6 @@ class RequestHandler {
   std::vector<ListedMember> present_members() const;
   Branch branch() const;
 
-  // True if new entries of this log are stamped with a time.
-  bool has_times() const { return node_.members().list() || node_.image().last_stamp(); }
-
   // True if appends must be refused for lack of disk space.  Requires: this member is the
   // coordinator.
   bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;

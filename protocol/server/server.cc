@@ -103,7 +103,7 @@ Duration Server::commit_waits() const {
 // succeeds.
 void Server::propose_first_roles() {
   const Members& members = node_.members();
-  if (!first_roles_ || proposes_first_roles_ || !node_.is_ready() || members.format() < kFormat3 ||
+  if (!first_roles_ || proposes_first_roles_ || !node_.is_ready() || !members.has_current_list() ||
       has_first_roles(members.list()->access))
     return;
   proposes_first_roles_ = true;

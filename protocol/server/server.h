@@ -86,8 +86,7 @@ class Server {
     // The disk counts as unresponsive when a write has waited for this long.
     Duration disk_silence = DiskGauge::kSilence;
     // The time between two checks of the retention limits (the log's maximum age and size) and of
-    // the members' clocks.  A shutdown drains for two intervals at most: in format 2 a draining
-    // member votes but does not tell its time, and appends wait three intervals for that time.
+    // the members' clocks.  A shutdown drains for two intervals at most.
     Duration retention_interval = RetentionKeeper::kInterval;
     // Returns a member's client address as this member's configuration has it, or "" if it has
     // none.  This address is tried when the one in the member list does not answer.

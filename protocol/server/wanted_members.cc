@@ -114,7 +114,6 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
 
 Wanted wanted_members(const MemberList& now,
                       const ChangeMembersRequest& request,
-                      const std::vector<ListedMember>& founders,
                       const std::string& waits_for) {
   if (request.version && *request.version != now.members_version()) {
     return refuse(
@@ -122,15 +121,10 @@ Wanted wanted_members(const MemberList& now,
         "decide again");
   }
   if (request.purpose == ChangePurpose::kFinishUpgrade) {
-    if (now.goal.empty()) return now.version == 0 ? founders : now.members;
+    if (now.goal.empty()) return now.members;
     return refuse("another change of the members is under way: " + change_text(now) +
                   (waits_for.empty() ? "" : " (" + waits_for + ")") +
                   "; wait for it or cancel it, and then finish the upgrade");
-  }
-  if (now.version == 0) {
-    return refuse(
-        "the members' directories still have the format of release 0.1.0, which knows no changes "
-        "of members: run `holdfast upgrade --finish` once; after that 0.1.0 cannot open them");
   }
   if (!now.goal.empty() && !request.instead && request.purpose != ChangePurpose::kCancel) {
     return refuse("another change is under way: " + change_text(now) +
@@ -151,7 +145,7 @@ Wanted wanted_members(const MemberList& now,
 
 std::vector<ListedClient> listed_clients(const std::vector<ListedMember>& members) {
   std::vector<ListedClient> all;
-  // The addresses are escaped, because release 0.2.0 accepted any bytes as a host, and gRPC's
+  // The addresses are escaped, because a stored list may have any bytes as a host, and gRPC's
   // strings have to be UTF-8.
   for (const ListedMember& member : members)
     all.push_back({member.id,

@@ -46,8 +46,6 @@ std::string apply_limits(const RetentionRequest& request, Retention& retention) 
 constexpr const char* kByMember = "(a member)";
 
 std::string apply_roles(const RoleTable& wanted, MemberList& list) {
-  if (list.format < kFormat3)
-    return "roles in the log need format 3: run `holdfast upgrade --finish` first";
   RoleTable& roles = list.access.roles;
   if (wanted.empty()) roles.clear();
   for (const auto& [role, names] : wanted) {
@@ -100,8 +98,6 @@ std::string apply_first_roles(const RetentionRequest& request, MemberList& list)
 }
 
 std::string apply_revocations(const RetentionRequest& request, MemberList& list) {
-  if (list.format < kFormat4)
-    return "revocations need format 4: run `holdfast upgrade --finish` first";
   KeyNames& revoked = list.access.revoked;
   for (const auto& [key, name] : request.keys) {
     if (!is_key_fingerprint(key)) return "the fingerprint of a key has 64 hexadecimal digits";
@@ -198,7 +194,7 @@ std::optional<Failed> apply_settings(const Request& request,
                                                        : apply(body, list.retention);
   if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
   const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
-  if (list.format >= kFormat3) note_author({name, now_ms}, *before, list);
+  note_author({name, now_ms}, *before, list);
   return std::nullopt;
 }
 

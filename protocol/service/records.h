@@ -47,8 +47,6 @@ struct ServiceRecord {
   std::uint64_t checksum = 0;
   std::uint64_t history = 0;
 
-  // The following fields need format 4.
-
   // For kIdentity and kEnd.  An end has version 0, and no further fields, if no identity precedes
   // its mark.
   std::uint32_t version = 0;

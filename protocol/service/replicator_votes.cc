@@ -92,12 +92,12 @@ void Replicator::refuse_name(std::string_view name, std::string_view whose) {
 
 // A new log takes no commands before its identity, so that all have the version that it names.
 bool Replicator::awaits_identity() const {
-  return settings_.is_automatic && is_new_log() && host_.node().members().format() >= kFormat4;
+  return settings_.is_automatic && is_new_log();
 }
 
 // A log with commands goes on at their version, because raising it ends the way back.
 void Replicator::append_identity() {
-  if (has_identity() || host_.node().members().format() < kFormat4) return;
+  if (has_identity()) return;
   const ServiceReports::Voters all = voters();
   std::uint32_t shared = info_.newest;
   const auto others = reports_.failing(all, [&](const ServiceReport& report) {
@@ -234,9 +234,8 @@ void Replicator::note_working() {
 // Returns true if the coordinator may append a command with this time.
 bool Replicator::is_open(EntryTime time) const {
   if (!settings_.is_automatic) return true;
-  const bool has_format_4 = host_.node().members().format() >= kFormat4;
-  if ((has_format_4 || !settings_.skips.empty()) && !may_lead()) return false;
-  if (is_suspended() || awaits_identity() || context_.version < info_.oldest) return false;
+  if (!may_lead() || is_suspended() || awaits_identity() || context_.version < info_.oldest)
+    return false;
   // A request that has waited has an early time, but the log raises that to its last entry's.
   if (const std::optional<EntryTime> now = surroundings_.time(); now && now->ms > time.ms)
     time = *now;

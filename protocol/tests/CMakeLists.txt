@@ -11,6 +11,8 @@ holdfast_test(comparison_test PROGRAM core_tests UNIT coordinator
 holdfast_test(poor_disk_test PROGRAM core_tests UNIT coordinator SOURCES poor_disk_test.cc test_cluster.h DEPS protocol)
 holdfast_test(catchup_test PROGRAM core_tests UNIT recovery SOURCES catchup_test.cc test_cluster.h DEPS protocol)
 holdfast_test(members_test PROGRAM core_tests UNIT recovery SOURCES members_test.cc test_cluster.h DEPS protocol)
+holdfast_test(migration_test PROGRAM core_tests UNIT recovery
+  SOURCES migration_test.cc test_cluster.h DEPS protocol)
 holdfast_test(listener_test PROGRAM core_tests UNIT recovery
   SOURCES founding_test.cc listener_test.cc test_cluster.h DEPS protocol)
 holdfast_test(mesos_bugs_test PROGRAM core_tests UNIT recovery SOURCES mesos_bugs_test.cc test_cluster.h DEPS protocol)

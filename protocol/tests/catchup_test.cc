@@ -689,7 +689,6 @@ TEST_F(CatchUpTest, CatchupOfAMemberThatIsCutOffEndsInTime) {
 
 TEST_F(CatchUpTest, TheWindowGrowsAndAnswersKeepTheirSize) {
   Cluster cluster({.change = [](NodeOptions& options) {
-    options.first_format = kFormat3;
     options.fetch_positions_max = 4;
     options.fetch_bytes_max = 100;
     options.catch_up_bytes = 64 << 10;
@@ -715,7 +714,7 @@ TEST(CopyWindow, ShrinksWhenRoundsGetSlowAndPausesOnlyWhenAhead) {
   const auto round = [&](std::int64_t ms) {
     window.on_reply({.actions = std::vector(64, entry)});
     window.on_round(Duration::milliseconds(ms));
-    return window.plan(kFormat3).requests;
+    return window.plan().requests;
   };
   EXPECT_EQ(round(10), 4u);
   EXPECT_EQ(window.pause(32), Duration::milliseconds(10));

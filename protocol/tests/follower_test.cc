@@ -64,8 +64,7 @@ TEST(Follower, ReturnsEveryEntryInOrderInBoundedBatches) {
 }
 
 TEST(Follower, PassesOverTheGapOfARestoreButDoesNotBeginInIt) {
-  Cluster cluster(
-      {.first = Position{1000}, .change = [](NodeOptions& node) { node.first_format = kFormat5; }});
+  Cluster cluster({.first = Position{1000}});
   ASSERT_TRUE(cluster.elect(1).ok());
   const Position slot = cluster.append(1, "restored").position;
   // From here on that entry has the position 7, as if a backup had ended with it.

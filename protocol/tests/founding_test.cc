@@ -1,5 +1,5 @@
-// Tests a cluster (in format 3) that is initialised again with the same configuration, while some
-// machines keep their data directories from the old log.
+// Tests a cluster that is initialised again with the same configuration, while some machines keep
+// their data directories from the old log.
 
 #include <string>
 #include <vector>
@@ -29,10 +29,7 @@ class FoundedAgain : public ::testing::TestWithParam<Case> {
     ClusterOptions options;
     options.members = 5;
     options.newcomers = 1;
-    options.change = [](NodeOptions& o) {
-      o.first_format = kFormat3;
-      o.witness_deadline = Duration::milliseconds(100);
-    };
+    options.change = [](NodeOptions& o) { o.witness_deadline = Duration::milliseconds(100); };
     return options;
   }
 
@@ -175,13 +172,12 @@ INSTANTIATE_TEST_SUITE_P(Logs,
 TEST(FirstStart, members_that_initialise_themselves_never_vote_in_an_older_format) {
   Cluster cluster({.members = 3, .empty = {1, 2, 3}, .change = [](NodeOptions& o) {
                      o.auto_initialise = AutoInitialise::kOn;
-                     o.first_format = kNewestFormat;
                    }});
   for (int step = 0; step < 5000; ++step) {
     cluster.run_for(Duration::milliseconds(1));
     for (const std::uint8_t id : {1, 2, 3}) {
       if (cluster.image(id).metadata().status != Status::kVoting) continue;
-      ASSERT_EQ(cluster.node(id).members().format(), kNewestFormat);
+      ASSERT_EQ(cluster.node(id).members().describe().format, kNewestFormat);
     }
   }
   ASSERT_TRUE(cluster.elect(1).ok());

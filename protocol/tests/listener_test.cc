@@ -277,7 +277,6 @@ class SearchingListener : public ::testing::Test {
     ClusterOptions options;
     options.newcomers = 3;
     options.change = [](NodeOptions& node) {
-      node.first_format = kFormat4;
       node.comparisons = Comparisons::kOn;
       if (node.address == "6") node.upstreams = {"3", "4", "5"};
     };
@@ -288,7 +287,6 @@ class SearchingListener : public ::testing::Test {
     cluster_.crash(3);
     ASSERT_TRUE(cluster_.elect(1).ok());
     cluster_.run_for(Duration::seconds(20));
-    ASSERT_EQ(cluster_.node(6).members().format(), kFormat4);
     ASSERT_EQ(cluster_.node(6).listener().path().size(), 1u);
   }
 
@@ -326,10 +324,7 @@ TEST_F(SearchingListener, loses_its_upstream_and_repeats_no_entry) {
 
 TEST(Listener, stops_if_the_hash_of_its_last_entry_differs) {
   ClusterOptions options = with_a_newcomer(1);
-  options.change = [](NodeOptions& node) {
-    node.first_format = kFormat4;
-    node.comparisons = Comparisons::kOn;
-  };
+  options.change = [](NodeOptions& node) { node.comparisons = Comparisons::kOn; };
   Cluster cluster(options);
   Cluster other(options);
   ASSERT_TRUE(cluster.elect(1).ok() && cluster.append(1, std::string(10'000, 'a')).ok());

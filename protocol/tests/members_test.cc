@@ -269,7 +269,7 @@ TEST_F(Members, a_successor_goes_on_with_the_goal) {
   const auto later = cluster.spawn(1, [wanted = goal(cluster, {2, 3, 4, 5})](Node& node) {
     return node.change_members(wanted, std::nullopt, Duration::seconds(5));
   });
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).members().version() > 0; }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).members().version() > 1; }));
   cluster.crash(1);
   ASSERT_TRUE(cluster.elect(2).ok());
   const auto done = [&] { return cluster.node(2).members().describe().goal.empty(); };
@@ -283,7 +283,7 @@ TEST_F(Members, a_change_that_is_cancelled_is_no_success) {
   const auto adding = cluster.spawn(1, [wanted = goal(cluster, {1, 2, 3, 4, 5})](Node& node) {
     return node.change_members(wanted, std::nullopt, Duration::seconds(60));
   });
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).members().version() > 0; }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).members().version() > 1; }));
   cluster.crash(5);
   cluster.run_for(Duration::seconds(2));
   const ChangeResult cancelled = cluster.wait(cluster.spawn(1, [](Node& node) {

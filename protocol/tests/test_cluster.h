@@ -207,7 +207,18 @@ struct ClusterOptions {
   std::function<std::shared_ptr<ReplicaStore>(NodeId)> store{};
   // What each member is told about its links to the other members.
   LinkView links{};
+  // Changes the metadata with which each initialised store begins.
+  std::function<void(Metadata&)> edit_directory{};
 };
+
+// For ClusterOptions::edit_directory: a log with a list in `format`.
+inline std::function<void(Metadata&)> with_format(std::uint32_t format) {
+  return [format](Metadata& metadata) {
+    MemberList list = *metadata.list;
+    list.format = format;
+    metadata.list = MemberListPtr(std::move(list));
+  };
+}
 
 class Cluster {
  public:
@@ -233,8 +244,9 @@ class Cluster {
       bool empty = member->options.newcomer;
       for (const std::uint8_t e : options_.empty)
         empty = empty || e == id.value;
-      if (!empty && !options_.store)
-        ToyStore(member->image).seed(initial_batch(member->options, options_.first, id.value));
+      WriteBatch batch = initial_batch(member->options, options_.first, id.value);
+      if (options_.edit_directory) options_.edit_directory(*batch.metadata);
+      if (!empty && !options_.store) ToyStore(member->image).seed(batch);
       members_.push_back(std::move(member));
     }
     for (const NodeId id : ids)

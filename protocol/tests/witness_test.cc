@@ -105,14 +105,7 @@ TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   EXPECT_EQ(noticed(), 0);
 }
 
-// A watermark records what another member has announced to have on its disk.  Until the upgrade is
-// finished, watermarks stay in memory, because release 0.1.0 would refuse metadata that has them.
-TEST_F(Witnesses, NothingIsStoredBeforeTheUpgradeIsFinished) {
-  EXPECT_EQ(cluster.node(2).watermarks().size(), 2u);
-  EXPECT_TRUE(metadata().watermarks.empty());
-}
-
-TEST(Watermarks, AreKeptOnDiskOnceThereIsAList) {
+TEST(Watermarks, AreKeptOnDisk) {
   Cluster cluster({.members = 4, .change = [](NodeOptions& o) { o.witness_deadline = kDeadline; }});
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<ListedMember> three = cluster.node(1).members().describe().members;
@@ -121,7 +114,7 @@ TEST(Watermarks, AreKeptOnDiskOnceThereIsAList) {
     cluster.node(1).scheduler().spawn(
         [&] { maybe(cluster.node(1).change_members(three, std::nullopt, kDeadline * 10).ok()); });
   });
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).members().version() > 0; }));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).members().version() > 1; }));
   cluster.run_for(Duration::seconds(2));
   const test::ToyImage copy = cluster.member(2).image;
   ASSERT_TRUE(cluster.append(1, "new").ok());
@@ -157,7 +150,6 @@ class Marks : public testing::Test {
   // `fetch_bytes_max` is so small that a reply has room for only one vote.
   Cluster cluster{{.empty = {}, .change = [](NodeOptions& o) {
                      o.witness_deadline = kDeadline;
-                     o.first_format = kFormat3;
                      o.fetch_bytes_max = 1;
                    }}};
 };
@@ -302,8 +294,7 @@ TEST_F(Marks, AGoodDirectoryPassesAfterAnyNumberOfUnseenRestarts) {
 }
 
 TEST_F(Marks, ARecoveredMemberHasMarksOfMembersThatItHasNotMet) {
-  Cluster five(
-      {.members = 5, .empty = {}, .change = [](NodeOptions& o) { o.first_format = kFormat3; }});
+  Cluster five({.members = 5, .empty = {}});
   ASSERT_TRUE(five.elect(1).ok());
   five.run_for(kDeadline);
   five.crash(5);

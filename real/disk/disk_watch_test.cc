@@ -11,7 +11,7 @@ TEST(DiskWatch, IsLowBelowTheReserveAndWellAgainWithAMargin) {
   EventLoop loop;
   CapturingJournal journal;
   std::uint64_t free = 1000;
-  DiskWatch watch(loop, journal, 100, [&] { return std::optional(free); });
+  DiskWatch watch(loop, journal, 100, [&] { return std::optional(free); }, {});
   const auto look = [&](std::uint64_t now) {
     free = now;
     const bool seen = run_until(loop, [&] { return watch.free_bytes() == now; });
@@ -38,8 +38,8 @@ TEST(DiskWatch, AFileSystemWithoutASizeIsNotFull) {
 TEST(DiskWatch, WithoutAReserveOrAnAnswerItIsNeverLow) {
   EventLoop loop;
   CapturingJournal journal;
-  DiskWatch none(loop, journal, 0, [] { return std::optional<std::uint64_t>(0); });
-  DiskWatch unknown(loop, journal, 100, [] { return std::optional<std::uint64_t>(); });
+  DiskWatch none(loop, journal, 0, [] { return std::optional<std::uint64_t>(0); }, {});
+  DiskWatch unknown(loop, journal, 100, [] { return std::optional<std::uint64_t>(); }, {});
   none.begin();
   unknown.begin();
   EXPECT_FALSE(none.is_low() || unknown.is_low());

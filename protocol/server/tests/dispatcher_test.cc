@@ -13,11 +13,11 @@
 namespace holdfast::protocol_server {
 namespace {
 
-TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_first_release) {
-  test::Cluster cluster;
+TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_previous_release) {
+  test::Cluster cluster({.edit_directory = test::with_format(kFormat4)});
   ASSERT_TRUE(cluster.elect(1).ok());
   TestLoop loop;
-  std::map<NodeId, std::uint16_t> versions{{NodeId{2}, kListsVersion}};
+  std::map<NodeId, std::uint16_t> versions{{NodeId{2}, kWireVersion}};
   Dispatcher dispatcher(
       cluster.node(1),
       loop,
@@ -26,15 +26,16 @@ TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_first_relea
   const auto refusal = [&] {
     std::optional<Failed> failed;
     dispatcher.handle(
-        {.body = ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade}},
+        {.body = ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
+                                      .format = kNewestFormat}},
         [&](const Response& response) { failed = std::get<Failed>(response.body); });
     return failed && failed->kind == ErrorKind::kChangeRefused ? failed->text : "";
   };
   EXPECT_THAT(refusal(), testing::StartsWith("member 3 is not connected"));
-  versions[NodeId{3}] = kListsVersion - 1;
-  EXPECT_THAT(refusal(), testing::StartsWith("member 3 runs an older release"));
+  versions[NodeId{3}] = kWireVersionMin;
+  EXPECT_THAT(refusal(), testing::StartsWith("member 3 runs release 0.4.0"));
   EXPECT_EQ(dispatcher.requests(), 0u);
-  versions[NodeId{3}] = kListsVersion;
+  versions[NodeId{3}] = kWireVersion;
   EXPECT_EQ(refusal(), "");
   EXPECT_EQ(dispatcher.requests(), 1u);
 }

@@ -172,7 +172,6 @@ TEST(WantedRetention, a_limit_ends_the_hold_of_a_restore_and_no_other) {
 TEST(WantedRetention, an_unknown_role_is_refused) {
   const auto set = [](const std::string& role) {
     MemberList list;
-    list.format = kFormat3;
     Request request;
     request.body = RetentionRequest{.purpose = Purpose::kSetRoles, .roles = {{role, {"audit"}}}};
     const auto refusal = apply_settings(request, 1000, list);
