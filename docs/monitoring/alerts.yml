@@ -54,10 +54,9 @@ groups:
           summary: "a listener in {{ $labels.cluster }} ({{ $labels.instance }}) does not answer"
           runbook: "operate/listeners.md, Listeners that have gone"
       - alert: HoldfastMemberRestarts
-        # Three starts after a failure.  Releases up to 0.3.0 do not say how a process ended, so there all starts count.
+        # Three starts after a failure.
         expr: >-
           changes((holdfast_restart_after_failure_seconds > 0 > time() - 1800)[30m:15s]) >= 2
-          or (resets(holdfast_uptime_seconds[30m]) > 2 unless on (job, instance) last_over_time(holdfast_restart_after_failure_seconds[30m]))
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.cluster }} crashes or fails again and again"
@@ -190,15 +189,14 @@ groups:
         annotations:
           summary: "member {{ $labels.member }} of {{ $labels.cluster }} refuses many connections to its port for {{ $labels.port }}"
           runbook: "operate/deploy.md, Ports and certificates; connection_refused in the log names the host"
-      # Members of release 0.2.0 and older name no file.
       - alert: HoldfastCertificateExpires
-        expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 14 * 86400
+        expr: holdfast_certificate_file_expiry_seconds - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within two weeks: {{ $labels.file }}"
           runbook: "operate/maintenance.md, Certificates"
       - alert: HoldfastCertificateExpiresToday
-        expr: (holdfast_certificate_file_expiry_seconds or ignoring (file) holdfast_certificate_expiry_seconds) - time() < 86400
+        expr: holdfast_certificate_file_expiry_seconds - time() < 86400
         labels: {severity: page}
         annotations:
           summary: "a certificate or authority of member {{ $labels.member }} of {{ $labels.cluster }} expires within a day, or has, and new connections fail then: {{ $labels.file }}"

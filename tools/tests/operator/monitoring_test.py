@@ -211,8 +211,7 @@ def comings_and_goings(alerts):
     story.change('holdfast_incarnation{member="2"}', 0)
     failure = 'holdfast_restart_after_failure_seconds{instance="%s"}'
     for name, state, who, fires in (("crashes", "listener killed before", listener, True),
-                                    ("planned restarts", "stopped before", TWO, False),
-                                    ("restarts of 0.3.0", "well", TWO, True)):
+                                    ("planned restarts", "stopped before", TWO, False)):
         story = alerts.story(name, [("MemberRestarts", who)] if fires else [], 10 * MINUTE, state,
                              quiet=3 * MINUTE)
         story.change('holdfast_uptime_seconds{instance="%s"}' % who["instance"],
@@ -220,9 +219,6 @@ def comings_and_goings(alerts):
         # The clock of promtool begins at 0, so a real time of a start becomes one of the story.
         story.change(failure % who["instance"], lambda time, value, begin=story.begin:
                      value and begin + time - time % (2 * MINUTE))
-        if state == "well":
-            story.change(failure % who["instance"], None)
-            story.before = {s: v for s, v in story.before.items() if "after_failure" not in s}
 
 
 def troubles_of_disks(alerts):
@@ -280,9 +276,6 @@ def troubles_of_certificates(alerts):
         story = alerts.story(name, fires, MINUTE)
         story.change(expiry, at)
         story.change(of_file, at)
-    story = alerts.story("older release", [("CertificateExpires", {**TWO, "file": ""})], MINUTE)
-    story.change(expiry, 13 * DAY)
-    story.change(of_file, None)
 
 
 def troubles_of_backups(alerts):
