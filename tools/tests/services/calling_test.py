@@ -226,8 +226,8 @@ def plain_member(cluster):
     cluster.start(3)
     wait_until(lambda: "runs a service, and the other does not" in cluster.log(3).read_text(),
                "the others refuse it", cluster)
-    findings = cluster.attempt("doctor", "--json", *WAIT).stdout
-    check(b"Member 3 does not run the service" in findings, f"doctor says so: {findings}")
+    wait_until(lambda: b"Member 3 does not run the service"
+               in cluster.attempt("doctor", "--json", *WAIT).stdout, "doctor says so", cluster)
     for command in (("hand-over", "--to", 3), ("truncate", "--to", 1, *cluster.at(3))):
         done = cluster.attempt(*command, "--deadline", "1s")
         check(done.returncode != DONE, f"{command} fails", cluster, done)
