@@ -9,8 +9,8 @@ import threading
 
 import mesos_directory
 from cluster import MEMBERS, Cluster, free_ports
-from cluster_testing import (ALL, DAMAGED, DONE, FOREIGN, IN_USE, NO_ANSWER, PATIENCE, REFUSED, USAGE, Log, check, coordinators,
-                             snapshot, status, the_coordinator, votes, wait_until)
+from cluster_testing import (ALL, DAMAGED, DONE, FOREIGN, IN_USE, NO_ANSWER, PATIENCE, REFUSED, USAGE, Log, await_members, catch_up,
+                             check, coordinators, snapshot, status, the_coordinator, votes, wait_until)
 
 # real/config/exit_code.h, tools/holdfast/output.h
 STORAGE, DISK_FULL, READER_GONE = 10, 11, 141
@@ -85,6 +85,7 @@ def directories(cluster):
     wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
     log = Log(cluster)
     log.append_lines(20)
+    catch_up(cluster)
     running = holdfast(cluster, "check", cluster.data(1) / "log")
     check(running.returncode == IN_USE and "locked" in running.stdout, "a member that runs has it", cluster, running)
     check(set(cluster.stop_all().values()) == {DONE}, "they end", cluster)
@@ -223,7 +224,7 @@ def hand_over(cluster):
                   f"another coordinates before member {first} has ended at {gone}: {elected}", cluster)
             check(times(cluster, first, "handed_over"), "it was told to", cluster)
             cluster.start(first)
-            wait_until(lambda: votes(cluster), "all members vote", cluster)
+            await_members(cluster)
         first = the_coordinator(cluster)
         said = cluster.call("hand-over")
         check(said.returncode == DONE and int(said.stdout) == the_coordinator(cluster) != first, "handed over", cluster, said)

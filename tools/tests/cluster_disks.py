@@ -2,8 +2,8 @@
 
 import shutil
 
-from cluster_testing import (DONE, PATIENCE, REFUSED, Log, check, coordinators, status, the_coordinator, votes,
-                             wait_until)
+from cluster_testing import (DONE, PATIENCE, REFUSED, Log, await_members, check, coordinators, status, the_coordinator,
+                             votes, wait_until)
 
 CONFLICT = 12  # real/config/exit_code.h
 
@@ -26,10 +26,9 @@ def one_low(cluster):
         log.append(1)
         check(coordinators(cluster) != [2], "who ends hands over to the member that has space", cluster)
         cluster.start(ended)
-        wait_until(lambda: votes(cluster), "all members vote", cluster)
-    shown = cluster.call("status")
-    check(shown.returncode == DONE and "member 2: its disk is nearly full" in shown.stdout, "status tells of it", cluster,
-          shown)
+        await_members(cluster)
+    wait_until(lambda: (shown := cluster.call("status")).returncode == DONE
+               and "member 2: its disk is nearly full" in shown.stdout, "status tells of it", cluster)
     log.check_everywhere()
 
 
@@ -61,4 +60,4 @@ def old_copy(cluster):
     check("event=logs_differ" in cluster.last_lines(1), "and says why", cluster)
     check(cluster.call("append", "more", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE).returncode == DONE,
           "the others go on", cluster)
-    check(sorted(status(cluster)) == [2, 3], "without it", cluster)
+    wait_until(lambda: sorted(status(cluster)) == [2, 3], "without it", cluster)

@@ -8,7 +8,7 @@ import tempfile
 from collections.abc import Callable, Sequence
 
 from cluster import DONE, REFUSED, Cluster, free_ports
-from cluster_testing import PATIENCE, check
+from cluster_testing import PATIENCE, check, wait_until
 
 FOUNDERS = (1, 2, 3)
 # Machines that may join; their files have no member id.
@@ -46,7 +46,9 @@ class Growing(Cluster):
             )
         self.initialise()
 
-    def member(self, *arguments: object, deadline: str = "20s") -> subprocess.CompletedProcess[str]:
+    def member(
+        self, *arguments: object, deadline: str = f"{PATIENCE}s"
+    ) -> subprocess.CompletedProcess[str]:
         line = [
             str(self.programs / "holdfast"),
             "member",
@@ -69,11 +71,17 @@ class Growing(Cluster):
     def refused(
         self, why: str, *arguments: object, code: int = REFUSED, deadline: str = "2s"
     ) -> None:
+        """Repeats the command, which can give another reason while a machine starts."""
         before = self.listed()
-        done = self.member(*arguments, deadline=deadline)
-        check(done.returncode == code, f"exit {code}", self, done)
-        check(why in done.stderr, f"it says: {why}", self, done)
-        check(self.listed() == before, "the members are the same", self, done)
+
+        def is_refused() -> bool:
+            done = self.member(*arguments, deadline=deadline)
+            print(done.stderr, end="")
+            check(done.returncode != DONE, "the command fails", self, done)
+            check(self.listed() == before, "the members are the same", self, done)
+            return done.returncode == code and why in done.stderr
+
+        wait_until(is_refused, f"exit {code}, and it says: {why}", self)
 
     def listed(self) -> dict[str, int]:
         done = self.member("list", "--json")

@@ -1,5 +1,6 @@
 """Cases of cluster_test.py: what members write of their lives, and what becomes of it."""
 
+import json
 import os
 import re
 import shutil
@@ -8,12 +9,23 @@ import socket
 import subprocess
 import time
 
-from cluster_testing import ALL, DONE, PATIENCE, USAGE, Log, check, coordinators, status, the_coordinator, votes, wait_until
+from cluster_testing import (ALL, DONE, PATIENCE, USAGE, Log, await_members, check, coordinators, status, the_coordinator, votes,
+                             wait_until)
 
 
 def simulator(cluster, *arguments):
     return subprocess.run([f"{cluster.programs}/holdfast-sim", *map(str, arguments)], capture_output=True, text=True,
                           stdin=subprocess.DEVNULL, check=False)
+
+
+def put_load(cluster, *flags):
+    """A second of appends without an error.  It is repeated if a busy machine has stalled for all of it."""
+    def has_appended():
+        done = cluster.call("bench", "--yes", "--time", "1s", "--warm-up", "0s", "--json", *flags)
+        told = json.loads(done.stdout)
+        check(done.returncode == DONE or not (told["errors"] or told["appends"]), "a load", cluster, done)
+        return done.returncode == DONE
+    wait_until(has_appended, "a load appends", cluster)
 
 
 def crash(cluster):
@@ -87,11 +99,11 @@ def recorded(cluster):
     def load():
         # Who waits for an election for all of a load's second has appended nothing.
         wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
-        done = cluster.call("bench", "--yes", "--time", "1s", "--warm-up", "0s", "--outstanding", "32", "--connections", "2")
-        check(done.returncode == DONE, "a load", cluster, done)
+        put_load(cluster, "--outstanding", "32", "--connections", "2")
 
     for member in ALL:
         start(member)
+    await_members(cluster)
     load()
     last = int(cluster.call("append", "last").stdout)
     truncated = cluster.call("truncate", "--to", last - 10)
@@ -154,8 +166,9 @@ def watched(cluster):
                 pass
             return heard
 
-        started = hear(10)
-        check("READY=1" in started and started.count("WATCHDOG=1") >= 8, f"it is ready, and turns: {started}", cluster)
+        wait_until(lambda: hear(1) == ["READY=1"], "it is ready", cluster)
+        started = hear(9)
+        check(started.count("WATCHDOG=1") >= 8, f"and turns: {started}", cluster)
         cluster.processes[1].send_signal(signal.SIGSTOP)
         # What it said before.
         hear(20, patience=0.5)
@@ -163,5 +176,5 @@ def watched(cluster):
         cluster.processes[1].send_signal(signal.SIGCONT)
         check(hear(1) == ["WATCHDOG=1"], "it turns again", cluster)
         cluster.processes[1].terminate()
-        check("STOPPING=1" in hear(5, patience=2), "it ends", cluster)
+        wait_until(lambda: hear(1) == ["STOPPING=1"], "it ends", cluster)
         check(cluster.stop(1) == DONE, "as asked", cluster)

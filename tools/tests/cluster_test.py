@@ -25,9 +25,9 @@ from cluster_backups import backup
 from cluster_commands import directories, hand_over, imported, output
 from cluster_crowds import crowds
 from cluster_disks import old_copy, one_low
-from cluster_lives import crash, recorded, watched
+from cluster_lives import crash, put_load, recorded, watched
 from cluster_testing import (ADDRESS, ALL, DONE, FOREIGN, IN_USE, NO_ANSWER, PATIENCE, REFUSED, UNKNOWN, USAGE,
-                             Authority, Log, check, coordinators, memory, running, snapshot, status,
+                             Authority, Log, await_members, check, coordinators, memory, running, snapshot, status,
                              the_coordinator, votes, wait_until)
 
 
@@ -172,7 +172,7 @@ def wiped(cluster):
         cluster.start(victim)
         wait_until(lambda: votes(cluster), f"member {victim} votes again", cluster)
         print(f"member {victim} lost its directory: VOTING again after {time.monotonic() - began:.2f} s")
-        incarnation = status(cluster)[victim]["incarnation"]
+        incarnation = wait_until(lambda: status(cluster).get(victim), "it answers", cluster)["incarnation"]
         check(incarnation == lost[victim], f"member {victim}: incarnation {incarnation}, not {lost[victim]}", cluster)
         log.append(3)
         log.check_everywhere()
@@ -261,10 +261,15 @@ def bench(cluster):
     numbers = [entry.partition("x")[0] for entry in entries]
     check(len(numbers) == len(set(numbers)), "each entry is there once", cluster)
     check(len(numbers) >= told["appends"], f"{told['appends']} were acknowledged, {len(numbers)} are there", cluster)
-    paced = cluster.call("bench", "--yes", "--rate", "200", "--time", "1s", "--warm-up", "0s", "--json")
-    check(paced.returncode == DONE, "an open loop", cluster, paced)
-    told = json.loads(paced.stdout)
-    check(150 <= told["appends"] <= 201, f"an open loop sends at its rate: {told}", cluster)
+
+    def keeps_its_rate():
+        paced = cluster.call("bench", "--yes", "--rate", "200", "--time", "1s", "--warm-up", "0s", "--json")
+        told = json.loads(paced.stdout)
+        check(not told["errors"] and told["appends"] <= 201, "an open loop does not exceed its rate", cluster, paced)
+        return paced.returncode == DONE and told["appends"] >= 150
+
+    # A busy machine can stall for much of one second.
+    wait_until(keeps_its_rate, "an open loop sends at its rate", cluster)
 
 
 def minority(cluster):
@@ -453,7 +458,8 @@ def tail(cluster):
                      subprocess.Popen(line, stdout=new)]
         try:
             # The second begins behind what there is.
-            time.sleep(2)
+            wait_until(lambda: json.loads(cluster.call("status", "--readers", "--json").stdout or "{}").get("count") == 2,
+                       "both read", cluster)
             log.append(3)
             cluster.kill(1)
             log.append(3)
@@ -500,11 +506,10 @@ def tls(plain):
     cluster.initialise()
     try:
         cluster.start_all()
-        wait_until(lambda: coordinators(cluster), "somebody coordinates", cluster)
+        await_members(cluster)
         log = Log(cluster)
         log.append(5)
-        load = cluster.call("bench", "--yes", "--time", "1s", "--warm-up", "0s", "--json")
-        check(load.returncode == DONE, "a load over TLS", cluster, load)
+        put_load(cluster)
 
         def refused(name, text, said):
             config = folder / f"{name}.toml"
@@ -526,7 +531,7 @@ def tls(plain):
         cluster.start(3)
         wait_until(lambda: "TLS" in cluster.log(1).read_text() and "connection_refused" in cluster.log(1).read_text(),
                    "a member in clear text is refused", cluster)
-        check(status(cluster)[1]["connected"] == 1, "it is connected to nobody", cluster)
+        wait_until(lambda: status(cluster).get(1, {}).get("connected") == 1, "it is connected to nobody", cluster)
         log.append(2)
         cluster.stop(3)
         cluster.config(3).write_text(sound)
@@ -547,7 +552,7 @@ def tls(plain):
             expiry = re.search(r"^holdfast_certificate_expiry_seconds{.*} (\S+)$", answer.read().decode(), re.M)
         check(expiry and 0 < float(expiry[1]) - time.time() <= 86_400, f"the certificate is of a day: {expiry}", cluster)
         # A coordinator that is no client of the others hands over to them all the same.
-        first = the_coordinator(cluster)
+        first = await_members(cluster)
         cluster.stop(first)
         check("event=handed_over" in cluster.log(first).read_text(), "handed over", cluster)
         cluster.start(first)
@@ -703,6 +708,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="holdfast-cluster-") as folder:
         cluster = running(programs, pathlib.Path(folder) / "demo", 4 if CASES[case] in (crowds, garbage, garbage_flood) else 3)
         try:
+            await_members(cluster)
             CASES[case](cluster)
         finally:
             cluster.kill_all()

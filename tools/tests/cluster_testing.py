@@ -31,10 +31,11 @@ def check(condition, what, cluster=None, result=None):
 
 
 def wait_until(condition, what, cluster):
+    """Returns the first true result of `condition`."""
     end = time.monotonic() + PATIENCE
     while time.monotonic() < end:
-        if condition():
-            return
+        if result := condition():
+            return result
         time.sleep(0.05)
     check(False, f"{what} within {PATIENCE} s", cluster)
 
@@ -68,6 +69,23 @@ def the_coordinator(cluster):
     return found[0]
 
 
+def await_members(cluster):
+    """Waits until all members vote, are connected and name one coordinator, and returns that one."""
+    def agreed():
+        rows = status(cluster)
+        if not all(m in rows and rows[m]["status"] == "VOTING" and rows[m]["connected"] >= MEMBERS - 1 for m in ALL):
+            return None
+        named = {rows[m]["coordinator"] for m in ALL}
+        return next((m for m in ALL if named == {m} and rows[m]["role"] == "coordinator"), None)
+    return wait_until(agreed, "all members vote, and name one coordinator", cluster)
+
+
+def catch_up(cluster):
+    """Makes every member learn what was acknowledged; an acknowledgement needs only a quorum."""
+    result = cluster.call("catchup", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE)
+    check(result.returncode == DONE, "all members catch up", cluster, result)
+
+
 class Log:
     """What was appended and acknowledged, by position; what may have been written besides."""
 
@@ -92,7 +110,8 @@ class Log:
     def append_lines(self, lines):
         entries = [f"entry {self.count + i + 1}" for i in range(lines)]
         self.count += lines
-        result = self.cluster.call("append", stdin="".join(e + "\n" for e in entries))
+        result = self.cluster.call("append", "--deadline", f"{PATIENCE}s", stdin="".join(e + "\n" for e in entries),
+                                   timeout=2 * PATIENCE)
         check(result.returncode == DONE, "lines are appended", self.cluster, result)
         positions = [int(line) for line in result.stdout.splitlines()]
         check(len(positions) == lines and positions == sorted(positions), "positions rise", self.cluster, result)

@@ -78,12 +78,13 @@ def follow(commands, addresses):
     position = result.stdout.strip()
     read = run(commands["read"])
     check(read.returncode == 0 and f"{position}\thello\n" in read.stdout, f"read: {read}")
-    shown = run(commands["status"])
-    check(shown.returncode == 0 and shown.stdout.count("VOTING") == MEMBERS, f"status: {shown}")
+    while (shown := run(commands["status"])).returncode != 0 or shown.stdout.count("VOTING") != MEMBERS:
+        check(time.monotonic() < end, f"status: {shown}")
     truncated = run(commands["truncate"])
     check(truncated.returncode == 0, f"truncate: {truncated}")
-    loaded = run([*commands["bench"], "--time", "100ms", "--warm-up", "0s"])
-    check(loaded.returncode == 0, f"bench: {loaded}")
+    # It fails if no append ends within its time.
+    while (loaded := run([*commands["bench"], "--time", "100ms", "--warm-up", "0s"])).returncode != 0:
+        check(time.monotonic() < end, f"bench: {loaded}")
     check(len(addresses) == MEMBERS, f"pages: {addresses}")
     for address in addresses:
         with urllib.request.urlopen(address, timeout=PATIENCE) as page:

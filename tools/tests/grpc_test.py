@@ -15,7 +15,7 @@ import time
 import grpc
 
 from cluster import DONE, MEMBERS, Cluster, free_ports
-from cluster_testing import ALL, PATIENCE, Authority, check, the_coordinator, votes, wait_until
+from cluster_testing import ALL, PATIENCE, Authority, await_members, check, the_coordinator, votes, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / "tools/examples/python/copy_lines.py"
@@ -241,6 +241,7 @@ def test_bad_callers(clients, cluster):
                 pass
         except TimeoutError:
             check(False, "who says nothing is sent away", cluster)
+    wait_until(lambda: refused(cluster, leader, "it sent no request in time"), "the log tells of it", cluster)
     check(len(refused(cluster, leader, "it uses another protocol")) == 1, "50 times garbage is told once", cluster)
     check(len(refused(cluster, leader, "it sent no request in time")) == 1, "and silence as well", cluster)
 
@@ -312,13 +313,13 @@ def main():
         folder = pathlib.Path(folder)
         generate(folder)
         cluster = Cluster(build / "bin", folder / "grpc")
-        cluster.configure(free_ports(4 * MEMBERS))
+        # A busy machine is not to change the coordinator.
+        cluster.configure(free_ports(4 * MEMBERS), tables=lambda bearer: '\n[tunables]\nelection_timeout = "4s"\n')
         cluster.initialise()
         cluster.start_all()
         try:
-            wait_until(lambda: votes(cluster), "all members vote", cluster)
+            await_members(cluster)
             clients = Clients(cluster)
-            clients.coordinator()
             test_example(clients, folder)
             test_reads(clients, *test_writes(clients))
             test_tails(clients)

@@ -72,13 +72,14 @@ def reads(cluster):
         )
         with urllib.request.urlopen(f"http://{cluster.http[listener]}/readyz", timeout=5) as answer:
             check(answer.status == 200, "it is ready for readers", cluster)
-    with urllib.request.urlopen(f"http://{cluster.http[4]}/status.json", timeout=5) as answer:
-        says = json.load(answer)
-        check(
-            says["learns_from"]["depth"] == cluster.found()[4]["depth"],
-            f"the page: {says}",
-            cluster,
-        )
+
+    def has_its_depth():
+        url = f"http://{cluster.http[4]}/status.json"
+        with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
+            depth = json.load(answer)["learns_from"]["depth"]
+        return depth == cluster.found().get(4, {}).get("depth")
+
+    wait_until(has_its_depth, "the page has the listener's depth", cluster)
     refused = cluster.call("read", "--at", "127.0.0.1:1", "--deadline", "1s")
     check(refused.returncode == NO_ANSWER, "nobody is there", cluster, refused)
     with subprocess.Popen(
@@ -156,13 +157,9 @@ def moves(cluster):
     wait_until(cluster.is_whole, "every listener has a place", cluster)
     log.append(1)
     for listener in LISTENERS:
-        done = cluster.call("read", "--at", cluster.clients[listener])
-        check(
-            done.stdout.count("\n") == len(log.entries),
-            f"{listener} has the whole log",
-            cluster,
-            done,
-        )
+        read = ("read", "--at", cluster.clients[listener])
+        entries = wait_until(lambda: cluster.call(*read).stdout, f"{listener} is read", cluster)
+        check(entries.count("\n") == len(log.entries), f"{listener} has the whole log", cluster)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ from cluster_growing import FOUNDERS, Growing, run_case
 from cluster_testing import (
     NO_ANSWER,
     Log,
+    await_members,
     check,
     status,
     the_coordinator,
@@ -21,8 +22,7 @@ from cluster_testing import (
 def begun(programs, folder, _case=""):
     cluster = Growing(programs, folder)
     cluster.start_all()
-    wait_until(lambda: votes(cluster), "all members vote", cluster)
-    the_coordinator(cluster)
+    await_members(cluster)
     return cluster
 
 
@@ -96,7 +96,6 @@ def refusals(cluster):
 
     other = Growing(cluster.programs, cluster.folder / "other")
     other.start(1)
-    time.sleep(1)
     cluster.refused("the cluster id differs", "add", other.addresses[1])
     other.kill_all()
 
@@ -137,8 +136,8 @@ def interrupted(cluster):
     with subprocess.Popen(
         command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
     ) as adding:
-        said = adding.stderr.readline()
-        check("cannot be reached" in said, "it names the machine that it waits for", cluster)
+        is_named = any("cannot be reached" in said for said in adding.stderr)
+        check(is_named, "it names the machine that it waits for", cluster)
         adding.send_signal(signal.SIGINT)
         check("nothing was changed" in adding.stderr.read(), "it says so", cluster)
     cluster.start(5)
@@ -148,7 +147,7 @@ def interrupted(cluster):
         wait_until(lambda: len(cluster.machines()) > 3, "the change begins", cluster)
         adding.send_signal(signal.SIGINT)
     wait_until(lambda: cluster.machines() == {1, 2, 3, 4, 5}, "it goes on by itself", cluster)
-    check(len(status(cluster)) == 5, "all of them answer", cluster)
+    wait_until(lambda: len(status(cluster)) == 5, "all of them answer", cluster)
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ from cluster_testing import (
     IN_USE,
     USAGE,
     Log,
+    catch_up,
     check,
     snapshot,
     votes,
@@ -164,6 +165,7 @@ def contradiction(rescue, listener, folder):
     cluster.start_all()
     wait_until(lambda: votes(cluster), "all members vote", cluster)
     Log(cluster).append(5)
+    catch_up(cluster)
     cluster.stop_all()
     file = Rescue(cluster, folder / "again").read(1)
     copy = rescue.folder / "contradiction"

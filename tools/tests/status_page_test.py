@@ -26,8 +26,8 @@ from cluster_testing import (
     NO_ANSWER,
     PATIENCE,
     REFUSED,
+    await_members,
     check,
-    the_coordinator,
     votes,
     wait_until,
 )
@@ -173,7 +173,7 @@ class Operator:
 
 
 def all_well(cluster, operator):
-    operator.open(next(member for member in ALL if member != the_coordinator(cluster)))
+    operator.open(min(set(ALL) - {await_members(cluster)}))
     operator.finds("Appends work.", "well", notice="^$|Appends work. member status")
     check(operator.driver.title == f"{NAME} - holdfast", f"the title: {operator.driver.title}")
     check(operator.get("/readyz") == "ready\n", "probes get what release 0.1.0 answered", cluster)
@@ -320,8 +320,8 @@ def change_under_way(cluster, operator):
 def removed(cluster, operator):
     """The change is completed, and the page is that of a machine that has left."""
     down, leaver = (member for member in ALL if member != operator.member)
-    cluster.start(down)
     operator.open(leaver)
+    cluster.start(down)
     operator.reads("notices", "This machine was removed from the members.")
     operator.reads("time", "seen from this listener")
     for member in set(ALL) - {leaver}:

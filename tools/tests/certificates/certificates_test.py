@@ -69,7 +69,8 @@ def start_listener(cluster):
     old = 'id = 1\ndata_directory = "data1"\n'
     cluster.config(4).write_text(text.replace(old, f'data_directory = "data4"\n{own}'))
     cluster.start(4)
-    cluster.logged(4, "event=ready")
+    read = (cluster.client_config, "read", "--at", f"127.0.0.1:{ports[CLIENTS_PORT]}")
+    wait_until(lambda: cluster.ask(*read).returncode == DONE, "it has the log's roles", cluster)
     return ports
 
 

@@ -10,7 +10,7 @@ import urllib.request
 
 import grpc
 from cluster import Cluster, free_ports
-from cluster_testing import ALL, ALL_MAY, PATIENCE, the_coordinator, votes, wait_until
+from cluster_testing import ALL_MAY, PATIENCE, await_members, wait_until
 from signed import Signed, Signer, pem
 
 Done = subprocess.CompletedProcess[str]
@@ -71,8 +71,7 @@ class Secured(Cluster):
         """Starts the members; returns the coordinator."""
         self.initialise()
         self.start_all()
-        wait_until(lambda: votes(self, ALL), "all vote", self)
-        return int(the_coordinator(self))
+        return int(await_members(self))
 
     def client(self, name: str, *chain: Signed) -> pathlib.Path:
         """The configuration of a client that sends `chain`."""

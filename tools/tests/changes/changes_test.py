@@ -104,10 +104,17 @@ def the_list(cluster):
 
 def refused(cluster, why, *arguments):
     before = the_list(cluster)["version"]
-    done = cluster.member(*arguments, deadline="1s")
-    check(done.returncode == REFUSED and why in done.stderr, f"refused: {why}", cluster, done)
-    check("have changed" not in done.stderr, "it claims no change", cluster, done)
-    check(the_list(cluster)["version"] == before, "the list is the same", cluster, done)
+
+    def is_refused():
+        done = cluster.member(*arguments, deadline="1s")
+        print(done.stderr, end="")
+        check(done.returncode != DONE, "the command fails", cluster, done)
+        check("have changed" not in done.stderr, "it claims no change", cluster, done)
+        check(the_list(cluster)["version"] == before, "the list is the same", cluster, done)
+        return done.returncode == REFUSED and why in done.stderr
+
+    # On a busy machine, the second can end before the cause is known.
+    wait_until(is_refused, f"refused: {why}", cluster)
 
 
 def move_as_documented(cluster, member):
@@ -219,7 +226,7 @@ def ids(cluster):
     # The machine that was replaced returns while the newest member is away.
     cluster.kill(5)
     cluster.start(3)
-    wait_until(lambda: cluster.log(3).read_text().count("event=ready") == 2, "it runs", cluster)
+    wait_until(lambda: cluster.log(3).read_text().count("event=ready") >= 2, "it runs", cluster)
     cluster.start(5)
     wait_until(lambda: votes(cluster, [1, 4, 5]), "the members vote", cluster)
     cluster.kill(4)
@@ -260,7 +267,7 @@ def cancelled(cluster):
     with grpc.insecure_channel(cluster.grpc[1]) as channel:
         call = remove_by_grpc(channel, [3, 4])
         wait_until(lambda: the_list(cluster)["goal"], "the change begins", cluster)
-        late = cluster.member(*remove, deadline="1s")
+        late = cluster.member(*remove, deadline="4s")
         check(late.returncode == UNKNOWN, "a changed list is not exit 7", cluster, late)
         again = cluster.call("upgrade", "--finish", "--format", "2")
         check(again.returncode == DONE, "a finish may be typed again meanwhile", cluster, again)

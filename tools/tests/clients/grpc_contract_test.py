@@ -228,6 +228,7 @@ def listener(cluster):
     removed = cluster.coordinator()
     cluster.run("member", "remove", removed, "--two", "--deadline", f"{PATIENCE}s")
     cluster.members.remove(removed)
+    wait_until(lambda: "upstream_found" in cluster.log(removed).read_text(), "it listens", cluster)
     cluster.coordinator()
     check_writes_at(cluster, removed)
 

@@ -148,8 +148,8 @@ def removed_while_away(cluster):
     cluster.start(3)
     await_text(cluster, cluster.log(3), "event=removed")
     cluster.run("append", "news", *LONG)
-    check("news" in cluster.run("read", "--at", cluster.address(3, "client_address"), *LONG),
-          "it has become a listener")
+    read = ("read", "--at", cluster.address(3, "client_address"), *LONG)
+    wait_until(lambda: "news" in attempt(cluster, *read).stdout, "it becomes a listener", cluster)
 
 
 def renumber(cluster, started):

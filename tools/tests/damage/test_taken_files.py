@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from cluster_testing import ALL, DONE, PATIENCE, votes, wait_until
+from cluster_testing import ALL, DONE, PATIENCE, catch_up, votes, wait_until
 
 WAIT = f"--deadline={PATIENCE}s"
 
@@ -74,6 +74,7 @@ def test_a_stop_at_once_loses_nothing(cluster):
 
 def test_status_names_the_entries_of_a_removed_table(cluster):
     append(cluster, "before")
+    catch_up(cluster)
     read_after_restart(cluster)
     take(cluster, "log/*.ldb", remove)
     await_event(cluster, "rebuilt")

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from cluster import MEMBERS, Cluster
-from cluster_testing import the_coordinator, votes, wait_until
+from cluster_testing import await_members
 from page_testing import ROOT, Shell, new_shell
 from ports import free_ports
 
@@ -53,11 +53,10 @@ def new_cluster(programs: pathlib.Path, tmp_path: pathlib.Path) -> Iterator[Call
 
 @pytest.fixture
 def cluster(new_cluster: Callable[..., Cluster]) -> Cluster:
-    """Three running members on loopback.  All vote, and one coordinates."""
+    """Three running members on loopback.  All vote, and name the same coordinator."""
     made = new_cluster()
     made.start_all()
-    wait_until(lambda: votes(made), "all members vote", made)
-    the_coordinator(made)
+    await_members(made)
     return made
 
 

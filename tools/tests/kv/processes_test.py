@@ -161,7 +161,8 @@ def test_command_line(store):
     check(store.kv("get", "nothing") == "\n", "a missing key is empty")
     check("usage" in store.kv("put", "fruit", code=2), "a missing word is explained")
     check("has no [member]" in store.kv("serve", code=2), "a client's file is no member's")
-    check(store.send(1, "3 abc") == ("failed", "malformed request"), "nonsense is refused")
+    wait_for("nonsense is refused",
+             lambda: store.send(1, "3 abc") == ("failed", "malformed request"))
     browser = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
     check(store.send(1, browser) == ("unknown", ""), "it hangs up on another protocol")
     for number in range(4):

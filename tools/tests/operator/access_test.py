@@ -17,9 +17,9 @@ from cluster_testing import (
     REFUSED,
     USAGE,
     Authority,
+    await_members,
     check,
     the_coordinator,
-    votes,
     wait_until,
 )
 from links import Links
@@ -47,8 +47,7 @@ def cluster_in(folder, tables=lambda bearer: ""):
 def start(cluster):
     cluster.initialise()
     cluster.start_all()
-    wait_until(lambda: votes(cluster), "all vote", cluster)
-    return the_coordinator(cluster)
+    return await_members(cluster)
 
 
 def edit(file, old, new):
@@ -233,13 +232,8 @@ def tls_change(folder):
                 check(cluster.stop(member) == DONE, "it stops", cluster)
                 change(member)
                 cluster.start(member)
-                wait_until(lambda: votes(cluster), "all vote", cluster)
+                await_members(cluster)
                 writer.goes_on()
-                wait_until(
-                    lambda: all(row["connected"] == 2 for row in cluster.statuses().values()),
-                    "all are connected",
-                    cluster,
-                )
 
         def allow(member):
             with open(cluster.config(member), "a") as file:

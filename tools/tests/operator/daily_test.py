@@ -22,9 +22,9 @@ from cluster_testing import (
     UNKNOWN,
     USAGE,
     Log,
+    await_members,
     check,
     running,
-    the_coordinator,
     wait_until,
 )
 from ports import free_block
@@ -130,10 +130,11 @@ def first_cluster(folder):
                 "doctor finds nothing",
                 None,
             )
-        compared = " ".join(holdfast("doctor", config=here, code=None).stdout.split())
+        patient = ("--deadline", "20s")
+        compared = " ".join(holdfast("doctor", *patient, config=here, code=None).stdout.split())
         for words in ("like this program", "that answer agree", "that answer are valid until"):
             check(words in compared, f"doctor compares the members: '{words}' in {compared}")
-        shown = holdfast("status", config=here)
+        shown = holdfast("status", *patient, config=here)
         check(shown.stdout.count(" d left") == 3, "status has the certificates", result=shown)
         (here / "orders.key").chmod(0o644)
         check("orders.key" in findings(here)["permissions"], "a key that all can read")
@@ -265,7 +266,7 @@ def pipes(folder):
     cluster = running(PROGRAMS, folder)
     config, log, patient = cluster.client_config, Log(cluster), ("--deadline", f"{PATIENCE}s")
     try:
-        the_coordinator(cluster)
+        await_members(cluster)
         lines = [f"line {number}" for number in range(3000)]
         many = ("append", "--in-flight", 200, *patient, "--key", "7:1")
         positions = holdfast(*many, config=config, stdin="\n".join(lines).encode()).stdout.split()

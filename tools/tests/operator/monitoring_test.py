@@ -113,7 +113,7 @@ def scrape_states(programs, folder):
         cluster.start(2)
         reach("recovered", link_up=6, coordinating=1, listening_depth=1, lag=0, incarnation=1)
         call("member", "add", cluster.addresses[LISTENER])
-        reach("joined", link_up=12, coordinating=1, listening_depth=0, lag=0)
+        reach("joined", link_up=12, coordinating=1, listening_depth=0, lag=0, members_changing=0)
     finally:
         cluster.kill_all()
     return states

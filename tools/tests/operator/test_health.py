@@ -7,8 +7,8 @@ import urllib.request
 
 import pytest
 
-from cluster_testing import (ALL, DONE, NO_ANSWER, PATIENCE, REFUSED, the_coordinator, votes,
-                             wait_until)
+from cluster_testing import (ALL, DONE, NO_ANSWER, PATIENCE, REFUSED, UNKNOWN, catch_up,
+                             the_coordinator, votes, wait_until)
 from links import Links
 from ports import free_ports
 
@@ -185,8 +185,11 @@ def test_no_quorum_confirms_the_coordinators_writes(new_cluster, proxies):
     links = proxies(cluster, MEMBER_PORT, listen_elsewhere(cluster, "address"))
     begin(cluster)
     leader = the_coordinator(cluster)
+    assert cluster.call("append", "confirmed", WAIT).returncode == DONE
+    catch_up(cluster)
     links.hold([(0, member) for member in ALL])
-    cluster.call("append", "--deadline=1s", "unconfirmed")
+    wait_until(lambda: cluster.call("append", "--deadline=1s", "unconfirmed").returncode == UNKNOWN,
+               "an append is in flight", cluster)
     await_verdict(cluster, NO_ANSWER,
                   f"member {leader} coordinates, but no quorum confirms its writes")
 

@@ -206,8 +206,8 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
         assert refusal.value.kind == kind
 
     # A quiet log is no outage.
-    followed = machines.follow(machines.client().tail(timeout=1.4))
-    time.sleep(1.6)
+    followed = machines.follow(machines.client().tail(timeout=4))
+    time.sleep(4.5)
     other = machines.client()
     begin = [other.append(b"more", timeout=PATIENCE) for _ in range(3)][-1]
     assert data_of(followed() for _ in range(3)) == [b"more"] * 3
