@@ -22,6 +22,11 @@ def running(site, flags="--tls"):
     site.works(1, 2, 3)
 
 
+def await_readiness(site, words):
+    for n in (1, 2, 3):
+        site.until(f"curl -s --noproxy '*' http://{site.address(200 + n)}/readyz | grep '{words}'")
+
+
 def revoked(site):
     return [each["name"] for each in json.loads(site.must("holdfast revoke --json"))["revoked"]]
 
@@ -69,14 +74,15 @@ def test_a_log_without_roles_admits_no_client_and_says_so(site):
     site.must(f"{NO_ROLES} t/member?/*.toml")
     site.found()
     site.until("holdfast status | grep 'Appends are refused: .* refuses all clients'")
-    assert all("the log has no roles" in site.why_unready(n) for n in (1, 2, 3))
+    await_readiness(site, "the log has no roles")
+    assert all(site.why_unready(n) for n in (1, 2, 3))
     site.fails(f"holdfast read {WAIT}", 6, "the log has no roles")
     said = site.fails(f"holdfast append x {WAIT}", 6, "the log has no roles")
     step = re.search("`(.*?)`", said)[1]
     site.must(step.replace("NAME", "'t client'").replace("FILE", "t/member1"))
     site.must(f"holdfast catchup --config t/member1 {WAIT}")
     site.works(1, 2, 3)
-    assert not any(site.why_unready(n) for n in (1, 2, 3))
+    await_readiness(site, "^ready$")
 
 
 def test_the_files_give_only_the_first_roles_and_never_widen_the_log(site):
@@ -84,15 +90,17 @@ def test_the_files_give_only_the_first_roles_and_never_widen_the_log(site):
     site.must(f"cp -r t with-roles && {NO_ROLES} t/member?/*.toml")
     site.found()
     site.must(f"holdfast roles set administer '*' --config t/member1 {WAIT}")
+    site.catch_up("--config t/member1")
     site.down(1, 2, 3)
     site.must("cp -r with-roles/member? t")
     site.up(1, 2, 3)
     site.must(f"holdfast roles show {WAIT}",
               "read shop\nappend shop\ntruncate (nobody)\nadminister t client\n...")
     site.must(f"holdfast roles set read --nobody {WAIT} && holdfast roles add truncate shop")
+    site.catch_up("--config t/member1")
     site.down(1, 2, 3)
     site.up(1, 2, 3)
-    site.until("holdfast status")
+    site.await_members()
     site.fails(f"holdfast read --config t/client-shop {WAIT}", 6, "lacks the role read")
     site.must(f"holdfast truncate --to 1 --config t/client-shop {WAIT}")
 
@@ -152,7 +160,7 @@ def test_a_rebuilt_store_gives_out_nothing_until_it_knows_the_roles(site, machin
     site.until("grep event=ready again.log")
     assert re.search(r"kept=[1-9]", site.must("cat again.log"))
     for client in ("client-gone", "client-audit", "member2"):
-        command = f"holdfast read --local {at} --config t/{client} --deadline 1s"
+        command = f"holdfast read --local {at} --config t/{client} {WAIT}"
         code, said = site.shell.run(command)
         assert code != 0 and "does not know the present roles" in said and "entry1" not in said
     site.up(*({1, 2, 3} - {machine}))
@@ -165,8 +173,12 @@ def test_the_http_port_shows_no_name_of_a_hold(site):
     site.must(f"holdfast retention hold payroll --from 1 {WAIT}")
     site.must(f"holdfast retention set --age 1s --yes {WAIT}")
     site.until("holdfast status | grep 'The hold payroll keeps'")
-    for member in (1, 2, 3):
+
+    def shows_the_hold(member):
         pages = "".join(site.page(member, path)[1] for path in (
             "/metrics", "/cluster.json", "/status.json", "/readyz?verbose"))
-        assert "holdfast_hold_position{" in pages and "A hold keeps" in pages
         assert "payroll" not in pages
+        return "holdfast_hold_position{" in pages and "A hold keeps" in pages
+
+    for member in (1, 2, 3):
+        site.wait(lambda: shows_the_hold(member), f"member {member} shows the hold")

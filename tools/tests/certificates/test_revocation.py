@@ -58,6 +58,7 @@ def test_removed_member(local):
     local.until("grep revoked seen")
     local.must("! grep secret seen")
     assert "secret" not in local.must(f"holdfast read --local --at {local.address(103)}")
+    local.catch_up()
     ports = [local.port + kind + n for kind in (0, 100) for n in (0, 1, 3, 4)]
     assert not any(is_admitted(local, "member3", port) for port in ports)
     assert all(is_admitted(local, "member2", port) for port in ports)
@@ -80,6 +81,7 @@ def test_grpc(shell):
     local = Operator(shell, "127.0.0.1")
     local.running(f"--tls --grpc-port {local.port + 204}")
     local.script(local.steps("holdfast new-client t audit:read"))
+    local.catch_up()
     credentials = grpc.ssl_channel_credentials(
         *(file.read_bytes() for file in files_of(local, "client-audit")))
     options = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)]
@@ -161,6 +163,7 @@ def test_a_repeated_new_key_still_revokes_the_first(local):
         (revoke,) = local.steps("holdfast renew-certificates t client-shop --new-key")
     assert "an old one still works" in local.shell.run("holdfast doctor t")[1]
     local.must(revoke)
+    local.catch_up()
     local.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
     assert "an old one" not in local.must("holdfast doctor t")
     local.must("holdfast read --config t/client-shop")

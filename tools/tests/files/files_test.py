@@ -8,7 +8,8 @@ import sys
 import time
 
 import ports
-from page_testing import ROOT, TIMEOUT, check, new_shell
+from cluster_testing import wait_until
+from page_testing import REPEATABLE, ROOT, TIMEOUT, check, new_shell
 
 WAIT = f"--deadline {TIMEOUT - 10}s"
 
@@ -35,6 +36,16 @@ class Site:
         self.found()
         # At once: the members do not listen yet.
         self.must(f"holdfast upgrade --finish {WAIT}")
+        self.await_members()
+
+    def await_members(self):
+        """A command succeeds as soon as a quorum runs, and the last member may still start."""
+        self.must("holdfast status", "Appends work.\n...")
+        self.catch_up()
+
+    def catch_up(self, flags=""):
+        """Every member learns what was acknowledged, such as a change of the roles."""
+        self.must(f"holdfast catchup {WAIT} {flags}")
 
     def file(self, n):
         return self.folder / f"t/member{n}/t-{n}.toml"
@@ -83,9 +94,15 @@ class Site:
             self.must(f"holdfast read --member {member}", entries)
 
     def fails(self, command, code, says):
-        found, said = self.shell.run(command)
-        check(found == code and says in said, f"{command}: {code} '{says}', not {found} {said}")
-        return said
+        """A command that changes nothing may first fail in other ways, but must never succeed."""
+        end = time.monotonic() + TIMEOUT
+        while True:
+            found, said = self.shell.run(command)
+            if found == code and says in said:
+                return said
+            check(found != 0 and REPEATABLE.match(command) and time.monotonic() < end,
+                  f"{command}: {code} '{says}', not {found} {said}")
+            time.sleep(0.1)
 
     def page(self, n, path):
         """The status and the text of a page at the machine's HTTP port."""
@@ -105,6 +122,9 @@ class Site:
             if time.monotonic() > end:
                 self.shell.fail(f"{command} succeeds: {done}")
             time.sleep(0.1)
+
+    def wait(self, condition, what):
+        return wait_until(condition, what, None)
 
     def follow(self, command):
         """Types the steps that the command prints."""

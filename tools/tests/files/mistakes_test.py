@@ -147,6 +147,7 @@ def sound_identities(site):
     site.new(5)
     site.lose_disk(2)
     site.works(1, 2, 4)
+    site.must(f"holdfast read --at {site.address(105)}")
     site.down(1, 2, 3, 4, 5)
     for machine in range(1, 6):
         site.must(f"test -s t-{machine}/identity && holdfast check t-{machine}")

@@ -17,7 +17,7 @@ def remote(shell):
 
 
 def finding(operator, words):
-    found = json.loads(operator.must("holdfast doctor t --json"))["findings"]
+    found = json.loads(operator.must("holdfast doctor t --json", f"...{words}..."))["findings"]
     matches = [each for each in found if words in each["text"]]
     assert matches, found
     return matches[0]
@@ -95,6 +95,7 @@ def test_a_new_cluster_has_its_roles_in_the_log_and_speaks_of_no_formats(shell):
     local.fails("holdfast append --config t/client-shop x", 6, "lacks the role append")
     local.script(steps + steps)
     local.script(local.steps("holdfast new-client t audit:read"))
+    local.catch_up()
     local.must("holdfast append --config t/client-shop x && holdfast read --config t/client-audit")
     local.fails("holdfast read --config t/client-shop", 6, "lacks the role read")
     local.must("! grep -r shop t/member*/*.toml")
@@ -118,6 +119,7 @@ def test_changes_of_roles_say_whom_they_shut_out(shell):
     said = local.fails("holdfast roles set administer 't client'", 6, "needs the role administer")
     assert "a member's file" in said
     local.must("holdfast roles add administer 't client' --config t/member1")
+    local.catch_up("--config t/member1")
     assert "warning" not in local.must("holdfast roles add truncate 't client'")
 
 

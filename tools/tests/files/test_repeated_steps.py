@@ -56,6 +56,7 @@ class Operator(Site):
         steps = self.new_cluster(flags)
         self.script(steps)
         self.append()
+        self.await_members()
         return steps
 
     def prepare_restore(self, source="t", output="r", flags=""):

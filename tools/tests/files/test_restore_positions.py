@@ -33,6 +33,7 @@ def restore(site, folder, file, output, flags=""):
     site.must(f"holdfast prepare-restore {folder} --input {file} --output {output} "
               f"--deadline 0.1s {flags}")
     said = site.must(f"holdfast restore {output} && export HOLDFAST_CONFIG={output}/client")
+    site.await_members()
     told = re.search(r"ends at position (\d+), and the log goes on at position (\d+)", said)
     return int(told[1]), int(told[2])
 
@@ -108,10 +109,11 @@ def test_positions_rise_through_every_kind_of_restore(local):
 
 
 def test_a_long_log_is_read_and_copied_across_the_gap(local):
-    local.must(f"seq 6000 | holdfast append {WAIT} >/dev/null && holdfast read >before")
+    fill = f"seq 6000 | holdfast append --in-flight 16 {WAIT} >/dev/null"
+    local.must(f"{fill} && holdfast read >before")
     back_up(local, "b")
     restore(local, "t", "b", "r")
-    local.must(f"seq 6000 | holdfast append {WAIT} >/dev/null && holdfast read >after")
+    local.must(f"{fill} && holdfast read >after")
     local.must("head -n 6001 after | cmp - before && wc -l <after", "12001\n")
     local.stop("t-2")
     local.must("rm -r t-2 && holdfastd --config r/member2 </dev/null &>2.log &")

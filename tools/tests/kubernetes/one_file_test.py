@@ -40,7 +40,8 @@ def founding(site):
 
     site.write()
     site.up(1, 2)
-    site.fails(f"{init(1)} --deadline 100ms", 7, "member 3 does not answer")
+    site.until(f"{init(1)} --deadline 100ms &>said; "
+               "test $? = 7 && grep 'member 3 does not answer' said")
     site.up(3)
     is_not_initialised(3)
     site.fails("holdfast init --config t/member3", 5, "--running")

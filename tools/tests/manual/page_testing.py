@@ -17,7 +17,7 @@ import unpacked
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TIMEOUT = 60  # seconds for one command: for a busy machine
 # Commands that change nothing.  A reader repeats them until the cluster has come that far.
-REPEATABLE = re.compile(r"cat |holdfast (status|read|member list)\b")
+REPEATABLE = re.compile(r"cat |holdfast (status|doctor|read|member list|\w+ show)\b")
 # Bash reports a killed job in the output of whichever command comes next.
 KILLED_JOB = re.compile(r"^bash: .*\d+ Killed .*\n", re.M)
 # The ports that pages use: those of up to four machines, for members, clients, HTTP and gRPC.

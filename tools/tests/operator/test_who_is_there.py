@@ -29,8 +29,8 @@ def test_readers(local):
     local.until("grep entry seen && "
                 "holdfast status --readers | grep 'audit .* listener .* 0  *[0-9]* s ago'")
     local.must("kill -STOP $reader; seq 50 | holdfast append")
-    (stalled,) = readers(local)
-    assert stalled["behind"] == 50 and stalled["address"].startswith("127.0.0.1:")
+    local.wait(lambda: [each["behind"] for each in readers(local)] == [50], "the reader is behind")
+    assert readers(local)[0]["address"].startswith("127.0.0.1:")
     local.must("kill -9 $reader")
     local.until("holdfast status --readers | grep 'No reader'")
     local.stop("t-3")

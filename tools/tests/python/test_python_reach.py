@@ -91,6 +91,7 @@ def test_a_tail_after_a_change_of_the_authority(secured):
         goes_on, ends = renewed.tail(), forgotten.tail()
         for n in (1, 2, 3):
             secured.script(secured.steps(f"holdfast renew-certificates t --change-authority {n}"))
+            secured.until("! holdfast doctor t | grep 'uses other certificates'")
         for member in (1, 2, 3):
             secured.stop(f"t-{member}")
             secured.must(f"holdfastd --config t/member{member} 2>>{member}.log &")
