@@ -51,6 +51,7 @@ class Members(Wardens):
             writer.stdin.write(entry(number))
         writer.stdin.close()
         assert writer.wait() == DONE
+        self.run("catchup")
         self.roll()
 
     def stop(self, *members):
@@ -69,15 +70,13 @@ class Members(Wardens):
                 return
         raise AssertionError(f"member {member} has entry {number} in no table")
 
-    def told(self):
-        return " ".join(self.run("status", code=None).split())
-
     def metric(self, member, name):
         return float(re.search(rf"^holdfast_{name}{{\S* (\S+)", self.page(member, "/metrics"),
                                re.M)[1])
 
     def read(self, member):
         """Returns a digest of the numbered entries, and the other entries."""
+        self.await_ready(member)
         reader = self.client("read", *self.at(member))
         digest, others = hashlib.sha256(), []
         for line in reader.stdout:
@@ -167,9 +166,9 @@ def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
         assert members.read(member) == (digest_of(count), load.acknowledged)
         assert "checksum mismatch" in members.event(member, "damage_found")
         assert members.status(member)["incarnation"] == 0
-        assert not (members.data(member) / "log.damaged").exists()
+        members.wait(lambda: not (members.data(member) / "log.damaged").exists(), "the copy goes")
         assert_alert(members, member)
-    assert "Members 1, 2, 3 found damage on their disks" in members.told()
+    members.await_status("Members 1, 2, 3 found damage on their disks")
     examined = members.offline("doctor", "--config", members.config(1), code=None)
     assert "has had damage within the last day" in " ".join(examined.split())
     lost = [int(re.search(r"lost=(\d+)", members.event(m, "rebuilt"))[1]) for m in MEMBERS]
@@ -186,8 +185,8 @@ def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
         members.flip(member, 500)
     for member in (1, 2):
         members.event(member, "rebuilt")
-    members.wait(lambda: "has yet to fetch" in members.told(), "the status tells of lost positions")
-    assert members.status(1)["lost"] > 0
+    members.await_status("has yet to fetch")
+    members.wait(lambda: members.status(1).get("lost"), "member 1 has lost positions")
     assert members.metric(1, "lost_positions") > 0 and not members.page(1, "/readyz")
     members.kill(1)
     members.launch(1)
@@ -206,6 +205,7 @@ def test_the_setting_stop_keeps_exit_code_3_until_a_start_with_repair(members):
     assert members.exit_code(2) == DAMAGED
     members.launch(2, "--repair")
     members.event(2, "repaired")
+    members.await_ready(2)
     assert members.status(2)["incarnation"] == 0 and members.read(2)[0] == digest_of(1000)
 
 
@@ -266,7 +266,7 @@ def test_a_service_goes_on_after_the_repair(members):
     members.flip(2, text=b"entry_1_")
     members.event(2, "repaired")
     members.await_ready(2)
-    assert members.run("query", "k", "--stale", *members.at(2)).startswith("entry_1_")
+    assert members.query_at(2, "k", "--stale").startswith("entry_1_")
 
 
 def rescue(members, member, directory=None):

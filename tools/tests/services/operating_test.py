@@ -230,7 +230,7 @@ def first_start(cluster):
         cluster.run("init", "--running", *WAIT, config=cluster.config(member))
     check(cluster.submit("transfer first bank client0 1") == "1", "a command works", cluster)
     for member in cluster.members:
-        check(cluster.events(member, "first_start_allowed"), "it has started again", cluster)
+        cluster.await_event(member, "first_start_allowed")
         check_once(cluster, member, {"first"}, {"first"})
 
 
@@ -251,7 +251,8 @@ def hosted(cluster):
     cluster.run("member", "add", cluster.address(4, "address"), *WAIT)
     check(cluster.address(4, "address") in cluster.run("member", "list", *WAIT), "it is listed")
     wait_until(lambda: cluster.own_status(4).get("status") == "VOTING", "it votes", cluster)
-    wait_until(lambda: cluster.attempt("status").returncode == DONE, "status works", cluster)
+    wait_until(lambda: (done := cluster.attempt("status")).returncode == DONE
+               and done.stdout.startswith(b"Appends work.\n"), "status works", cluster)
     findings = json.loads(cluster.attempt("doctor", "--json", *WAIT).stdout)["findings"]
     check(not [each for each in findings if "start it" in each["next_step"]],
           f"doctor finds all members: {findings}", cluster)

@@ -34,8 +34,7 @@ def test_a_report_that_fails_is_turned_off(warden, failure, why):
     for member in MEMBERS:
         assert why in warden.event(member, "service_report_failed")
     assert warden.run("query", "report") == failure
-    assert "metrics of its service are turned off" in " ".join(
-        warden.run("status", code=None).split())
+    warden.await_status("metrics of its service are turned off")
 
     # The next starts apply no command that would make report() fail.
     warden.run("submit", "put report nothing")

@@ -31,15 +31,16 @@ def new(programs, tmp_path):
         print(f"--- {log.name}", *log.read_text().splitlines()[-25:], sep="\n")
 
 
-def words_of(text):
-    return " ".join(text.split())
-
-
 def write_history(warden):
     """Release 1 ignores the value that `delete` expects."""
     for command in ("put k a", "delete k other", "put j b"):
         warden.run("submit", command)
     warden.await_check()
+
+
+def await_kept_answer(warden, member, line):
+    file = warden.data(member) / "log/state/answers.txt"
+    warden.wait(lambda: file.exists() and line in file.read_text(), f"member {member} keeps {line}")
 
 
 def discard(warden, member):
@@ -57,16 +58,15 @@ def test_going_back_keeps_the_answers_of_the_later_program(new):
     for member in MEMBERS:
         warden.restart(member, "release=1")
         warden.await_service(member, "suspended")
-        said = words_of(warden.run("status", code=None))
-        assert ("No member has the state" if member == 3 else "runs an earlier program") in said
+        warden.await_status("No member has the state" if member == 3 else "runs an earlier program")
         assert "--discard-from" in warden.run("service", "snapshot", "--accept", 1, code=REFUSED)
     warden.restart(3, "release=2", "mistake=fix")
     warden.await_ready(3)
-    assert "`holdfast service snapshot --accept 3`" in words_of(warden.run("status", code=None))
+    warden.await_status("`holdfast service snapshot --accept 3`")
     warden.run("service", "snapshot", "--accept", 3)
     warden.await_ready(*MEMBERS)
     warden.roll("release=1")
-    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"a"}
+    assert {warden.query_at(member, "k") for member in MEMBERS} == {"a"}
 
 
 def test_no_member_is_accepted_unawares_while_no_quorum_agrees(new):
@@ -90,8 +90,8 @@ def test_a_new_machine_needs_the_program(new):
 
     plain = [warden.program.parent.parent / "bin/holdfastd", "--config", warden.config(4)]
     warden.processes[4] = subprocess.Popen(plain, stderr=subprocess.DEVNULL)
-    warden.wait(lambda: "runs a service, and the other does not" in warden.run(
-        "member", "add", address, code=REFUSED, deadline="2s"), "holdfastd is refused")
+    warden.await_output("runs a service, and the other does not", "member", "add", address,
+                        code=REFUSED, deadline="2s")
     warden.restart(4)
     warden.await_ready(4)
     warden.run("member", "add", address)
@@ -102,15 +102,13 @@ def test_a_fix_in_apply_is_named_before_it_answers(new):
     write_history(warden)
     warden.restart(1, "mistake=fix")
     assert "a check in the log" in warden.event(1, "service_diverged")
+    warden.await_status("Member 1 differs in its answers or its state, and is suspended")
     for flags in ((), ("--stale",), ("--watch",)):
         assert "suspended" in warden.run("query", "k", *flags, *warden.at(1), code=NO_ANSWER)
     assert not warden.page(1, "/readyz")
     for metric in ("suspended", "differs"):
         assert re.search(rf"holdfast_service_{metric}{{\S* 1", warden.page(1, "/metrics"))
-    assert "Member 1 differs in its answers or its state, and is suspended" in words_of(
-        warden.run("status", code=None))
-    answers = (warden.data(1) / "log/state/answers.txt").read_text()
-    assert '"delete k other" -> "conflict"' in answers
+    await_kept_answer(warden, 1, '"delete k other" -> "conflict"')
 
     warden.run("backup", "--output", "backup")
     for setting, code, answer in (("mistake=", 0, "deleted"), ("mistake=fix", 14, "conflict")):
@@ -136,7 +134,7 @@ def test_a_fix_can_be_accepted(new):
     warden.await_service(2, "suspended")
     assert "member 2 has written" in discard(warden, 2)
     warden.await_ready(*MEMBERS)
-    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"a"}
+    assert {warden.query_at(member, "k") for member in MEMBERS} == {"a"}
 
 
 def test_a_new_command_before_the_end_of_the_roll(new):
@@ -146,12 +144,11 @@ def test_a_new_command_before_the_end_of_the_roll(new):
     warden.lead(1)
     assert warden.run("submit", "clear") == "1"
     assert "a quorum" in warden.event(1, "service_diverged")
-    warden.wait(lambda: (warden.data(2) / "log/state/answers.txt").exists(), "2 keeps its answers")
-    assert '"clear" -> "nothing"' in (warden.data(2) / "log/state/answers.txt").read_text()
+    await_kept_answer(warden, 2, '"clear" -> "nothing"')
     assert warden.run("query", "k") == "a"
     discard(warden, 1)
     warden.await_ready(*MEMBERS)
-    assert {warden.run("query", "k", *warden.at(member)) for member in MEMBERS} == {"none"}
+    assert {warden.query_at(member, "k") for member in MEMBERS} == {"none"}
 
 
 def test_the_real_clock_in_apply(new):
@@ -171,7 +168,8 @@ def test_a_command_that_stops_every_member_is_skipped(new, command):
     warden = new().found()
     warden.run("submit", "put k a")
     warden.run("retention", "hold", "audit", "--from", 0)
-    warden.run("submit", command, code=UNKNOWN, deadline="1s")
+    # On a busy machine the second can end before the command is sent.
+    warden.await_output("", "submit", command, code=UNKNOWN, deadline="1s")
     # A member stops only if it learns that the command is chosen, so the others go on first.
     flags = {}
 
@@ -206,11 +204,11 @@ def test_a_skip_does_not_lose_a_command_that_a_member_has_answered(new):
         assert warden.exit_code(member) == SERVICE_FAILED
         warden.launch(member, "--skip", re.search(r"--skip (\d+:\w+)", warden.log(member))[1])
         warden.await_service(member, "suspended")
-    assert "--accept MEMBER" in words_of(warden.run("status", code=None))
+    warden.await_status("--accept MEMBER")
     assert "--discard-from" in warden.run("service", "snapshot", "--accept", 2, code=REFUSED)
     warden.run("service", "snapshot", "--accept", 1)
     warden.await_ready(*MEMBERS)
-    assert {warden.run("query", "throw", *warden.at(member)) for member in MEMBERS} == {"applied"}
+    assert {warden.query_at(member, "throw") for member in MEMBERS} == {"applied"}
 
 
 def test_an_outage_ends_no_lease(new):
@@ -233,7 +231,7 @@ def test_the_wrong_program_stops(new):
     assert re.search(r'Warden.", but this program is ."Tickets', warden.event(3, "service_failed"))
     warden.launch(3)
     warden.await_ready(3)
-    assert warden.run("query", "k", *warden.at(3)) == "a"
+    assert warden.query_at(3, "k") == "a"
 
 
 def test_tokens_rise_after_a_restore(new, programs):
@@ -372,7 +370,7 @@ def test_the_finish_during_a_change_of_the_members_waits_for_every_program(new):
     warden.await_ready(2)
     warden.wait(lambda: not listed()["goal"], "the change ends by itself")
     assert [member["member"] for member in listed()["members"]] == [1, 2]
-    assert "the service uses version 2" in warden.run("upgrade", "--finish")
+    warden.await_output("the service uses version 2", "upgrade", "--finish")
 
 
 def test_a_restore_that_changes_the_state_is_noticed(new):
@@ -417,6 +415,7 @@ def test_a_watch_that_crashes_stops_one_member(new):
         warden.run("submit", "put crash now")
         assert watch.wait() == REFUSED
     warden.run("submit", "put k a")
+    warden.wait(lambda: any("service_crashed" in warden.log(m) for m in MEMBERS), "it is logged")
     assert sum("service_crashed" in warden.log(member) for member in MEMBERS) == 1
 
 

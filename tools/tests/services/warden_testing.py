@@ -18,7 +18,9 @@ class Wardens:
         self.members = members
         self.programs, self.folder, self.name = programs, folder, "w"
         self.program = programs.parent / "test/test_warden"
-        self.port = free_block([100 * kind + each - 1 for kind in range(4) for each in members])
+        # One more machine may join.
+        machines = range(len(members) + 1)
+        self.port = free_block([100 * kind + each for kind in range(4) for each in machines])
         self.processes = {}
         self.offline("new-cluster", "--name", "w", "--port", self.port, "--data", folder, *flags,
                      *["127.0.0.1"] * len(members))
@@ -73,9 +75,12 @@ class Wardens:
     def line(self, *arguments):
         return [self.programs / "holdfast", *map(str, arguments)]
 
-    def offline(self, *arguments, code=0):
-        done = subprocess.run(self.line(*arguments), cwd=self.folder, capture_output=True,
+    def call(self, *arguments):
+        return subprocess.run(self.line(*arguments), cwd=self.folder, capture_output=True,
                               text=True, timeout=2 * PATIENCE, check=False)
+
+    def offline(self, *arguments, code=0):
+        done = self.call(*arguments)
         codes = code if isinstance(code, tuple) else (code,)
         assert code is None or done.returncode in codes, done
         return (done.stdout + done.stderr).strip()
@@ -83,6 +88,29 @@ class Wardens:
     def run(self, *arguments, code=0, deadline=f"{PATIENCE}s"):
         return self.offline(*arguments, "--config", f"{self.name}/client", "--deadline", deadline,
                             code=code)
+
+    def await_output(self, words, *arguments, code=0, deadline=f"{PATIENCE}s"):
+        """Repeats the command until it says `words`, with that exit code.  Returns all it says."""
+        line = (*arguments, "--config", f"{self.name}/client", "--deadline", deadline)
+        said = []
+
+        def says_them():
+            done = self.call(*line)
+            said.append(" ".join((done.stdout + done.stderr).split()))
+            return code in (None, done.returncode) and words in said[-1]
+
+        try:
+            self.wait(says_them, f"{arguments} says: {words}")
+        finally:
+            print(*said[-1:])
+        return said[-1]
+
+    def await_status(self, words):
+        self.await_output(words, "status", code=None)
+
+    def query_at(self, member, *arguments):
+        """Returns the first answer.  A single `query --at` fails while the member restores."""
+        return self.await_output("", "query", *arguments, *self.at(member))
 
     def at(self, member):
         return "--at", f"127.0.0.1:{self.port + 99 + member}"
@@ -110,6 +138,8 @@ class Wardens:
             self.wait(lambda: self.page(member, "/readyz"), f"member {member} is ready")
 
     def lead(self, member):
+        # A member whose service is not ready would pass the role on.
+        self.await_ready(member)
         self.wait(lambda: self.run("hand-over", "--to", member, code=None) == str(member),
                   f"member {member} coordinates")
 
