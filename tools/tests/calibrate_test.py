@@ -2,10 +2,8 @@
 """holdfast-sim calibrate as a person or a script meets it: calibrate_test.py PROGRAM CASE"""
 
 import json
-import signal
-import time
 
-from sim_testing import call, check, expect_exit, play, start
+from sim_testing import call, check, expect_exit, interrupt_after, play, start
 
 
 def figures(folder):
@@ -39,8 +37,7 @@ def names(folder):
 def interrupt(folder):
     """Ctrl-C in the middle ends it soon, and it says where it was."""
     program = start("calibrate", "paxos-3", "paxos-3", "paxos-3", "paxos-3", "paxos-3", "paxos-3", cwd=folder)
-    time.sleep(0.5)
-    program.send_signal(signal.SIGINT)
+    interrupt_after(0.5, program)
     _, error = program.communicate(timeout=60)
     check(program.returncode == 130 and "interrupted in paxos-3" in error, f"exit {program.returncode}: {error}")
 

@@ -2,10 +2,8 @@
 """holdfast-sim explore as a person or a script meets it: explore_test.py PROGRAM CASE"""
 
 import json
-import signal
-import time
 
-from sim_testing import call, check, expect_exit, play, start
+from sim_testing import call, check, expect_exit, interrupt_after, play, start
 
 
 def certificate(folder, *arguments, code=0):
@@ -160,8 +158,7 @@ def resume(folder):
     for key in ("states", "transitions", "depth", "terminals", "states_sum", "terminals_sum"):
         check(rest[key] == whole[key], f"in two sessions it meets the same {key}")
     program = start("explore", "empty", "--budget", "elect=2", "--order", "depth", "--resume", "more", cwd=folder)
-    time.sleep(1)
-    program.send_signal(signal.SIGINT)
+    interrupt_after(1, program)
     out, _ = program.communicate(timeout=60)
     check(program.returncode == 130 and "saved in 'more'" in out, f"Ctrl-C keeps it: exit {program.returncode}: {out}")
     for content, words in ((kept[:-1], "is damaged or cut off"), (kept[:100] + b"?" + kept[101:], "kept"),
@@ -259,8 +256,7 @@ def limits(folder):
     check("states on the current path" in deep.stdout and "were not explored" in deep.stdout, "partial, depth first", deep)
     check(frontier["ways"] >= frontier["ways_out_of"] > 0 and 0 < frontier["from_depth"] <= part["depth"], f"its frontier: {frontier}")
     program = start("explore", "empty", "--budget", "elect=2,crash=1", cwd=folder)
-    time.sleep(1)
-    program.send_signal(signal.SIGINT)
+    interrupt_after(1, program)
     out, _ = program.communicate(timeout=60)
     check(program.returncode == 130 and "interrupted: " in out, f"exit {program.returncode}: {out}")
 

@@ -1,9 +1,12 @@
 """What the tests of the program holdfast-sim share: PROGRAM CASE on the command line."""
 
 import pathlib
+import re
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 
 PROGRAM = ""
 
@@ -30,6 +33,20 @@ def start(*arguments, cwd, **how):
     """Starts the program and does not wait for it."""
     return subprocess.Popen([PROGRAM, *map(str, arguments)], cwd=cwd, text=True, stdin=subprocess.DEVNULL,
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, **how)
+
+
+def interrupt_after(seconds, program):
+    """Sends Ctrl-C so long after the program has begun to catch it."""
+    def catches_it():
+        caught = re.search(r"SigCgt:\s+(\w+)", pathlib.Path(f"/proc/{program.pid}/status").read_text())[1]
+        return int(caught, 16) >> (signal.SIGINT - 1) & 1
+
+    end = time.monotonic() + 60
+    while not catches_it():
+        check(program.poll() is None and time.monotonic() < end, "the program catches Ctrl-C")
+        time.sleep(0.01)
+    time.sleep(seconds)
+    program.send_signal(signal.SIGINT)
 
 
 def play(cases):
