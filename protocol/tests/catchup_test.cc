@@ -117,7 +117,7 @@ TEST_F(CatchUpTest, WhatAVotingMemberIsToldWithoutAskingGoesWithItsNextVote) {
   Cluster cluster({.change = [](NodeOptions& options) { options.fetched_apart_bytes = 1 << 20; }});
   // The election decides position 0, and member 3 hears only the Learned message for it.
   cluster.rule = test::drop([](const SentMessage& m) {
-    return m.as<FetchRequest>() || (m.to.value == 3 && !m.as<Learned>());
+    return m.as<FetchRequest>() || (m.to.value == 3 && !m.as<Learned>() && !test::is_recall(m));
   });
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_TRUE(cluster.run_until([&] { return cluster.image(3).learned({0}); }));
@@ -240,7 +240,7 @@ TEST_F(CatchUpTest, ATruncatedPrefixIsSkippedInOneStepWithOneTombstone) {
 }
 
 TEST_F(CatchUpTest, BeginMayBeOnePastTheEnd) {
-  Cluster cluster;
+  Cluster cluster({.change = [](NodeOptions& o) { o.witness_deadline = Duration::seconds(1); }});
   write_without_three(cluster, 3);
   ASSERT_EQ(cluster.truncate(1, Position{4}).position, Position{4});
   idle(cluster);
@@ -305,6 +305,7 @@ TEST_F(CatchUpTest, AnElectionFillsALongRangeAlthoughAMemberIsDown) {
 TEST_F(CatchUpTest, FetchesWaitForAMemberThatReadsOneAtATime) {
   Cluster cluster({.change = [](NodeOptions& options) {
     options.reads_in_flight_max = 1;
+    options.witness_deadline = Duration::seconds(1);
     options.fetch_positions_max = 8;
     options.fetches_in_flight = 8;
   }});

@@ -163,6 +163,7 @@ TEST(Together, OnePositionOfAFrameMayBeRefused) {
                     .boot = {77},
                     .request = {1},
                     .body = PromiseRequest{.ballot = higher, .position = Position{2}}};
+  envelope.version = 1;
   cluster.deliver(NodeId{3}, Codec().encode(envelope));
   cluster.run_for(Duration::milliseconds(20));
   std::vector<std::pair<Answer, std::uint64_t>> told;

@@ -646,10 +646,15 @@ TEST_F(CoordinatorTest, ForeignDirectoriesAreRefusedWithBothNames) {
   EXPECT_THAT(refused([](Metadata& m) { m.log = 8; }), ::testing::HasSubstr("log 8"));
   EXPECT_THAT(refused([](Metadata& m) { m.member = NodeId{3}; }),
               ::testing::HasSubstr("belongs to member 3, but the configuration says 2"));
+  // Only a directory without a list depends on the configured members.
   EXPECT_THAT(
-      refused([](Metadata& m) { m.config = 5; }),
+      refused([](Metadata& m) {
+        m.list = {};
+        m.config = 5;
+      }),
       ::testing::HasSubstr("another member list (digest 5), but the configuration says 1, 2, 3"));
   EXPECT_THAT(refused([](Metadata& m) {
+                m.list = {};
                 m.config = Membership({NodeId{1}, NodeId{2}, NodeId{9}}).digest();
               }),
               ::testing::HasSubstr("the members 1, 2, 9, but the configuration says 1, 2, 3"));

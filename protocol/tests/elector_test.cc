@@ -19,6 +19,8 @@ using test::SentMessage;
 
 constexpr Duration kTimeout = Duration::milliseconds(500);
 constexpr Duration kInterval = Duration::milliseconds(50);
+// The members check each other's boots at the start, so that a first canvass need not wait for it.
+constexpr Duration kGreeting = Duration::milliseconds(8);
 
 Duration ms(std::int64_t n) {
   return Duration::milliseconds(n);
@@ -33,6 +35,7 @@ ClusterOptions automatic(std::uint8_t members = 3,
         options.heartbeat_interval = kInterval;
         options.election_timeout = kTimeout;
         options.preference = preference;
+        options.witness_deadline = kGreeting;
       }};
 }
 

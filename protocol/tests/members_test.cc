@@ -86,7 +86,7 @@ WriteResult append_at(Cluster& cluster, std::uint8_t by, std::uint64_t time_ms) 
   }));
 }
 
-TEST_F(Members, entries_get_stamps_with_the_first_list_and_these_never_fall) {
+TEST_F(Members, the_stamps_of_entries_never_fall) {
   Cluster cluster(with_newcomers(3, 1));
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_TRUE(append_at(cluster, 1, 100).ok());
@@ -106,8 +106,9 @@ TEST_F(Members, entries_get_stamps_with_the_first_list_and_these_never_fall) {
   std::vector<Stamp> stamps;
   for (const Entry& entry : entries.value())
     stamps.push_back(entry.stamp);
-  EXPECT_THAT(stamps,
-              ElementsAre(Stamp{}, Stamp{200, 5}, Stamp{200, 10}, Stamp{200, 15}, Stamp{300, 20}));
+  EXPECT_THAT(
+      stamps,
+      ElementsAre(Stamp{100, 5}, Stamp{200, 10}, Stamp{200, 15}, Stamp{200, 20}, Stamp{300, 25}));
 }
 
 TEST_F(Members, retention_survives_changes_truncations_and_restarts) {
@@ -259,7 +260,7 @@ TEST_F(Members, nothing_is_written_while_a_newcomer_is_down) {
   }));
   EXPECT_EQ(result.failure, Failure::kDeadline);
   EXPECT_EQ(result.why, "4 does not answer");
-  EXPECT_EQ(cluster.node(1).members().version(), 0u);
+  EXPECT_EQ(cluster.node(1).members().version(), 1u);
   EXPECT_TRUE(cluster.append(1, "a").ok());
 }
 
@@ -293,14 +294,6 @@ TEST_F(Members, a_change_that_is_cancelled_is_no_success) {
   EXPECT_TRUE(cancelled.ok()) << cancelled.why;
   EXPECT_THAT(ids(cluster, 1), ElementsAre(1, 2, 3, 4));
   EXPECT_EQ(cluster.wait(adding).failure, Failure::kNewMembers);
-}
-
-TEST_F(Members, a_log_whose_members_never_change_says_nothing_of_them) {
-  Cluster cluster;
-  ASSERT_TRUE(cluster.elect(1).ok());
-  ASSERT_TRUE(cluster.append(1, "a").ok());
-  EXPECT_FALSE(cluster.image(1).metadata().list);
-  EXPECT_EQ(cluster.node(1).directory(), DirectoryId{});
 }
 
 }  // namespace

@@ -234,7 +234,8 @@ TEST(MesosBugs, B17AnElectionWhileOthersDoNotVoteYetIsToldSoAtOnce) {
   ASSERT_TRUE(becomes_voter(cluster, 1));
   const Instant asked = cluster.now();
   EXPECT_EQ(cluster.elect(1).failure, Failure::kTooFewVoters);
-  EXPECT_LT(cluster.now() - asked, Duration::milliseconds(100)) << "no deadline has to end";
+  // The first request only brings the others the list of members, so it is repeated once.
+  EXPECT_LT(cluster.now() - asked, NodeOptions().resend_min * 2) << "no deadline has to end";
   cluster.rule = {};
   ASSERT_TRUE(becomes_voter(cluster, 2));
   EXPECT_TRUE(cluster.elect(1).ok());

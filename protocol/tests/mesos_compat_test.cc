@@ -96,7 +96,7 @@ Ballot promise_and_forget(Cluster& cluster) {
   cluster.run_for(Duration::milliseconds(250));
   cluster.rule = [](const SentMessage& m) {
     const bool told = m.from.value == 2 && m.to.value == 3 && m.as<PromiseRequest>();
-    return told ? Fate::kDeliver : Fate::kDrop;
+    return told || test::is_recall(m) ? Fate::kDeliver : Fate::kDrop;
   };
   cluster.start_elect(2);
   cluster.run_for(Duration::milliseconds(20));

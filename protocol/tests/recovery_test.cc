@@ -202,9 +202,11 @@ TEST(Recovery, AConfirmationThatComesTwiceCostsOneWriteAndCountsOnce) {
   cluster.boot(2);
   ASSERT_TRUE(comes_to_vote(cluster, 3));
   cluster.run_for(Duration::seconds(1));
+  // Later batches store the mark of member 3, and repeat the rest of the metadata.
   std::size_t noted = 0;
   for (const WriteBatch& batch : cluster.member(1).image.batches) {
-    noted += batch.metadata && batch.metadata->known.voted(NodeId{3}) == Incarnation{1} ? 1 : 0;
+    noted += batch.metadata && batch.metadata->known.voted(NodeId{3}) == Incarnation{1} &&
+             !batch.metadata->marks.contains(NodeId{3});
   }
   EXPECT_EQ(noted, 1u);
 }
@@ -521,7 +523,7 @@ TEST_F(Outnumbered, ANumberThatWasTakenWhileVotingIsAnnouncedAndThenThereIsQuiet
   EXPECT_EQ(asked, 0);
 }
 
-TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndItCostsNoWrite) {
+TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndOnlyItsMarkIsWritten) {
   Cluster cluster;
   cluster.wipe(3);
   ASSERT_TRUE(comes_to_vote(cluster, 3));
@@ -535,7 +537,7 @@ TEST(Recovery, AVoterAnnouncesItsNumberOnceInEveryBootAndItCostsNoWrite) {
   cluster.restart(3);
   cluster.run_for(Duration::seconds(60));
   EXPECT_EQ(announced, 2);
-  EXPECT_EQ(cluster.member(1).image.batches.size(), written);
+  EXPECT_EQ(cluster.member(1).image.batches.size(), written + 1);
   // Member 2 has never lost its disk, so after its restart it sends no announcement of a new
   // incarnation (disk generation).  The count stays at the two that member 3 sent.
   cluster.restart(2);
@@ -570,8 +572,9 @@ TEST(Recovery, AnAnnouncementThatNobodyConfirmsIsMadeLessAndLessOften) {
 
 // --- old copies of directories
 
+// Incarnations reveal the copy even if no member has a mark of it.
 TEST(Recovery, AnOldCopyOfADirectoryStartsOver) {
-  Cluster cluster;
+  Cluster cluster({.change = [](NodeOptions& options) { options.keeps_marks = false; }});
   ASSERT_TRUE(cluster.elect(1).ok());
   ASSERT_EQ(cluster.append(1, "a").outcome, Outcome::kOk);
   cluster.crash(3);
@@ -658,7 +661,7 @@ TEST_F(Outnumbered, ACopyFromBeforeItWasRenumberedStartsOver) {
   cluster_.crash(kVictim);
   cluster_.member(kVictim).image = copy;
   cluster_.boot(kVictim);
-  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.reached(Point::kStaleDirectory); }));
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.reached(Point::kOlderCopy); }));
   ASSERT_TRUE(cluster_.run_until(
       [&] { return metadata(cluster_, kVictim).incarnation == Incarnation{4}; }));
   ASSERT_TRUE(comes_to_vote(cluster_, kVictim));

@@ -176,6 +176,11 @@ inline Rule hold(std::function<bool(const SentMessage&)> which) {
   };
 }
 
+// Returns true for the messages by which two members check each other's boots.
+inline bool is_recall(const SentMessage& m) {
+  return m.as<RecallRequest>() != nullptr || m.as<RecallReply>() != nullptr;
+}
+
 inline bool writes(const SentMessage& m, std::uint64_t position) {
   const auto* request = m.as<WriteRequest>();
   return request && request->position.value == position;

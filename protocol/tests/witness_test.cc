@@ -95,6 +95,7 @@ TEST_F(Witnesses, ACopyLearnsNothingWhileItWaits) {
 
 TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   cluster.restart(2);
+  cluster.run_for(Cluster::kLatency * 4);
   EXPECT_TRUE(cluster.node(2).is_ready());
   cluster.crash(3);
   cluster.restart(2);

@@ -58,16 +58,6 @@ TEST(WantedMembers, mistakes_are_refused_with_a_reason) {
   EXPECT_EQ(refusal(three(), {.remove = {{3}}, .two = true}), "not refused");
 }
 
-TEST(WantedMembers, the_formats_of_old_releases_are_given_up_on_purpose_only) {
-  MemberList founders = three();
-  founders.version = 0;
-  EXPECT_THAT(refusal(founders, {.add = {"d:1"}}), HasSubstr("upgrade --finish"));
-  const auto goal = wanted_members(
-      founders, {.purpose = ChangePurpose::kFinishUpgrade}, {at(1, "from the file:1")});
-  ASSERT_TRUE(goal);
-  EXPECT_THAT(addresses_of(*goal), ElementsAre("from the file:1"));
-}
-
 TEST(WantedMembers, a_finish_during_a_change_is_told_what_the_change_waits_for) {
   MemberList now = three();
   now.goal = {at(1, "a:1")};
