@@ -2,7 +2,7 @@
 holdfast_layer(storage
   HEADERS damage_note.h database.h durable_store.h file_scrub.h file_watch.h inspect.h key_format.h learned_mark.h
     leveldb_store.h memory_store.h
-    learned_state.h note_keeper.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
+    learned_state.h note_keeper.h old_records.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
     known_state.h repair/damaged_survivor.h repair/findings.h repair/rebuild.h repair/repairing_store.h
     repair/replacement.h repair/salvage.h repair/sequence_spans.h repair/version_merge.h
   SOURCES
@@ -27,7 +27,8 @@ holdfast_test(storage_format_test PROGRAM storage_tests
 holdfast_test(leveldb_store_test PROGRAM storage_tests
   SOURCES tests/learned_mark_test.cc tests/leveldb_store_test.cc DEPS storage)
 holdfast_test(store_test PROGRAM storage_tests
-  SOURCES store_conformance.h tests/runs_test.cc tests/store_test.cc DEPS storage LIBS rapidcheck rapidcheck_gtest)
+  SOURCES store_conformance.h test_old_records.h tests/runs_test.cc tests/store_test.cc
+  DEPS storage LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(inspect_test PROGRAM storage_tests SOURCES tests/inspect_test.cc DEPS storage)
 holdfast_test(rescue_test PROGRAM storage_tests SOURCES tests/rescue_test.cc DEPS storage)
 

@@ -18,6 +18,7 @@
 #include "storage/files/synced_file.h"
 #include "storage/key_format.h"
 #include "storage/learned_mark.h"
+#include "storage/old_records.h"
 #include "storage/start_scan.h"
 
 namespace holdfast::storage {
@@ -199,7 +200,8 @@ class Inspector {
       record ? add(**record) : find(record.error());
     }
     summarize();
-    if (!result_.metadata || !allows_runs(*result_.metadata) || result_.worst() != Severity::kNote)
+    if (!result_.metadata || !may_have_summaries(*result_.metadata) ||
+        result_.worst() != Severity::kNote)
       return;
     const auto same = scan_from_summary({(*database)->db(), path_, codec_}, path_)
                           .and_then([this](const Scanned& scanned) {

@@ -121,7 +121,8 @@ Json later_fields(const Metadata& metadata) {
                                   {"promised", watermark.promised.value},
                                   {"end", watermark.end.value}});
   }
-  if (metadata.confirmed_format != kFormat2) json["confirmed_format"] = metadata.confirmed_format;
+  if (metadata.confirmed_format != kUnstatedFormat)
+    json["confirmed_format"] = metadata.confirmed_format;
   if (metadata.count != 0) json["count"] = metadata.count;
   for (const Lineage::Boot& boot : metadata.boots)
     json["boots"].push_back({{"nonce", boot.nonce.value}, {"opened_at", boot.opened_at}});

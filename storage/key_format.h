@@ -17,8 +17,8 @@ namespace holdfast::storage {
 
 inline constexpr std::string_view kMetadataKey = "0000000000";
 
-// From format 3 on, the key of a position with one of these letters behind it holds a summary or a
-// note (protocol/model/store_notes.h).
+// The key of a position with one of these letters behind it holds a summary or a note
+// (protocol/model/store_notes.h).
 inline constexpr char kSummarySuffix = 's';
 inline constexpr char kNoteSuffix = 't';
 

@@ -67,7 +67,7 @@ struct StateFile {
 leveldb::Status write_state(leveldb::Env& env, const std::string& directory, const StateFile& file);
 
 // Returns nullopt if the file is missing or damaged, or if the database has been opened since the
-// file was written, by any release.  Fails if the device refuses to read the file.
+// file was written.  Fails if the device refuses to read the file.
 StoreResult<std::optional<StateFile>> read_state(leveldb::Env& env, const std::string& directory);
 
 // Fails with kCorrupt if a log has fewer intact bytes than `file` says.

@@ -51,8 +51,7 @@ Position LearnedMark::first_vote_or_end() const {
 }
 
 const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& batch,
-                                                           Position first,
-                                                           bool has_notes) {
+                                                           Position first) {
   votes_.erase_below(first);
   written_.clear();
   confirmed_.clear();
@@ -74,34 +73,21 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   }
   below_ = std::max(below_, first_vote_or_end());
 
-  const auto position = [](const Action* action) { return action->position; };
-  if (!std::ranges::is_sorted(confirmed_, {}, position))
-    std::ranges::sort(confirmed_, {}, position);
   bool carries = false;
   std::optional<Position> carrier;
   for (const Written& one : written_)
     carrier = std::max(carrier.value_or(one.action->position), one.action->position);
-  if (!confirmed_.empty() && confirmed_.back()->position < below_ &&
-      confirmed_.back()->position <= carrier) {
-    carries = true;
-    confirmed_.clear();
-  }
-  // `confirmed_` has the stored votes that are now known to be chosen.  Each is written again,
-  // unless a record at or above it, or a separate note, can say that all votes below some higher
-  // position are chosen.  The loop goes downwards, so that the first vote written says it for the
-  // lower ones.
-  for (auto at = confirmed_.rbegin(); at != confirmed_.rend(); ++at) {
-    const Position p = (*at)->position;
-    if (p < below_ && carrier && p <= *carrier) {
+  // `confirmed_` has the stored votes that are now known to be chosen.  Those that the mark does
+  // not cover are written again.  For the others, a record at or above them carries the mark, or
+  // else a note does.
+  for (const Action* const action : confirmed_) {
+    if (action->position >= below_) {
+      written_.push_back({action, {}});
+    } else if (action->position <= carrier) {
       carries = true;
-      continue;
-    }
-    if (p < below_ && has_notes) {
+    } else {
       needs_note_ = true;
-      continue;
     }
-    written_.push_back({*at, {}});
-    if (p < below_) carrier = p;
   }
   for (Written& one : written_) {
     const Position p = one.action->position;

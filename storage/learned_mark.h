@@ -2,10 +2,9 @@
 
 // Avoids writing a record twice.  A replica stores each vote (a value that it accepted) in a
 // record.  When the replica learns that the value is chosen, the record is not rewritten with the
-// flag `learned`.  Instead, a later record at a higher position carries a mark, which says up to
-// which position the stored votes are learned, that is, known to be chosen
-// (docs/internals/storage.md).  The mark is said to cover those votes.  A record with the flag
-// `alone` is exempt from all marks.
+// flag `learned`.  Instead, a later record or a note carries a mark, which says up to which
+// position the stored votes are learned, that is, known to be chosen (docs/internals/storage.md).
+// The mark is said to cover those votes.  A record with the flag `alone` is exempt from all marks.
 //
 // A record at position q may carry a mark M <= q + 1.  The mark states that every record below
 // position M holds the value learned at its position, unless that record is `alone` or has no
@@ -55,9 +54,8 @@ class LearnedMark {
   // position) is left out if it only declares a stored vote to be learned, and a mark in the result
   // covers that vote.  The result is valid until the next call.  Call became_durable() once the
   // batch is durable.  `first` is a position below which the store has no records.
-  // With `has_notes`, no record is written only to carry the mark; needs_note() says if a note
-  // must.
-  const std::vector<Written>& plan(const WriteBatch& batch, Position first, bool has_notes = false);
+  // No record is written only to carry the mark; needs_note() says if a note must carry it.
+  const std::vector<Written>& plan(const WriteBatch& batch, Position first);
   void became_durable();
 
   // These three describe the store with the batch that was planned last.

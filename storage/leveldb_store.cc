@@ -226,12 +226,8 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     write_codec_.encode_record(*batch.metadata, value_);
     write_batch_.Put(slice(kMetadataKey), value_);
   }
-  const auto& written = learned_.plan(batch, {erase_from_}, keeper_->is_on());
-  if (!keeper_->is_on()) {
-    packer_->put_singly(written);
-  } else if (auto packed = packer_->put(written, {bound_}); !packed) {
+  if (auto packed = packer_->put(learned_.plan(batch, {erase_from_}), {bound_}); !packed)
     return die(std::move(packed.error()));
-  }
   keeper_->finish(batch, learned_, scrub_place(), write_batch_);
   const leveldb::Status status = outcome(database_->db().Write(synced(), &write_batch_));
   if (!status.ok()) return die(status, "writing records");

@@ -40,8 +40,8 @@ struct LevelDbOptions {
   std::uint64_t compact_after_erased = 10'000;
   std::uint64_t compact_after_bytes = 8 << 20;
 
-  // From format 3 on: the size of a run, and the size of the records between two summaries.  A
-  // search reads a whole record in every level of LevelDB, so runs must stay small.
+  // The size of a run, and the size of the records between two summaries.  A search reads a whole
+  // record in every level of LevelDB, so runs must stay small.
   std::size_t run_bytes = 128 << 10;
   std::uint64_t summary_bytes = 64 << 20;
   // If true, open() also checks every record, and compares them with the summary.
@@ -56,8 +56,9 @@ struct LevelDbOptions {
   std::size_t key_positions = Restored::kKeyPositionsMax;
 };
 
-// Stores the records of one replica in a LevelDB directory, in the format of the replicated log of
-// Apache Mesos (docs/internals/storage.md).
+// Stores the records of one replica in a LevelDB directory (docs/internals/storage.md).  Any batch
+// may add runs, notes and summaries.  So if the stored format is below 4, the caller raises it in
+// its first batch.
 //
 // Every call may block on file I/O.  The only background work is what LevelDB passes to
 // Env::Schedule().  A call waits for that work in two cases: when a second memtable fills up before

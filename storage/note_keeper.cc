@@ -11,7 +11,6 @@ NoteKeeper::NoteKeeper(const Scanned& scanned, std::uint64_t summary_bytes)
     : summary_bytes_(summary_bytes),
       learned_(scanned.restorer.learned()),
       metadata_(scanned.restored.metadata),
-      is_on_(allows_runs(metadata_)),
       has_records_(scanned.restored.end.has_value()),
       count_(metadata_.count),
       unsummarized_bytes_(scanned.bytes) {}
@@ -24,9 +23,8 @@ bool NoteKeeper::begin(const WriteBatch& batch) {
   metadata_.count = batch.metadata->count;
   metadata_.watermarks = batch.metadata->watermarks;
   metadata_.marks = batch.metadata->marks;
-  if (is_on_ && has_records_ && metadata_ == *batch.metadata) return false;
+  if (has_records_ && metadata_ == *batch.metadata) return false;
   metadata_ = *batch.metadata;
-  is_on_ |= allows_runs(metadata_);
   return true;
 }
 
@@ -42,7 +40,7 @@ void NoteKeeper::finish(const WriteBatch& batch,
     has_tombstone |= action.value->tombstone;
   }
   unsummarized_bytes_ += out.ApproximateSize();
-  if (!is_on_ || !has_records_) return;
+  if (!has_records_) return;
   const auto put = [&](char suffix, const auto& record) {
     std::string value;
     Codec::encode_record(record, value);

@@ -21,9 +21,6 @@ class NoteKeeper {
   // everything that is new in the metadata.
   bool begin(const WriteBatch& batch);
 
-  // True from the first batch of format 3 on.
-  bool is_on() const { return is_on_; }
-
   // Adds what is due to `out`, which has the other records of `batch`.
   void finish(const WriteBatch& batch,
               const LearnedMark& mark,
@@ -34,7 +31,6 @@ class NoteKeeper {
   const std::uint64_t summary_bytes_;
   LearnedState learned_;
   Metadata metadata_;
-  bool is_on_;
   bool has_records_;
   std::uint64_t count_;
   std::uint64_t unsummarized_bytes_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/key_format.h"
+#include "storage/old_records.h"
 
 namespace holdfast::storage {
 
@@ -128,13 +129,9 @@ StoreResult<void> RecordCheck::decode(std::string_view key,
                   "holds metadata, which belongs under another key");
   }
   out.positions = {};
-  Metadata& metadata = out.other.emplace<Metadata>();
-  if (auto* stored = std::get_if<Metadata>(&*record)) {
-    metadata = std::move(*stored);
-  } else {
-    metadata.status = Status::kVoting;
-    metadata.promised = std::get<LegacyPromise>(*record).promised;
-  }
+  auto* const stored = std::get_if<Metadata>(&*record);
+  out.other =
+      stored != nullptr ? std::move(*stored) : metadata_of(std::get<LegacyPromise>(*record));
   return {};
 }
 

@@ -11,8 +11,7 @@
 
 namespace holdfast::storage {
 
-// A decoded record.  A record of the old type PROMISE, which holds only a promised ballot, is
-// converted to the equivalent Metadata.
+// A decoded record.
 struct StoredRecord {
   // Empty for the record of one position, and for a run.
   std::variant<std::monostate, Metadata, StoreNote, StoreSummary> other;

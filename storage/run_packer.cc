@@ -56,15 +56,13 @@ void RunPacker::put_value(Interval positions) {
   stored_.add(positions.first, positions.last);
 }
 
-void RunPacker::put_singly(std::span<const Written> written) {
-  for (const auto& [action, mark] : written) {
-    codec_.encode_record(*action, value_, mark);
-    put_value({action->position, action->position});
-  }
+void RunPacker::put_single(const Written& one) {
+  codec_.encode_record(*one.action, value_, one.mark);
+  put_value({one.action->position, one.action->position});
 }
 
 void RunPacker::put_together(std::span<const Written> run) {
-  if (run.size() == 1) return put_singly(run);
+  if (run.size() == 1) return put_single(run.front());
   RecordMark all = run.front().mark;
   actions_.clear();
   for (const auto& [action, mark] : run) {
@@ -94,11 +92,11 @@ std::size_t RunPacker::put_over(const StoredRecord& run,
   std::size_t count = 0;
   for (const Action& action : run.actions) {
     if (count < rest.size() && rest[count].action->position == action.position) {
-      put_singly(rest.subspan(count++, 1));
+      put_single(rest[count++]);
     } else if (action.position >= std::min(bound, run.positions.last)) {
       Written kept{&action, run.mark};
       kept.mark.learned_below = std::min(run.mark.learned_below, action.position.next());
-      put_singly({&kept, 1});
+      put_single(kept);
     }
   }
   return count;
@@ -119,7 +117,7 @@ StoreResult<void> RunPacker::put(std::vector<Written> written, Position bound) {
     const auto found = cursor->next_actions();
     if (!found) return tl::unexpected(found.error());
     const bool is_inside = *found != nullptr && (*found)->positions.first <= first;
-    if (!is_inside) put_singly(rest.first(1));
+    if (!is_inside) put_single(rest.front());
     rest = rest.subspan(is_inside ? put_over(**found, rest, bound) : 1);
   }
   return {};

@@ -30,9 +30,6 @@ class RunPacker {
 
   void restore(const Restored& restored);
 
-  // Puts one record for each action into `out`, as the formats before 3 need it.
-  void put_singly(std::span<const Written> written);
-
   // Puts runs where the rules allow them.  If a run is dissolved, its positions below `bound` are
   // left out.  Fails if a stored record cannot be read.
   StoreResult<void> put(std::vector<Written> written, Position bound);
@@ -42,6 +39,7 @@ class RunPacker {
   std::size_t put_new(std::span<const Written> rest);
   std::size_t put_over(const StoredRecord& run, std::span<const Written> rest, Position bound);
   void put_together(std::span<const Written> run);
+  void put_single(const Written& one);
   void put_value(Interval positions);
 
   leveldb::DB& db_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/old_records.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -114,7 +116,7 @@ StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
   if (const auto added = add_records(cursor, Position{}, scanned); !added)
     return tl::unexpected(added.error());
   const Metadata metadata = scanned.restorer.metadata().value_or(Metadata());
-  if (!allows_runs(metadata)) return scan_rest(cursor, std::move(scanned));
+  if (!may_have_summaries(metadata)) return scan_rest(cursor, std::move(scanned));
   const std::optional<Position> first = scanned.restorer.take({}).first;
   const auto has_summary = cursor.seek_last_summary();
   if (!has_summary) return tl::unexpected(has_summary.error());

@@ -11,12 +11,6 @@
 
 namespace holdfast::storage {
 
-// True if a store with this metadata may hold runs, notes and summaries.  No older release opens
-// it.
-inline bool allows_runs(const Metadata& metadata) {
-  return metadata.stored_format() >= kFormat3;
-}
-
 // A part of the text of each error about a summary.
 inline constexpr std::string_view kWrongSummary = "the summary and the records disagree on ";
 

@@ -31,8 +31,8 @@ class DamagedDisk {
   // next opening.
   void on_power_failed() { may_synced_be_old_ = true; }
 
-  // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if a
-  // release that does not know that file had opened the store.
+  // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if the
+  // store had failed to remove it.
   void on_boot(bool keeps_state_file);
 
   // Call when the store has been opened.  Returns true if it has been rebuilt since the last call.

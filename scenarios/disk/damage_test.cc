@@ -42,7 +42,7 @@ class DamagedStore : public testing::Test {
   void append(int batches, std::size_t entry_bytes = 100) {
     for (int i = 0; i < batches; ++i, next_ = next_.next()) {
       WriteBatch batch;
-      batch.metadata.emplace().confirmed_format = kFormat3;
+      batch.metadata.emplace().confirmed_format = kFormat4;
       batch.metadata->cluster = 1;
       batch.actions = {storage::learned(next_, storage::text(std::string(entry_bytes, 'v')))};
       ASSERT_TRUE(store_->write(batch));

@@ -231,13 +231,24 @@ TEST_F(Repair, AThirdFindingWithinADayIsRefused) {
   EXPECT_EQ(store_->findings().size(), 3u);
 }
 
-TEST_F(Repair, BeforeFormat4AVoterThatLosesAnEntryRecovers) {
-  fill(kFormat3);
+TEST_F(Repair, AnOldDirectoryGetsFormat4AndKeepsItsVote) {
+  fill(2);
+  Restored before = found_;
   flip("2");
   restart();
-  EXPECT_EQ(found_.metadata.status, Status::kRecovering);
-  EXPECT_EQ(found_.metadata.known.of({1}), Incarnation{1});
-  EXPECT_THAT(lost(), ElementsAre());
+  before.metadata.confirmed_format = kFormat4;
+  before.metadata.lost.add({2});
+  EXPECT_EQ(found_.metadata, before.metadata);
+  EXPECT_EQ(found_.unlearned, before.unlearned);
+}
+
+TEST_F(Repair, AnOldDirectoryWithoutItsStateGetsFormat4Too) {
+  fill(2);
+  kill();
+  flip("2");
+  restart();
+  EXPECT_TRUE(found_.metadata.is_rebuilt_empty());
+  EXPECT_EQ(found_.metadata.stored_format(), kFormat4);
 }
 
 TEST_F(Repair, WithoutItsStateAMemberKeepsOnlyChosenEntries) {
@@ -458,7 +469,7 @@ TEST_F(Repair, APowerFailureAtAnyMomentLosesNothingMore) {
   EXPECT_GT(voters, 20u);
 }
 
-TEST_F(Repair, AStoreThatAnEarlierReleaseMakesBetweenTheRenamesOutranksTheCopy) {
+TEST_F(Repair, AStoreThatIsMadeBetweenTheRenamesOutranksTheCopy) {
   fill();
   stop();
   ASSERT_EQ(files_.rename("/log", "/log.new"), sim::FileError::kNone);

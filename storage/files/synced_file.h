@@ -5,8 +5,7 @@
 //
 // The file is overwritten after each sync of a log, and is not synced with it.  So it never claims
 // an unfinished write, and it is exact unless the power has failed.  Each opening of a database
-// makes all its logs obsolete, also in releases that do not know this file.  What the file says of
-// an obsolete log is ignored.
+// makes all its logs obsolete.  What the file says of an obsolete log is ignored.
 
 #include <array>
 #include <cstdint>

@@ -54,7 +54,7 @@ bool take_snappy_element(std::string_view& bytes, std::string& out) {
   return true;
 }
 
-// Snappy's library is not used, because programs for the earlier releases do not link it.
+// Snappy's library is not used, so that programs need not link it.
 std::optional<std::string> uncompress(std::string_view bytes) {
   const auto size = take_varint(bytes);
   std::string out;

@@ -20,24 +20,15 @@ Metadata metadata_without_state(const std::optional<Metadata>& left) {
   return metadata;
 }
 
-// Before format 4 the lost positions cannot be stored.  A voter then recovers like an older copy of
-// its directory, under a new incarnation.
-void note_lost(Rebuilt& rebuilt, Metadata& metadata) {
-  if (metadata.stored_format() >= kFormat4) {
-    metadata.lost = rebuilt.lost;
-  } else if (!rebuilt.lost.empty() && metadata.status == Status::kVoting) {
-    rebuilt.keeps_state = false;
-    metadata.status = Status::kRecovering;
-    metadata.known.raise(metadata.member,
-                         {static_cast<std::uint16_t>(metadata.incarnation.value + 1)});
-  }
-}
-
 }  // namespace
 
 StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target) {
   const KnownState* const state = remains.state;
   Metadata metadata = state != nullptr ? state->metadata : metadata_without_state(remains.metadata);
+  // The new store has runs and lost positions from its first batch on.  Raising the format changes
+  // no promise, vote or list.  A vote is kept only because the state is exact, and that needs no
+  // counts in the metadata.
+  if (metadata.stored_format() < kFormat4) metadata.confirmed_format = kFormat4;
   Rebuilt rebuilt{.lost = state != nullptr ? state->chosen() : IntervalSet(),
                   .keeps_state = state != nullptr};
   WriteBatch batch{.metadata = metadata, .actions = {}, .count = metadata.count};
@@ -61,7 +52,7 @@ StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target) {
     batch = {.metadata = {}, .actions = {}, .count = metadata.count};
     bytes = 0;
   }
-  note_lost(rebuilt, metadata);
+  metadata.lost = rebuilt.lost;
   batch.metadata = std::move(metadata);
   return target.write(batch).map([&] { return std::move(rebuilt); });
 }

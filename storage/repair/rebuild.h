@@ -31,7 +31,8 @@ struct Rebuilt {
   bool keeps_state = false;
 };
 
-// Requires: `target` is open and empty.  After an error it is incomplete.
+// Gives `target` format 4 or later.  Requires: it is open and empty.  After an error it is
+// incomplete.
 StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target);
 
 // Returns true if a directory with this metadata has nothing left to fetch or to recover.

@@ -40,9 +40,9 @@ int Replacement::remove(const std::string& directory) {
   return error == 0 ? files_.sync_directory(parent_directory(directory)) : error;
 }
 
-// An earlier release that starts between the two renames makes an empty store, recovers and votes.
-// So a store at `path_` always outranks the copy.  prepare() removes `log.damaged` before the copy
-// begins, so the copy is complete if that directory exists.
+// A program that does not repair may have started between the two renames, made an empty store,
+// recovered and voted.  So a store at `path_` always outranks the copy.  prepare() removes
+// `log.damaged` before the copy begins, so the copy is complete if that directory exists.
 StoreResult<void> Replacement::resume() {
   if (!has_damaged()) return result_of(remove_new());
   // A process that was killed may have left a rename that is not durable yet.

@@ -52,9 +52,11 @@ TEST_F(LearnedMarkTest, ChosenVotesAreToldByTheNextRecordAboveThem) {
   EXPECT_EQ(mark_.durable_below(), Position{2});
 }
 
-TEST_F(LearnedMarkTest, WithNothingAboveThemTheHighestTells) {
+TEST_F(LearnedMarkTest, WithNothingAboveThemANoteTells) {
   write({vote(0), vote(1), vote(2)});
-  EXPECT_THAT(write({chosen(0), chosen(1), chosen(2)}), ElementsAre(Row{2, 3, false}));
+  EXPECT_THAT(write({chosen(0), chosen(1), chosen(2)}), IsEmpty());
+  EXPECT_TRUE(mark_.needs_note());
+  EXPECT_EQ(mark_.below(), Position{3});
 }
 
 TEST_F(LearnedMarkTest, AboveAVoteThatIsNotChosenTheyTellThemselves) {

@@ -166,33 +166,6 @@ TEST(MesosDirectory, APromiseRecordMeansVoting) {
   EXPECT_EQ(restored->metadata.promised, Ballot{9});
 }
 
-// Records without holdfast's fields have the same bytes as in Mesos, so Mesos's tools can read a
-// log that has no other records yet.
-TEST(MesosDirectory, RecordsWithoutOurFieldsHaveItsBytes) {
-  OverlayEnv env;
-  {
-    LevelDbStore store(env, "log");
-    ASSERT_TRUE(store.open().has_value());
-    WriteBatch batch;
-    batch.metadata.emplace().status = Status::kVoting;
-    batch.metadata->promised = {300};
-    Action nop = learned({0}, Value::nop());
-    nop.promised = nop.performed = {2};
-    batch.actions = {nop};
-    ASSERT_TRUE(store.write(batch).has_value());
-  }
-  leveldb::Options options;
-  options.env = &env;
-  leveldb::DB* opened = nullptr;
-  ASSERT_TRUE(leveldb::DB::Open(options, "log", &opened).ok());
-  const std::unique_ptr<leveldb::DB> db(opened);
-  std::string value;
-  ASSERT_TRUE(db->Get({}, "0000000000", &value).ok());
-  EXPECT_EQ(value, kVoting300);
-  ASSERT_TRUE(db->Get({}, "0000000001", &value).ok());
-  EXPECT_EQ(value, kNopAt0);
-}
-
 TEST(ForeignDirectory, KeysOfAnotherProgramAreRefused) {
   OverlayEnv env;
   put_all(env, {{"user:1", "alice"}});

@@ -1,6 +1,6 @@
-// Compares the LevelDB store in data format 3 with the store in memory.  That format packs
-// consecutive entries into one record and writes summaries of the log; here such records are tiny
-// and the summaries frequent.
+// Compares the LevelDB store with the store in memory.  The first packs consecutive entries into
+// one record and writes summaries of the log; here such records are tiny and the summaries
+// frequent. Most logs begin with old records.
 
 #include <map>
 
@@ -13,6 +13,7 @@
 #include "storage/leveldb_store.h"
 #include "storage/memory_store.h"
 #include "storage/start_scan.h"
+#include "storage/test_old_records.h"
 #include "storage/test_records.h"
 
 namespace holdfast::storage {
@@ -36,14 +37,14 @@ class RunTwins {
     reopen();
   }
 
-  void step(bool has_runs) {
+  void step(bool is_old) {
     WriteBatch batch{.metadata = {}, .actions = {}, .count = ++count_};
     if (count_ == 1 || draw(4) == 0) {
       Metadata& metadata = batch.metadata.emplace();
       metadata.count = count_;
       metadata.promised = {count_ / 20};
       metadata.watermarks[NodeId{2}].end = {count_};
-      metadata.confirmed_format = has_runs ? kFormat3 : kFormat2;
+      metadata.confirmed_format = is_old ? 2 : kFormat4;
     }
     std::map<Position, Action> actions;
     for (std::uint64_t i = draw(3); i > 0; --i)
@@ -56,7 +57,7 @@ class RunTwins {
     }
     for (const auto& [position, action] : actions)
       batch.actions.push_back(action);
-    if (!batch.empty()) RC_ASSERT(real_->write(batch) && model_->write(batch));
+    if (!batch.empty()) is_old ? write_old(batch) : write(batch);
     if (draw(3) == 0) RC_ASSERT(real_->free_below(bound_, 1 + draw(3), 1 + draw(2000)).has_value());
     if (draw(5) == 0) reopen();
     const Position from = bound_ + draw(10);
@@ -67,6 +68,15 @@ class RunTwins {
 
  private:
   std::uint64_t draw(std::uint64_t bound) { return mix(seed_, ++draws_) % bound; }
+
+  void write(const WriteBatch& batch) { RC_ASSERT(real_->write(batch) && model_->write(batch)); }
+
+  void write_old(const WriteBatch& batch) {
+    real_.reset();
+    write_old_records(env_, "log", batch);
+    RC_ASSERT(model_->write(batch).has_value());
+    reopen();
+  }
 
   void change_range(std::map<Position, Action>& actions) {
     const std::uint64_t kind = draw(6);
@@ -111,7 +121,7 @@ class RunTwins {
 RC_GTEST_PROP(Runs, ReadLikeSingleRecords, (std::uint64_t seed)) {
   RunTwins twins(seed);
   for (std::uint64_t i = 0; i < 60; ++i)
-    twins.step(i >= seed % 16);
+    twins.step(i < seed % 16);
 }
 
 class LongLog : public testing::Test {
@@ -120,7 +130,7 @@ class LongLog : public testing::Test {
     reopen();
     for (std::uint64_t first = 0; first < 10'000; first += 100) {
       WriteBatch batch;
-      batch.metadata.emplace().confirmed_format = kFormat3;
+      batch.metadata.emplace().confirmed_format = kFormat4;
       for (std::uint64_t p = first; p < first + 100; ++p)
         batch.actions.push_back(learned({p}, entry_for({p}, {1})));
       EXPECT_TRUE(store_->write(batch));
@@ -154,7 +164,7 @@ TEST_F(LongLog, AScrubGoesOnAfterARestart) {
   now_ms_ = 5000;
   EXPECT_TRUE(store_->scrub({9999}, 150'000).value().is_in_round);
   WriteBatch note;
-  note.metadata.emplace().confirmed_format = kFormat3;
+  note.metadata.emplace().confirmed_format = kFormat4;
   ASSERT_TRUE(store_->write(note));
   now_ms_ = 7000;
   reopen();

@@ -138,6 +138,7 @@ WriteBatch drawn_batch(const Step& step, Position base) {
   if (draw(step, 2, 4) == 0) {
     batch.metadata.emplace().status = Status::kVoting;
     batch.metadata->promised = {step.key};
+    batch.metadata->confirmed_format = kFormat4;
   }
   return batch;
 }
@@ -146,11 +147,15 @@ void same_restored(const Restored& a, const Restored& b) {
   RC_ASSERT(a.metadata == b.metadata);
   RC_ASSERT(a.begin == b.begin);
   RC_ASSERT(a.end == b.end);
-  RC_ASSERT(a.first == b.first);
+  // What a store still has below this bound depends on its runs.
+  const std::optional<Position> bound = garbage_bound(a.begin);
+  RC_ASSERT(std::max(a.first, bound) == std::max(b.first, bound));
   RC_ASSERT(a.learned == b.learned);
   RC_ASSERT(a.unlearned == b.unlearned);
   RC_ASSERT(a.keys == b.keys);
 }
+
+constexpr Position kBaseMax{Position::max().value - 70};
 
 class Twins {
  public:
@@ -158,28 +163,22 @@ class Twins {
 
   void run(const Step& step) {
     switch (step.op) {
-      case Op::kWrite: {
-        const WriteBatch batch = drawn_batch(step, base_);
-        RC_ASSERT(real_->write(batch).has_value());
-        RC_ASSERT(model_->write(batch).has_value());
+      case Op::kWrite:
+        write(drawn_batch(step, base_));
         return;
-      }
       case Op::kLearnVotes:
         learn_votes(step);
         return;
       case Op::kRead: {
-        const Position from = base_ + draw(step, 1, 60);
+        const Position from = std::max(base_ + draw(step, 1, 60), garbage_bound(begin_));
         const Position to = from + draw(step, 2, 30);
         const std::size_t bytes = draw(step, 3, 8000);
         RC_ASSERT(*real_->read(from, to, bytes) == *model_->read(from, to, bytes));
         return;
       }
-      case Op::kErase: {
-        const Position bound = base_ + draw(step, 1, 60);
-        const std::size_t count = 1 + draw(step, 2, 8);
-        RC_ASSERT(*real_->erase_below(bound, count) == *model_->erase_below(bound, count));
+      case Op::kErase:
+        erase(1 + draw(step, 2, 8));
         return;
-      }
       case Op::kReopen:
         stop();
         boot();
@@ -191,6 +190,30 @@ class Twins {
   }
 
  private:
+  // Like a replica, this changes no learned or truncated position.  Later steps follow the
+  // beginning of the log.
+  void write(WriteBatch batch) {
+    std::erase_if(batch.actions, [this](const Action& action) {
+      const std::vector<Action> stored = *model_->read(action.position, action.position, 1);
+      return action.position < begin_.position || (!stored.empty() && stored.front().learned);
+    });
+    if (batch.empty()) return;
+    RC_ASSERT(real_->write(batch).has_value());
+    RC_ASSERT(model_->write(batch).has_value());
+    for (const Action& action : batch.actions)
+      begin_ = std::max(begin_, begin_made_by(action).value_or(begin_));
+    base_ = std::clamp(garbage_bound(begin_), base_, kBaseMax);
+  }
+
+  void erase(std::size_t count) {
+    const Position bound = garbage_bound(begin_);
+    for (ReplicaStore* const store : {real_.get(), model_.get()}) {
+      while (store->erase_below(bound, count).value() == count) {
+      }
+    }
+    RC_ASSERT(*real_->read({}, bound, SIZE_MAX) == *model_->read({}, bound, SIZE_MAX));
+  }
+
   // Makes most stored votes learned, sometimes in one batch with new votes.
   void learn_votes(const Step& step) {
     std::map<Position, Action> actions;
@@ -205,12 +228,10 @@ class Twins {
       action.learned = true;
       actions.insert_or_assign(action.position, action);
     }
-    if (actions.empty()) return;
     WriteBatch batch;
     for (const auto& [position, action] : actions)
       batch.actions.push_back(action);
-    RC_ASSERT(real_->write(batch).has_value());
-    RC_ASSERT(model_->write(batch).has_value());
+    write(std::move(batch));
   }
 
   void stop() {
@@ -232,6 +253,7 @@ class Twins {
   void power_fail(const Step& step) {
     WriteBatch batch;
     batch.metadata.emplace().promised = {step.key};
+    batch.metadata->confirmed_format = kFormat4;
     RC_ASSERT(model_->write(batch).has_value());
     RC_ASSERT(real_->write(batch).has_value());
     stop();
@@ -241,6 +263,7 @@ class Twins {
   }
 
   Position base_;
+  Begin begin_;
   LevelDbDisk real_disk_;
   MemoryDisk model_disk_;
   std::unique_ptr<ReplicaStore> real_;
@@ -262,10 +285,8 @@ rc::Gen<Step> any_step() {
 }
 
 RC_GTEST_PROP(Stores, AreTheSame, ()) {
-  const Position base = *rc::gen::element(Position{0},
-                                          Position{(1ull << 31) - 30},
-                                          Position{9'999'999'970},
-                                          Position{Position::max().value - 70});
+  const Position base = *rc::gen::element(
+      Position{0}, Position{(1ull << 31) - 30}, Position{9'999'999'970}, kBaseMax);
   const auto steps = *rc::gen::container<std::vector<Step>>(any_step());
   Twins twins(base);
   for (const Step& step : steps)
