@@ -45,6 +45,8 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
   ports_.tracer.reach(Point::kListLearned);
   Metadata& metadata = image_.metadata();
   metadata.list = list;
+  // The new list may have a lower format than the one that it replaces.
+  if (metadata.stored_format() < kFormat4) metadata.confirmed_format = kFormat4;
   bool is_news = false;
   for (const Incarnations::Entry& entry : list->known.list())
     is_news |= metadata.known.raise(entry);
