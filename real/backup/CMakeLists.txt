@@ -22,4 +22,5 @@ holdfast_rest_is_for_developers()
 
 holdfast_test(real_backup_test PROGRAM member_tests
   SOURCES backup_test.cc import_mesos_test.cc survivor_file_test.cc DEPS real_backup)
+target_include_directories(member_tests SYSTEM PRIVATE ${generated})
 set_tests_properties(real_backup_test PROPERTIES LABELS real TIMEOUT 120)

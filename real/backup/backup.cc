@@ -20,12 +20,11 @@
 namespace holdfast::real {
 namespace {
 
-constexpr std::string_view kMagic = "holdfast backup 1\n";
-// A backup with runs (consecutive entries packed into one record) or clients' roles has this magic,
-// so that an older release refuses the file instead of silently skipping them.
-constexpr std::string_view kMagic2 = "holdfast backup 2\n";
-// The same for a backup with gaps, which an older release would fill position by position.
-constexpr std::string_view kMagic3 = "holdfast backup 3\n";
+constexpr std::string_view kMagic = "holdfast backup 2\n";
+// Release 0.4.0 refuses this magic, because it would fill the gaps position by position.
+constexpr std::string_view kMagicWithGaps = "holdfast backup 3\n";
+// Such a backup is only read.  It has one record for each entry, instead of runs.
+constexpr std::string_view kMagicWithoutRuns = "holdfast backup 1\n";
 constexpr std::size_t kRunBytes = 128 << 10;
 // The id of a restored cluster has the moment of the restore in its low bits, and a hash above.
 constexpr unsigned kTickBits = 39;
@@ -82,18 +81,24 @@ class GapFinder {
   Position last_;
 };
 
+ReadEntry entry_of_old_record(backup::Entry& entry) {
+  return {{entry.position()},
+          std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
+          {.client = entry.key_client(), .sequence = entry.key_sequence()},
+          entry.time_ms(),
+          entry.is_time_unsure()};
+}
+
 std::string_view magic_of(const BackupHead& head) {
-  if (!head.gaps.empty()) return kMagic3;
-  return head.access.roles.empty() && !head.has_runs ? kMagic : kMagic2;
+  return head.gaps.empty() ? kMagic : kMagicWithGaps;
 }
 
 }  // namespace
 
 // --- writing
 
-BackupWriter::BackupWriter(std::unique_ptr<RecordFileWriter> out, bool has_runs)
-    : out_(std::move(out)) {
-  if (has_runs) run_writer_.emplace(run_);
+BackupWriter::BackupWriter(std::unique_ptr<RecordFileWriter> out) : out_(std::move(out)) {
+  run_writer_.emplace(run_);
 }
 
 BackupWriter::~BackupWriter() = default;
@@ -111,7 +116,7 @@ backup::Record record_of(const BackupHead& head) {
   written.set_taken(head.taken);
   if (head.access != Access()) written.set_access(encode_access(head.access));
   if (head.has_checked_roles) written.set_has_checked_roles(true);
-  if (head.format != kFormat2) written.set_format(head.format);
+  written.set_format(head.format);
   for (const std::uint64_t number : head.gaps.numbers())
     written.add_gaps(number);
   if (!head.retention) return record;
@@ -148,14 +153,14 @@ BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(const std::stri
                                                                  const BackupHead& head) {
   auto out = RecordFileWriter::create(file, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
-  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out), head.has_runs));
+  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
 }
 
 BackupResult<std::unique_ptr<BackupWriter>> BackupWriter::create(std::FILE* stream,
                                                                  const BackupHead& head) {
   auto out = RecordFileWriter::create(stream, magic_of(head), record_of(head));
   if (!out) return tl::unexpected(out.error());
-  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out), head.has_runs));
+  return std::unique_ptr<BackupWriter>(new BackupWriter(std::move(*out)));
 }
 
 BackupResult<void> BackupWriter::end_run() {
@@ -171,22 +176,9 @@ BackupResult<void> BackupWriter::end_run() {
 
 BackupResult<void> BackupWriter::add(const ReadEntry& entry) {
   ++entries_;
-  if (run_writer_) {
-    auto ended = run_.size() + entry.bytes->size() > kRunBytes ? end_run() : BackupResult<void>();
-    run_writer_->add(entry);
-    return ended;
-  }
-  backup::Record record;
-  backup::Entry& added = *record.mutable_entry();
-  added.set_position(entry.position.value);
-  added.set_entry(*entry.bytes);
-  if (entry.key != IdempotencyKey{}) {
-    added.set_key_client(entry.key.client);
-    added.set_key_sequence(entry.key.sequence);
-  }
-  if (entry.time_ms != 0) added.set_time_ms(entry.time_ms);
-  if (entry.is_time_unsure) added.set_is_time_unsure(true);
-  return out_->add(record);
+  auto ended = run_.size() + entry.bytes->size() > kRunBytes ? end_run() : BackupResult<void>();
+  run_writer_->add(entry);
+  return ended;
 }
 
 BackupResult<void> BackupWriter::finish() {
@@ -204,8 +196,10 @@ BackupReader::BackupReader(std::unique_ptr<RecordFileReader> in) : in_(std::move
 BackupReader::~BackupReader() = default;
 
 BackupResult<std::unique_ptr<BackupReader>> BackupReader::open(const std::string& file) {
-  auto in = RecordFileReader::open(
-      file, kMagic, "a backup of a log (`holdfast backup` makes them)", {kMagic2, kMagic3});
+  auto in = RecordFileReader::open(file,
+                                   kMagic,
+                                   "a backup of a log (`holdfast backup` makes them)",
+                                   {kMagicWithGaps, kMagicWithoutRuns});
   if (!in) return tl::unexpected(in.error());
   std::unique_ptr<BackupReader> reader(new BackupReader(std::move(*in)));
   if (const auto taken = reader->take_head(); !taken) return tl::unexpected(taken.error());
@@ -230,7 +224,7 @@ BackupResult<void> BackupReader::take_head() {
   if (!access) return in_->damaged("the header has invalid roles");
   head_.access = std::move(*access);
   head_.has_checked_roles = head.has_checked_roles();
-  head_.format = std::clamp(head.format(), kFormat2, kNewestFormat);
+  head_.format = std::clamp(head.format(), kFormat4, kNewestFormat);
   auto gaps = RestoreGaps::of_numbers({head.gaps().data(), head.gaps().data() + head.gaps_size()});
   if (!gaps || gaps->around(head_.begin) || gaps->around(head_.end))
     return in_->damaged("the header has invalid gaps");
@@ -264,12 +258,7 @@ BackupResult<std::optional<ReadEntry>> BackupReader::next() {
       continue;
     }
     if (!record.has_entry()) return in_->damaged("the record is neither an entry nor the end");
-    backup::Entry& entry = *record.mutable_entry();
-    return in_order({{entry.position()},
-                     std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
-                     {.client = entry.key_client(), .sequence = entry.key_sequence()},
-                     entry.time_ms(),
-                     entry.is_time_unsure()});
+    return in_order(entry_of_old_record(*record.mutable_entry()));
   }
 }
 

@@ -33,10 +33,8 @@ struct BackupHead {
   // automatic deletion of entries at or above that position.
   std::optional<Retention> retention{};
   Access access{};
-  // The format of the log (MemberList::format).
-  std::uint32_t format = kFormat2;
-  // For writing: the entries are stored as runs, which releases 0.1.0 and 0.2.0 cannot read.
-  bool has_runs = false;
+  // The format of the log (MemberList::format).  A reader reports at least format 4.
+  std::uint32_t format = kFormat4;
   // The positions that earlier restores have left out.
   RestoreGaps gaps{};
   // True in a copy whose roles were chosen for one restore.  Other roles may be out of date.
@@ -69,13 +67,13 @@ class BackupWriter {
   std::uint64_t entries() const;
 
  private:
-  BackupWriter(std::unique_ptr<RecordFileWriter> out, bool has_runs);
+  explicit BackupWriter(std::unique_ptr<RecordFileWriter> out);
 
   BackupResult<void> end_run();
 
   std::unique_ptr<RecordFileWriter> out_;
   std::uint64_t entries_ = 0;
-  // The entries that are not in the file yet.  The writer is absent if the backup has no runs.
+  // The entries that are not in the file yet.  Each run gets a new writer.
   std::string run_;
   std::optional<protocol_client::PageRunWriter> run_writer_;
 };

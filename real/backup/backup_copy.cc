@@ -76,8 +76,6 @@ BackupResult<void> copy_backup(const std::string& file,
   }
   head.access = changes.access.value_or(head.access);
   head.has_checked_roles = changes.access.has_value();
-  if (!head.access.revoked.empty()) head.format = std::max(head.format, kFormat4);
-  head.has_runs = head.format >= kFormat3;
   const auto writer = BackupWriter::create(copy, head);
   if (!writer) return tl::unexpected(writer.error());
   while (true) {

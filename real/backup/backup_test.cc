@@ -11,6 +11,7 @@
 
 #include "protocol/server/restore/restore.h"
 
+#include "real/backup/backup.pb.h"
 #include "real/member/data_directory.h"
 #include "real/wire/test_folder.h"
 
@@ -89,6 +90,7 @@ class BackupTest : public ::testing::Test {
 TEST_F(BackupTest, IsReadAsItWasWritten) {
   write_some();
   EXPECT_EQ(read(), "4four 5 8eight ");
+  EXPECT_TRUE(bytes().starts_with("holdfast backup 2\n"));
   EXPECT_EQ((*BackupReader::open(file_))->head(), kHead);
   EXPECT_FALSE(fs::exists(file_ + ".part"));
   const auto reader = BackupReader::open(file_);
@@ -194,7 +196,21 @@ TEST_F(BackupTest, LimitsAndHoldsReachTheNewClusterButNotItsId) {
 }
 
 TEST_F(BackupTest, AnOldBackupMakesALogInTheNewestFormat) {
-  write({entry(4, "four")}, head_with({}));
+  backup::Record record;
+  backup::Head& head = *record.mutable_head();
+  head.set_cluster(kOldCluster);
+  head.set_log(1);
+  head.set_cluster_name("old");
+  head.set_begin(3);
+  head.set_end(9);
+  head.set_taken(kHead.taken);
+  const auto out = RecordFileWriter::create(file_, "holdfast backup 1\n", record).value();
+  record.Clear();
+  record.mutable_entry()->set_position(4);
+  record.mutable_entry()->set_entry("four");
+  ASSERT_TRUE(out->add(record) && out->finish());
+  EXPECT_EQ(read(), "4four ");
+  EXPECT_EQ(survey_backup(file_)->head, kHead);
   const Config made = config(survey_backup(file_)->restored_cluster);
   ASSERT_TRUE(restore(file_, made).has_value());
   const auto directory = DataDirectory::take(made);

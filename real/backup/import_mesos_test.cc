@@ -13,6 +13,7 @@
 #include "real/member/data_directory.h"
 #include "real/wire/test_folder.h"
 #include "storage/leveldb_store.h"
+#include "storage/test_old_records.h"
 
 namespace holdfast::real {
 namespace {
@@ -51,7 +52,7 @@ class ImportMesosTest : public ::testing::Test {
                              .performed = Ballot{5},
                              .learned = true,
                              .value = std::move(value)});
-    HOLDFAST_CHECK(open_source()->write(batch).has_value());
+    storage::write_old_records(*leveldb::Env::Default(), source_, batch);
   }
 
   StoreError error() const {

@@ -152,7 +152,7 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
     const std::string& file,
     std::string_view magic,
     std::string_view what,
-    std::initializer_list<std::string_view> later_magics) {
+    std::initializer_list<std::string_view> other_magics) {
   // /dev/stdin cannot be opened by name if the input is a socket, or another user's pipe.
   std::FILE* in = file == "/dev/stdin" && ::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0
                       ? ::fdopen(::dup(STDIN_FILENO), "rb")
@@ -161,7 +161,7 @@ BackupResult<std::unique_ptr<RecordFileReader>> RecordFileReader::open(
   std::unique_ptr<RecordFileReader> reader(new RecordFileReader(file, in));
   std::string found(magic.size(), '\0');
   if (std::fread(found.data(), 1, found.size(), in) != found.size() ||
-      (found != magic && std::ranges::count(later_magics, found) == 0)) {
+      (found != magic && std::ranges::count(other_magics, found) == 0)) {
     return reader->damaged("not " + std::string(what));
   }
   reader->sum_->add(found);

@@ -71,12 +71,12 @@ class RecordFileWriter {
 class RecordFileReader {
  public:
   // Opens `file` and checks that it begins with `magic`.  If it does not, the error says "not "
-  // followed by `what`.  `later_magics`, of the same length, are accepted too.
+  // followed by `what`.  `other_magics`, of the same length, are accepted too.
   static BackupResult<std::unique_ptr<RecordFileReader>> open(
       const std::string& file,
       std::string_view magic,
       std::string_view what,
-      std::initializer_list<std::string_view> later_magics = {});
+      std::initializer_list<std::string_view> other_magics = {});
 
   ~RecordFileReader();
 
