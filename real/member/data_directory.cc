@@ -60,17 +60,15 @@ tl::unexpected<StoreError> fail(int code, const std::string& what, const char* n
 
 // This file exists while a restore or an import fills the directory.
 constexpr const char* kFilling = "filling";
-// This file exists once the log contains a member list.  That fact cannot be a line of the file
-// `identity`, because release 0.2.0 compares that whole file, whereas it ignores this one.
-constexpr const char* kListed = "listed";
 
 // Returns true for the names that a data directory may contain: a member's own files, the file
-// system's lost+found, and old contents that a restore has moved aside.
+// system's lost+found, and old contents that a restore has moved aside.  Nothing reads `listed`,
+// which release 0.4.0 leaves there.
 bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "log.new" || name == "log.damaged" || name == "flight" ||
          name == "flight.crashed" || name == "flight.killed" || name == "ballast" ||
-         name == kListed || name == kServiceMark || name == "lost+found" ||
+         name == "listed" || name == kServiceMark || name == "lost+found" ||
          name.starts_with("old.");
 }
 
@@ -114,8 +112,8 @@ StoreResult<void> make_directory(const std::string& path) {
   return {};
 }
 
-// An operator or an earlier release may have made the folder.  One that belongs to another user,
-// such as the root of a volume, stays as it is; the member's own files in it are closed anyway.
+// An operator may have made the folder.  One that belongs to another user, such as the root of a
+// volume, stays as it is; the member's own files in it are closed anyway.
 void close_to_others(const std::string& folder) {
   struct stat found {};
 
@@ -123,25 +121,22 @@ void close_to_others(const std::string& folder) {
     maybe(::chmod(folder.c_str(), found.st_mode & 07700) == 0);
 }
 
-// The first line of the file `identity` gives the version of the data directory.  In version 1, the
-// write-ahead logs have LevelDB's own layout, and in version 2 that of storage/files/log_sectors.h.
-// A directory of version 1 is converted to version 2 when a member opens it.
-constexpr std::string_view kVersion = "holdfast 2\n";
-constexpr std::string_view kVersionBefore = "holdfast 1\n";
-// A later version marks a directory whose log may have records in the format of that number.  The
-// mark makes earlier releases refuse the directory, rather than report those records as damaged.
-constexpr std::uint64_t kLatestVersion = kNewestFormat;
-
+// The first line of the file `identity` names the newest format that the log may have.  A release
+// that does not know that format refuses the directory, rather than report its records as damaged.
 std::string version_line(std::uint32_t version) {
   return "holdfast " + std::to_string(version) + "\n";
 }
 
-// Returns the format that the first line of `identity` names, or 2 if that is no later one.
-std::uint32_t format_in(const std::string& identity) {
-  std::uint32_t format = kNewestFormat;
-  while (format > kFormat2 && !identity.starts_with(version_line(format)))
-    --format;
-  return format;
+// Returns the version that the first line of `identity` names, or 0 if it is unknown.
+std::uint32_t version_in(const std::string& identity) {
+  std::uint32_t version = kNewestFormat;
+  while (version > 0 && !identity.starts_with(version_line(version)))
+    --version;
+  return version;
+}
+
+std::string with_version(const std::string& identity, std::uint32_t version) {
+  return version_line(version) + identity.substr(identity.find('\n') + 1);
 }
 
 // The `identity` of a cluster with 255 members has about 1 KiB.
@@ -176,7 +171,7 @@ std::string owner_lines(std::uint64_t cluster, std::uint64_t log, NodeId member)
 }
 
 std::string identity_of(const Config& config) {
-  return std::string(kVersion) + owner_lines(config.cluster, config.log, config.self->id) +
+  return version_line(kFormat4) + owner_lines(config.cluster, config.log, config.self->id) +
          founders_line(config.node.membership);
 }
 
@@ -221,37 +216,22 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path,
   return std::move(*content);
 }
 
-// Checks the file `identity` against `own`.  Returns true if the directory has version 1, and so
-// must be converted.
-StoreResult<bool> check_identity(const std::string& path,
+// Checks the file `identity` against `own`, apart from the version.
+StoreResult<void> check_identity(const std::string& path,
                                  const std::string& own,
                                  bool is_newcomer) {
   const auto read = read_file(path + "/identity");
   if (!read) return tl::unexpected(read.error());
-  if (!*read) return false;
-  std::string found = **read;
-  const bool before = found.starts_with(kVersionBefore);
-  if (before || format_in(found) > kFormat2) found.replace(0, kVersionBefore.size(), kVersion);
-  const bool is_same = without_founders(found) == without_founders(own);
-  if (found == own || (is_same && is_newcomer)) return before;
-  if (!found.starts_with(kVersion)) {
+  if (!*read) return {};
+  if (const std::string& text = **read; version_in(text) == 0) {
     return fail(StoreError::Kind::kForeign,
-                path + "/identity: its first line is \"" + found.substr(0, found.find('\n')) +
-                    "\", this release expects \"" +
-                    std::string(kVersion.substr(0, kVersion.size() - 1)) + "\" to \"holdfast " +
-                    std::to_string(kLatestVersion) +
-                    "\"; start the release that created this directory or, if "
-                    "the file is damaged, "
-                    "start the member with an empty directory");
+                path + "/identity: its first line is \"" + text.substr(0, text.find('\n')) +
+                    "\", this release expects \"holdfast " + std::to_string(kNewestFormat) +
+                    "\" or a lower number; start the release that created this directory or, if "
+                    "the file is damaged, start the member with an empty directory");
   }
-  if (const auto founders = founders_of(found); founders && is_same) {
-    return fail(
-        StoreError::Kind::kForeign,
-        path + ": its identity says " + difference(found, own) +
-            ". Editing [[members]] does not change the members: undo the edit, and use "
-            "`holdfast member`. If the cluster has changed its members, write `founders = [" +
-            to_text(founders->founders().members) + "]` under [cluster]");
-  }
+  const std::string found = with_version(**read, version_in(own));
+  if (found == own || (is_newcomer && without_founders(found) == without_founders(own))) return {};
   return fail(StoreError::Kind::kForeign,
               path + ": belongs to another member; its identity says " + difference(found, own) +
                   ". Neither can be changed later: configure the right directory");
@@ -363,10 +343,6 @@ StoreResult<void> edit_identity(const std::string& path,
   return {};
 }
 
-std::string with_format(const std::string& identity, std::uint32_t format) {
-  return version_line(format) + identity.substr(identity.find('\n') + 1);
-}
-
 std::uint32_t format_of(const WriteBatch& batch) {
   std::uint32_t format = batch.metadata ? batch.metadata->stored_format() : 0;
   for (const Action& action : batch.actions)
@@ -374,9 +350,9 @@ std::uint32_t format_of(const WriteBatch& batch) {
   return format;
 }
 
-// The store of a data directory.  It raises the version in the file `identity` before the first
-// write in a later format, includes that file in the background check for damage (the scrub), and
-// syncs `log/SYNCED` once a second.
+// The store of a data directory.  It raises the version in the file `identity` before the log gets
+// a later format, includes that file in the background check for damage (the scrub), and syncs
+// `log/SYNCED` once a second.
 class DirectoryStore final : public ReplicaStore {
  public:
   DirectoryStore(std::shared_ptr<storage::RepairingStore> store,
@@ -388,18 +364,25 @@ class DirectoryStore final : public ReplicaStore {
         repairs_(config.repairs_damage),
         synced_(path_ + "/log/" + storage::kSyncedName, Duration::seconds(1)) {}
 
-  StoreResult<Restored> open() override { return store_->open(); }
+  // The version rises first, because an opening may rebuild the log.  A missing file `identity` is
+  // not written yet, because the log may belong to another member.
+  StoreResult<Restored> open() override {
+    if (std::error_code error; fs::exists(path_ + "/identity", error) || error) {
+      if (auto raised = raise_version(kFormat4); !raised) return tl::unexpected(raised.error());
+    }
+    auto restored = store_->open();
+    if (restored) stored_format_ = restored->metadata.stored_format();
+    return restored;
+  }
 
   storage::RepairingStore& log() const { return *store_; }
 
   StoreResult<void> write(const WriteBatch& batch) override {
-    if (const std::uint32_t format = format_ < kNewestFormat ? format_of(batch) : 0;
-        format > format_) {
-      const auto raise = [format](const std::string& found) {
-        return with_format(found, std::max(format, format_in(found)));
-      };
-      if (auto raised = edit_identity(path_, identity_, raise); !raised) return raised;
-      format_ = format;
+    if (batch.metadata) stored_format_ = batch.metadata->stored_format();
+    HOLDFAST_REQUIRE(stored_format_ >= kFormat4, stored_format_);
+    if (const std::uint32_t format = version_ < kNewestFormat ? format_of(batch) : 0;
+        format > version_) {
+      if (auto raised = raise_version(format); !raised) return raised;
     }
     if (const int code = synced_.error(); code != 0)
       return fail(code, synced_.path() + ": cannot be synced");
@@ -445,12 +428,21 @@ class DirectoryStore final : public ReplicaStore {
   }
 
  private:
+  StoreResult<void> raise_version(std::uint32_t version) {
+    const auto raise = [version](const std::string& found) {
+      return with_version(found, std::max(version, version_in(found)));
+    };
+    return edit_identity(path_, identity_, raise).map([&] { version_ = version; });
+  }
+
   const std::shared_ptr<storage::RepairingStore> store_;
   const std::string path_;
   const std::string identity_;
   const bool repairs_;
-  // The file `identity` is known to name at least this format.
-  std::uint32_t format_ = kFormat2;
+  // The file `identity` is known to name at least this version.
+  std::uint32_t version_ = 0;
+  // The format in the last metadata.
+  std::uint32_t stored_format_ = 0;
   PeriodicSync synced_;
 };
 
@@ -475,13 +467,9 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
                 path + ": in use by another process; stop it (fuser " + lock + " names it) first");
   }
   if (auto learned = learn_identity(path); !learned) return tl::unexpected(learned.error());
-  const auto before = check_identity(path, taken.identity_, config.node.newcomer);
-  if (!before) return tl::unexpected(before.error());
+  if (auto owned = check_owner(config); !owned) return tl::unexpected(owned.error());
   close_to_others(path);
   close_to_others(taken.log_path());
-  if (*before) {
-    if (auto written = taken.write_identity(); !written) return tl::unexpected(written.error());
-  }
   return taken;
 }
 
@@ -504,10 +492,7 @@ StoreResult<void> check_on_disk(const Config& config) {
 }
 
 StoreResult<void> check_owner(const Config& config) {
-  const auto checked =
-      check_identity(config.self->data_directory, identity_of(config), config.node.newcomer);
-  if (!checked) return tl::unexpected(checked.error());
-  return {};
+  return check_identity(config.self->data_directory, identity_of(config), config.node.newcomer);
 }
 
 StoreResult<void> verify_identity(const std::string& path,
@@ -532,7 +517,7 @@ StoreResult<void> verify_identity(const std::string& path,
   unsigned id = 0;
   words >> word >> version >> word >> cluster >> word >> log >> word >> id;
   const std::string first_line = "holdfast " + std::to_string(version) + "\n";
-  if (version > kLatestVersion && found.starts_with(first_line)) {
+  if (version > kNewestFormat && found.starts_with(first_line)) {
     return fail(StoreError::Kind::kForeign,
                 file + ": has version " + std::to_string(version) +
                     "; use the later release that wrote it");
@@ -564,13 +549,6 @@ StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
   return write_identity();
 }
 
-// Creates the marker file which says that the log contains a member list.  The file is not synced,
-// because this function runs on the event loop, and every start calls it again.
-void DataDirectory::note_list() const {
-  const int fd = ::open((path_ + "/" + kListed).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd >= 0) ::close(fd);
-}
-
 StoreResult<void> DataDirectory::fill(const std::function<StoreResult<void>()>& fill_it) const {
   const std::string sign = path_ + "/" + kFilling;
   maybe(machine_files().remove(path_ + "/" + kServiceMark) == 0);
@@ -593,7 +571,7 @@ StoreResult<void> DataDirectory::mark() const {
 
 StoreResult<void> DataDirectory::write_identity() const {
   return edit_identity(path_, identity_, [this](const std::string& found) {
-    return with_format(identity_, format_in(found));
+    return with_version(identity_, std::max(kFormat4, version_in(found)));
   });
 }
 
@@ -624,11 +602,9 @@ std::optional<NodeId> given_id(const Config& config) {
 // `identity` in the data directory records.
 //
 // No edit of the configuration can change a quorum.  A member counts votes by the member list in
-// its log if there is one, and otherwise by `node.membership`.  For a founder, that always equals
-// the founders in `identity`: either it is taken from there, or DataDirectory::take() refuses the
-// difference.  The store also compares its own digest of the founders.  Any other machine has no
-// vote until the log gives it a list.  So the marker file `listed`, which says that the log has a
-// list, decides only whether a difference is reported, and it may be written early, late or never.
+// its log if there is one, and otherwise by `node.membership`.  For a founder, that is taken from
+// `identity`.  The store also compares its own digest of the founders.  Any other machine has no
+// vote until the log gives it a list.
 Config with_given_id(Config config) {
   if (!config.self) return config;
   const std::string path = config.self->data_directory;
@@ -641,15 +617,22 @@ Config with_given_id(Config config) {
     config.give_id(id);
   NodeOptions& node = config.node;
   if (config.self->id != id || (node.newcomer && !is_founder)) return config;
-  // If [[members]] lists exactly the log's initial members as the data directory records them, the
-  // setting cluster.founders is ignored.  A different value can only be left from before a restore.
-  const bool lists_founders = is_founder && config.listed_ids().digest() == founders->digest() &&
-                              config.member(id).address == config.self->reached.address;
-  std::error_code error;
-  if (lists_founders || !is_founder || node.newcomer || fs::exists(path + "/" + kListed, error))
-    node.membership = *founders;
-  node.newcomer = !is_founder || (node.newcomer && !lists_founders);
+  node.membership = *founders;
+  const bool lists_founders = check_founders(config).has_value();
+  const bool is_listed =
+      is_founder && lists_founders && config.member(id).address == config.self->reached.address;
+  node.newcomer = !is_founder || (node.newcomer && !is_listed);
+  if (!lists_founders) node.auto_initialise = AutoInitialise::kOff;
   return config;
+}
+
+StoreResult<void> check_founders(const Config& config) {
+  const Membership& founders = config.node.membership;
+  if (config.listed_ids().digest() == founders.digest()) return {};
+  return fail(StoreError::Kind::kForeign,
+              config.self->data_directory + ": was made for the members " +
+                  to_text(founders.founders().members) +
+                  ", but [[members]] lists others; a new cluster needs a new directory");
 }
 
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member) {
@@ -729,6 +712,7 @@ StoreResult<void> initialise(const Config& config) {
     return fail(StoreError::Kind::kForeign,
                 path + ": is already initialised, and nothing was changed; start the member");
   }
+  if (auto same = check_founders(config); !same) return same;
   const WriteBatch batch =
       initial_batch(config.member_options(), Position{}, std::random_device()());
   if (const auto written = store->write(batch); !written) return written;

@@ -20,14 +20,12 @@ namespace holdfast::real {
 
 // The data directory of one member.  It contains `lock`, a file that is locked while this object
 // exists; `identity`, which says which member owns the directory; `log`, the LevelDB database;
-// `listed`, which exists once the log stores its members; and `flight`, the member's recent events
-// (real/record/flight_record.h).
+// and `flight`, the member's recent events (real/record/flight_record.h).
 class DataDirectory {
  public:
   // Locks the directory for the member in `config`, first creating it if necessary (its parent must
   // exist).  Fails with kForeign if it belongs to another member or contains unrelated files, and
-  // with kLocked if another process is using it.  Existing data is not changed, except that an
-  // `identity` file in the previous format is converted to the current format.  Requires:
+  // with kLocked if another process is using it.  Existing data is not changed.  Requires:
   // config.self is set.
   //
   // It also fails as check_on_disk() does, and takes all permissions from the group and from
@@ -49,10 +47,6 @@ class DataDirectory {
   // Durably replaces the founders in `identity`.  Requires: the member has never voted with this
   // directory.
   StoreResult<void> set_founders(const Membership& founders);
-
-  // Notes that the log stores its members, so that later starts accept any [[members]].  A failure
-  // is ignored: without the note a start only refuses more files.
-  void note_list() const;
 
   // Calls `fill_it` to fill the empty directory, and then calls mark().  If that fails or is
   // interrupted, take() refuses the directory until it is removed.
@@ -94,8 +88,12 @@ std::optional<NodeId> given_id(const Config& config);
 
 // Returns `config`, corrected from its directory: the id, if the configuration names none, and the
 // founders (docs/reference/configuration.md, The file and the directory).  Settings that contradict
-// the directory stay, so that DataDirectory::take() refuses them.  Idempotent.
+// the directory stay, so that DataDirectory::take() refuses them.  If check_founders() fails for
+// the result, it does not initialise automatically.  Idempotent.
 Config with_given_id(Config config);
+
+// Fails with kForeign unless [[members]] lists the founders.  Only then may the member found a log.
+StoreResult<void> check_founders(const Config& config);
 
 // Returns the size of LevelDB's memtable for this member, between 1 and 1.5 times
 // `write_buffer_bytes`.
@@ -105,7 +103,8 @@ Config with_given_id(Config config);
 // disks and processors.
 std::size_t memtable_bytes(std::size_t write_buffer_bytes, NodeId member);
 
-// Creates the store of the member in `config`, on the real file system.
+// Creates the store of the member in `config`, on the real file system.  Its open() raises the file
+// `identity` to format 4.  If the metadata has a lower format, the first batch must raise that too.
 std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const Config& config);
 
 // Returns the store of the folder `log` within `store`.  Requires: `store` is from make_store().

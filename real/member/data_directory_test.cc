@@ -124,12 +124,12 @@ TEST_F(DataDirectoryTest, OfAnotherReleaseIsRefusedAsThat) {
     const auto taken = DataDirectory::take(config());
     ASSERT_FALSE(taken.has_value());
     EXPECT_EQ(taken.error().kind, Kind::kForeign);
-    EXPECT_THAT(taken.error().text, HasSubstr("this release expects \"holdfast 2\""));
+    EXPECT_THAT(taken.error().text, HasSubstr("this release expects \"holdfast 5\""));
     EXPECT_THAT(taken.error().text, ::testing::Not(HasSubstr("another member")));
   }
 }
 
-TEST_F(DataDirectoryTest, OneOfTheVersionBeforeBecomesOneOfThis) {
+TEST_F(DataDirectoryTest, AnOldOneGetsFormat4BeforeItsLogIsOpened) {
   ASSERT_TRUE(initialise(config()).has_value());
   const std::string own = read_bytes(path() + "/identity");
   std::string before = own;
@@ -140,8 +140,36 @@ TEST_F(DataDirectoryTest, OneOfTheVersionBeforeBecomesOneOfThis) {
   EXPECT_THAT(other.error().text,
               HasSubstr("\"member 1\", but the configuration says \"member 2\""));
   EXPECT_EQ(read_bytes(path() + "/identity"), before);
+  const auto directory = DataDirectory::take(config());
+  ASSERT_TRUE(directory.has_value());
+  EXPECT_EQ(read_bytes(path() + "/identity"), before) << "`holdfastd --check` takes it too";
+  fs::remove(path() + "/log/CURRENT");
+  Config stopping = config();
+  stopping.repairs_damage = false;
+  EXPECT_FALSE(make_store(*directory, stopping)->open().has_value());
+  EXPECT_EQ(read_bytes(path() + "/identity"), "holdfast 4" + own.substr(own.find('\n')));
+}
+
+TEST_F(DataDirectoryTest, TheMarkerOfAnOldOneIsIgnored) {
+  ASSERT_TRUE(initialise(config()).has_value());
+  write_bytes(path() + "/listed", "");
+  fs::remove(path() + "/identity");
   EXPECT_TRUE(DataDirectory::take(config()).has_value());
-  EXPECT_EQ(read_bytes(path() + "/identity"), "holdfast 2" + own.substr(own.find('\n')));
+}
+
+TEST_F(DataDirectoryTest, KeepsItsFoundersAndFoundsNoLogForOtherMembers) {
+  ASSERT_TRUE(DataDirectory::take(config())->mark());
+  Config edited = config();
+  edited.members.push_back({NodeId{3}, {}, {}});
+  edited.node.membership = edited.listed_ids();
+  edited.node.auto_initialise = AutoInitialise::kOn;
+  const Config own = with_given_id(edited);
+  EXPECT_EQ(own.node.membership.digest(), config().node.membership.digest());
+  EXPECT_EQ(own.node.auto_initialise, AutoInitialise::kOff);
+  EXPECT_TRUE(DataDirectory::take(own).has_value());
+  const auto made = initialise(own);
+  ASSERT_FALSE(made.has_value());
+  EXPECT_THAT(made.error().text, HasSubstr("[[members]] lists others"));
 }
 
 // In a directory without `identity`, such as one imported from Mesos, the log names its owner.

@@ -223,6 +223,8 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
   MachineOptions options;
   options.clock_rate = clock_rate;
   options.network.hello = {
+      // follow_members() lowers this once the open store shows that it is safe.
+      .version_min = kWireVersion,
       .cluster = config_.cluster,
       .log = config_.log,
       .config = config_.node.membership.digest(),
@@ -241,7 +243,6 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
   options.network.listen = config_.self->listen.address;
   options.network.tls = security_.members;
   options.network.kind_of = frame_kind;
-  options.network.version_of = version_of_kind;
   options.network.strangers_max = connection_limits_for(descriptor_limit()).strangers;
   options.trace_events = kLastEvents;
   options.watch_jobs = [this](Lane lane, Duration waited, Duration ran) {
@@ -387,7 +388,6 @@ void Member::on_opened() {
 
 void Member::follow_members() {
   const MemberListPtr& list = node_.members().list();
-  if (list) directory_.note_list();
   real::follow_members(node_, machine_.network());
   if (!list || security_.members == nullptr) return;
   std::set<std::string> revoked;
@@ -435,6 +435,7 @@ std::vector<MemberAddress> Member::listed() const {
 void Member::on_members() {
   const Members& members = node_.members();
   follow_members();
+  if (!members.list()) return;
   // The member list also carries settings.  A new list with the same members is neither logged nor
   // passed to the callback.
   if (std::exchange(members_version_, members.list()->members_version()) ==
@@ -471,9 +472,9 @@ void Member::on_other_founders(const Membership& founders) {
 // between the machine asks the other members for them again.
 StoreResult<void> Member::take_other_founders() {
   if (!other_founders_ || failure_ || !has_empty_directory(node_)) return {};
-  if (auto forgotten = store_->write({.metadata = Metadata(), .actions = {}}); !forgotten)
-    return forgotten;
-  directory_.note_list();
+  WriteBatch forgetting;
+  forgetting.metadata.emplace().confirmed_format = kFormat4;
+  if (auto forgotten = store_->write(forgetting); !forgotten) return forgotten;
   return directory_.set_founders(*other_founders_);
 }
 

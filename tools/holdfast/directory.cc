@@ -194,6 +194,8 @@ int init_running(const CommonArguments& arguments) {
   if (const auto code = refuse_first_start(*config, client, clock.now() + *patience)) return *code;
   if (const auto owned = real::check_owner(*config); !owned)
     return complain(owned.error().text, real::exit_code_of(owned.error().kind));
+  if (const auto same = real::check_founders(*config); !same)
+    return complain(same.error().text, real::exit_code_of(same.error().kind));
   const std::string unused = config->self->data_directory +
                              ": no holdfastd of this release waits for a first start there; run "
                              "the command on the member's own machine";
