@@ -143,7 +143,7 @@ TEST_F(FlightRecordTest, ANewRowForgetsTheOneBefore) {
   EXPECT_FALSE(fs::exists(folder_ + "/flight.crashed/last"));
 }
 
-TEST_F(FlightRecordTest, TheOneFileOfAnEarlierReleaseIsReplaced) {
+TEST_F(FlightRecordTest, AFileInThePlaceOfTheFolderIsReplaced) {
   std::ofstream(folder_ + "/flight.crashed") << "a record";
   EXPECT_EQ(live_and(abort_now), SIGABRT);
   begin();

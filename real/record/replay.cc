@@ -245,8 +245,8 @@ class RecordedWorld final : public Clock,
     wake_at_.reset();
   }
 
-  // A recording without the view, such as one of an earlier release, gives an unmeasured link.  If
-  // that matters, the node's outputs differ.
+  // A node that asks for more views than were recorded gets an unmeasured link.  If that matters,
+  // its outputs differ.
   LinkView next_view() {
     if (viewed_ == links_->size()) return {};
     const recording::Link& link = links_->Get(viewed_++);
@@ -516,15 +516,14 @@ class Replay {
 // Applies to `config` what the recorded member took from its data directory.  Returns false if no
 // member can have had that identity.
 bool take_identity(const recording::Head& head, Config& config) {
-  if (head.first_start()) config.node.auto_initialise = AutoInitialise::kOn;
+  config.node.auto_initialise = head.first_start() ? AutoInitialise::kOn : AutoInitialise::kOff;
   if (head.has_member()) config.give_id(NodeId{static_cast<std::uint8_t>(head.member())});
   std::vector<NodeId> founders;
   for (const std::uint32_t id : head.founder()) {
     if (id > 255 || id <= (founders.empty() ? 0u : founders.back().value)) return false;
     founders.push_back(NodeId{static_cast<std::uint8_t>(id)});
   }
-  // Recordings of releases up to 0.2.0 do not list the founders (the log's initial members).
-  if (founders.empty()) return true;
+  if (founders.empty()) return false;
   config.node.membership = Membership(std::move(founders));
   config.node.newcomer = head.has_member();
   return config.node.newcomer || config.node.membership.founders().contains(config.node.self);
