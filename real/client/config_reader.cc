@@ -85,6 +85,10 @@ void ConfigReader::known(const toml::table& in, const std::vector<std::string_vi
     std::string text = "unknown key; expected one of";
     for (std::size_t i = 0; i < keys.size(); ++i)
       text.append(i == 0 ? " " : ", ").append(keys[i]);
+    if (full(key.str()) == "cluster.founders")
+      text = "the data directory or the cluster names the founders; remove this key";
+    if (full(key.str()) == "tunables.key_positions")
+      text = "every member remembers the same number of keys; remove this key";
     errors_.push_back({file_, key.source().begin.line, full(key.str()), std::move(text)});
   }
 }
@@ -151,7 +155,7 @@ void ConfigReader::read_cluster() {
   const auto* const cluster = table("cluster", Need::kRequired);
   if (cluster == nullptr) return;
   enter("cluster");
-  known(*cluster, {"id", "name", "log", "initialise", "preference", "founders", "seeds"});
+  known(*cluster, {"id", "name", "log", "initialise", "preference", "seeds"});
   constexpr std::uint64_t kMax = INT64_MAX;
   cluster_.cluster = number(*cluster, "id", kMax, Need::kRequired).value_or(0);
   cluster_.log = number(*cluster, "log", kMax, Need::kOptional).value_or(1);

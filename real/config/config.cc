@@ -91,7 +91,6 @@ class Loader : public ConfigReader {
       warn(
           *name, "cluster.name", "has control characters, which are shown as escapes; remove them");
     }
-    founders_ = ids(cluster, "founders", "a list of member ids: those that founded the log");
     const std::string type = "\"manual\" or \"auto\"";
     const auto initialise = text(cluster, "initialise", type, Need::kOptional);
     if (initialise == "auto") {
@@ -105,27 +104,19 @@ class Loader : public ConfigReader {
   // NodeOptions::invalid() checks later that the preferred members exist and that none is named
   // twice.
   void load_preference(const toml::table& cluster) {
-    config_.node.preference =
-        ids(cluster, "preference", "a list of member ids, the most preferred first");
-  }
-
-  std::vector<NodeId> ids(const toml::table& cluster,
-                          const std::string& key,
-                          const std::string& type) {
-    std::vector<NodeId> all;
-    const auto* listed = array(cluster, key, type, Need::kOptional);
-    if (listed == nullptr) return all;
+    const std::string type = "a list of member ids, the most preferred first";
+    const auto* listed = array(cluster, "preference", type, Need::kOptional);
+    if (listed == nullptr) return;
     for (const toml::node& entry : *listed) {
       // value_exact() accepts only integers, whereas value() would convert other types to arbitrary
       // ids.
       const std::int64_t id = entry.value_exact<std::int64_t>().value_or(0);
       if (id < 1 || id > static_cast<std::int64_t>(kMembersMax)) {
-        fail(entry, "cluster." + key, "must be " + type);
+        fail(entry, "cluster.preference", "must be " + type);
         continue;
       }
-      all.push_back(NodeId{static_cast<std::uint8_t>(id)});
+      config_.node.preference.push_back(NodeId{static_cast<std::uint8_t>(id)});
     }
-    return all;
   }
 
   void load_upstreams(const toml::table& member) {
@@ -196,10 +187,7 @@ class Loader : public ConfigReader {
     load_http_origins(member);
     if (const toml::node* const format = member.get("format");
         format != nullptr && format->value_exact<std::int64_t>() != kFormat4) {
-      fail(*format,
-           "member.format",
-           "a new log always has the newest format; remove this key. If the log is older, run "
-           "`holdfast upgrade --finish` once all machines have this release");
+      fail(*format, "member.format", "a new log always has the newest format; remove this key");
     }
     const bool has_id = member.contains("id");
     if (!has_id && !member.contains("address")) {
@@ -415,24 +403,6 @@ class Loader : public ConfigReader {
     known(tunables, names);
     if (tunables.contains("window")) config_.node.window_max = 0;
     if (tunables.contains("resend_min")) config_.node.resend_round_trips = 0;
-    // A file that changes the `fetch_` settings below but does not set `catch_up_bytes` may be
-    // older than that key.  The key is then set to 0, which means that the `fetch_` settings alone
-    // decide how fast a member copies the entries that it has missed.
-    const auto pace = [](const NodeOptions& o) {
-      return std::tuple(
-          o.fetch_pause, o.fetch_positions_max, o.fetch_bytes_max, o.fetches_in_flight);
-    };
-    if (!tunables.contains("catch_up_bytes") &&
-        pace(config_.node) != pace(Setting::defaults(Setting::Place::kConfiguration))) {
-      config_.node.catch_up_bytes = 0;
-    }
-    const std::size_t used = config_.node.as_deployed().key_positions;
-    if (const auto* const key = tunables.get("key_positions");
-        key != nullptr && config_.node.key_positions != used) {
-      warn(*key,
-           "tunables.key_positions",
-           "is ignored; every member uses " + std::to_string(used) + ". Remove the key");
-    }
   }
 
   // Returns nullopt if the setting is missing or cannot be parsed.
@@ -474,13 +444,6 @@ class Loader : public ConfigReader {
     node.comparisons = Comparisons::kOn;
     node.cluster = config_.cluster;
     node.log = config_.log;
-    if (!founders_.empty()) {
-      std::ranges::sort(founders_);
-      if (std::ranges::adjacent_find(founders_) != founders_.end()) {
-        return fail(root(), "cluster.founders", "names a member twice");
-      }
-      ids = founders_;
-    }
     node.self = ids.front();
     node.membership = Membership(std::move(ids));
     for (const Config::Member& member : config_.members)
@@ -521,8 +484,6 @@ class Loader : public ConfigReader {
   }
 
   Config config_;
-  // If this is empty, the founders are the members in [[members]].
-  std::vector<NodeId> founders_;
 };
 
 }  // namespace
@@ -576,7 +537,6 @@ NodeOptions Config::member_options() const {
   // they then no longer follow the links.
   const NodeOptions unset = Setting::defaults(Setting::Place::kConfiguration);
   NodeOptions options = node.as_deployed();
-  options.first_format = kNewestFormat;
   if (node.window != unset.window) options.window_max = 0;
   if (node.resend_min != unset.resend_min) options.resend_round_trips = 0;
   return options;

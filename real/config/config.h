@@ -111,7 +111,8 @@ struct Config {
   // ListedMember.
   std::vector<ListedMember> founders() const;
 
-  // Returns the ids of `members`.  They differ from `node.membership` if the founders are others.
+  // Returns the ids of `members`.  They differ from `node.membership` if the data directory names
+  // other founders.
   Membership listed_ids() const;
 
   // Sets this machine's id, which a joining machine learns from the cluster.  Requires: `self` is
@@ -120,7 +121,7 @@ struct Config {
 
   // Returns the options that the member runs with.  They equal `node`, except that `key_positions`
   // (for how many positions idempotency keys are remembered) is always at its maximum, because it
-  // must be the same on all members, and that a new log begins in the newest format.
+  // must be the same on all members.
   NodeOptions member_options() const;
 
   // Returns how many bytes may be queued for sending to one member.  This is the maximum number of

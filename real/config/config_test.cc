@@ -70,7 +70,6 @@ TEST(Config, ARepeatedTableIsRefusedWithTheNextStep) {
 TEST(Config, AMinimalFileIsSafe) {
   const auto config = parse_config(sound(), "m.toml");
   ASSERT_TRUE(config.has_value());
-  EXPECT_EQ(config->member_options().first_format, kNewestFormat);
   EXPECT_TRUE(config->repairs_damage);
 }
 
@@ -181,7 +180,7 @@ TEST(Config, ErrorsNameFileLineKeyAndWhatToDo) {
       errors_of(replaced(sound(), "name =", "nmae =")),
       "/etc/holdfast/m.toml:1: cluster.name: is missing; it must be a string of at most 64 bytes\n"
       "/etc/holdfast/m.toml:3: cluster.nmae: unknown key; expected one of id, name, "
-      "log, initialise, preference, founders, seeds\n");
+      "log, initialise, preference, seeds\n");
 }
 
 TEST(Config, FilesThatCannotBeReadAreNamed) {
@@ -362,14 +361,17 @@ TEST(Config, a_machine_that_may_join_has_addresses_and_no_id) {
               HasSubstr("member.id: is missing"));
 }
 
-TEST(Config, founders_name_the_log_after_its_members_have_changed) {
-  const std::string text = replaced(sound(), "\"demo\"", "\"demo\"\nfounders = [3, 1]");
-  const auto config = parse_config(text, "m.toml");
-  ASSERT_TRUE(config) << errors_of(text);
-  EXPECT_EQ(config->node.membership.digest(), Membership({NodeId{1}, NodeId{3}}).digest());
-  EXPECT_TRUE(config->node.newcomer) << "member 2 joined later";
-  EXPECT_THAT(errors_of(replaced(sound(), "\"demo\"", "\"demo\"\nfounders = [1, 1]")),
-              HasSubstr("cluster.founders: names a member twice"));
+TEST(Config, ARemovedKeyIsRefusedWithTheNextStep) {
+  EXPECT_THAT(errors_of(replaced(sound(), "\"demo\"", "\"demo\"\nfounders = [3, 1]")),
+              testing::AllOf(HasSubstr(":4: cluster.founders: "), HasSubstr("remove this key")));
+  EXPECT_THAT(errors_of(sound() + "[tunables]\nkey_positions = 65536\n"),
+              testing::AllOf(HasSubstr("tunables.key_positions: "), HasSubstr("remove this key")));
+}
+
+TEST(Config, TheSettingsForFetchesLeaveCatchUpBytesAlone) {
+  const auto config = parse_config(sound() + "[tunables]\nfetch_pause = \"2ms\"\n", "m.toml");
+  ASSERT_TRUE(config.has_value());
+  EXPECT_EQ(config->node.catch_up_bytes, 4u << 20);
 }
 
 }  // namespace

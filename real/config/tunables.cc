@@ -30,7 +30,7 @@ std::string value_text(const Setting& setting, std::int64_t value) {
 }
 
 std::string tunables_text() {
-  const NodeOptions defaults = Setting::defaults(Setting::Place::kConfiguration).as_deployed();
+  const NodeOptions defaults = Setting::defaults(Setting::Place::kConfiguration);
   std::string text =
       "# All settings are optional; these are the defaults.  Give all members the same.\n"
       "[tunables]\n";

@@ -74,7 +74,6 @@ TEST(Tunables, TheirReferenceIsATableWithTheDefaults) {
   const std::string fixed = "[tunables]\nwindow = 250\nresend_min = \"100ms\"\n";
   EXPECT_THAT(values_of(kRest + all), ElementsAreArray(values_of(kRest + fixed)));
   EXPECT_THAT(all, HasSubstr("(1 to 4096)\nwindow = 250\n"));
-  EXPECT_THAT(all, HasSubstr("\nkey_positions = 65536\n"));
   EXPECT_THAT(all, HasSubstr("(at most 64MiB)\nfetch_bytes_max = \"136KiB\"\n"));
   EXPECT_THAT(all, HasSubstr("(at most 1h)\nfetch_pause = \"8ms\"\n"));
 }

@@ -6,8 +6,8 @@
 // the others refuse it.  So it also asks them as a guest, and starts again if it was wrong.
 //
 // That is safe because the directory has neither voted nor learned: to start again is the same as
-// to start with a new directory and the right cluster.founders.  The member then recovers as after
-// any lost disk.  Until the log stores its members, the file has to list exactly the founders.
+// to start with a new directory and the right founders.  The member then recovers as after any
+// lost disk.  Until the log stores its members, the file has to list exactly the founders.
 
 #include <cstdint>
 #include <functional>
