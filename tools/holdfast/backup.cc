@@ -46,7 +46,6 @@ using real::BackupReader;
 using real::BackupWriter;
 using real::Client;
 using real::ExitCode;
-using real::Failed;
 
 constexpr const char* kBackupFooter =
     "The backup holds every entry that was acknowledged before the command started, and the\n"
@@ -85,9 +84,6 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
-  // `format` is the backup's file format, 1 or 2.  The default, 0, selects 2 if the log is stored
-  // in format 3 or later, and otherwise 1.
-  int format = 0;
   // A backup to copy in the place of the log, and where the copy ends.
   std::string input;
   LimitArguments limit;
@@ -138,13 +134,6 @@ void report_backup(const real::BackupHead& head,
       stored_retention_text(head.retention).c_str());
 }
 
-void warn_of_retention(const Failed& failed) {
-  std::fprintf(stderr,
-               "holdfast: warning: the limits and holds of the log cannot be read, so this backup "
-               "lacks them: %s; repeat it when `holdfast retention show` works\n",
-               failed.text.c_str());
-}
-
 // The file or the pipe into which a backup goes.
 class BackupOutput {
  public:
@@ -163,23 +152,7 @@ class BackupOutput {
              .retention = range.retention,
              .access = range.access,
              .format = range.format,
-             .has_runs = arguments_.format == 0 ? range.format >= kFormat3 : arguments_.format == 2,
              .gaps = range.gaps};
-    if (arguments_.format == 1 && !range.gaps.empty()) {
-      out_ = tl::unexpected<std::string>(
-          "--format 1: that format cannot hold a restored log; leave out the flag");
-      return false;
-    }
-    if (arguments_.format == 1 && !range.access.revoked.empty()) {
-      out_ = tl::unexpected<std::string>(
-          "--format 1: that format cannot hold revocations; leave out the flag");
-      return false;
-    }
-    if (arguments_.format == 1 && !range.access.roles.empty()) {
-      out_ = tl::unexpected<std::string>(
-          "--format 1: that format cannot hold the roles of the log; leave out the flag");
-      return false;
-    }
     out_ = arguments_.to_pipe() ? BackupWriter::create(stdout, head_)
                                 : BackupWriter::create(arguments_.output, head_);
     line_.emplace();
@@ -267,7 +240,6 @@ int back_up(const BackupArguments& arguments, const CLI::App& command) {
                                          {.timeout = call->patience,
                                           .can_begin_again = !arguments.to_pipe(),
                                           .catch_up = catch_up,
-                                          .lacks_retention = warn_of_retention,
                                           .begin = std::bind_front(&BackupOutput::begin, &output),
                                           .add = std::bind_front(&BackupOutput::add, &output),
                                           .at = source,
@@ -284,8 +256,7 @@ real::BackupProgress progress_of(const char* work) {
 }
 
 int check_backup(const CheckArguments& arguments) {
-  // If a file named "-" exists, it is read instead of standard input, as in release 0.2.0.
-  const bool is_piped = arguments.file == "-" && ::access("-", F_OK) != 0;
+  const bool is_piped = arguments.file == "-";
   if (is_piped && ::isatty(STDIN_FILENO) == 1)
     return complain_of_file("-: a backup is not text; send it through a pipe, or name its file");
   const auto survey =
@@ -413,11 +384,6 @@ int restore_member(const RestoreArguments& arguments) {
   report_roles(head, *config);
   report_retention(head);
   std::puts(real::resume_text(head, config->cluster).c_str());
-  if (config->node.membership.digest() != config->listed_ids().digest()) {
-    warn(config->file +
-         ": cluster.founders is ignored, because [[members]] founds the new cluster; remove that "
-         "line");
-  }
   return 0;
 }
 
@@ -568,17 +534,11 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
       "--at",
       backup->at,
       "The client_address of the member or listener to read from (default: a voting member)");
-  command
-      ->add_option("--format",
-                   backup->format,
-                   "1 for a file that releases 0.1.0 and 0.2.0 can restore (default: 2 if the "
-                   "log is in format 3 or later, else 1)")
-      ->check(CLI::Range(1, 2));
   command->add_flag("--json", backup->json, "Print a summary as one JSON object");
   command
       ->add_option(
           "--input", backup->input, "Copy this backup instead of the log, up to --to or --until")
-      ->excludes("--at", "--format", "--json");
+      ->excludes("--at", "--json");
   add_limit_options(*command, backup->limit);
   command->footer(kBackupFooter);
   command->callback([=] { done(back_up(*backup, *command)); });

@@ -222,7 +222,7 @@ int move(const MemberArguments& arguments) {
 
 // --- list and config
 
-// Escapes the addresses, because a member of release 0.2.0 sends them unchecked, with any bytes.
+// Escapes the addresses, because a stored list may have any bytes in them.
 real::ClientResult<ListOfMembers> printable_list(Client& client, Duration patience) {
   auto list = await_list(client, patience);
   if (!list) return list;
@@ -299,15 +299,6 @@ int show_list(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-// Formats the ids of the members with which the log began as a TOML array, for the setting
-// cluster.founders.
-std::string founders_of(const ListOfMembers& list) {
-  std::string ids;
-  for (const NodeId id : list.founders)
-    ids += (ids.empty() ? "" : ", ") + std::to_string(int{id.value});
-  return "[" + ids + "]";
-}
-
 SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
   auto members = members_in(list, config.members);
   if (!members) return tl::unexpected(members.error());
@@ -320,11 +311,6 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
   ConfigText text(config);
   text.set_members(*members);
   if (!config.self) return text.as_file(config.file);
-  // The founders are the members with which the log began.  Release 0.2.0 assumes that the file's
-  // [[members]] are the founders, so cluster.founders must be set if the two lists differ.
-  if (list.format < kFormat4 &&
-      !std::ranges::equal(list.founders, list.members, {}, {}, &ListedClient::id))
-    text.set("cluster", "founders", founders_of(list));
   const real::Config::Member& at = config.self->reached;
   const auto own = std::ranges::find(*members, config.self->id, &real::Config::Member::id);
   if (own == members->end()) text.set("member", "id", "");
@@ -366,10 +352,10 @@ std::string replaced_addresses(const real::Config& config, const ListOfMembers& 
 }
 
 int write_config(const MemberArguments& arguments, const Call& call, const ListOfMembers& list) {
-  if (list.version == 0) {
-    std::puts("nothing to write: until `holdfast upgrade --finish`, the files define the members");
-    return static_cast<int>(ExitCode::kDone);
-  }
+  // A machine without a list only repeats the members of its own file.
+  if (list.version == 0)
+    return complain("the machine that answered has no list of the members yet; repeat the command",
+                    ExitCode::kNoAnswer);
   std::vector<File> files;
   std::string replaced;
   for (const std::string& place : arguments.write) {
@@ -405,10 +391,7 @@ int show_config(const MemberArguments& arguments) {
     if (std::ranges::count(list->members, id, &ListedClient::id) != 0) continue;
     warn(fmt::format("also remove member {} from cluster.preference, or use --write", id.value));
   }
-  std::string text = fmt::format(
-      "# Only members of release 0.2.0 need this line, in [cluster]:\n# founders = {}\n",
-      founders_of(*list));
-  if (list->version == 0 || list->format >= kFormat4) text.clear();
+  std::string text;
   for (const ListedClient& member : list->members) {
     for (const std::string& address : {member.address, member.client_address}) {
       if (address.empty() || real::Address::parse(address)) continue;

@@ -91,8 +91,7 @@ struct Printer {
       return;
     since_ms.reset();
     if (entry.time_ms == 0 && std::exchange(warns_of_untimed, false)) {
-      complain("entries from before `holdfast upgrade --finish` have no time, and are included",
-               ExitCode::kDone);
+      complain("some entries have no time, and are included", ExitCode::kDone);
     }
     if (json) {
       std::puts(json_for(output, entry_json(entry)).c_str());

@@ -38,9 +38,8 @@ bool is_founder(const Holder& holder) {
 
 // Returns true for the keys that `prepare-restore` sets.
 bool is_set_by_restore(const std::string& key) {
-  return key == "members" || key == "cluster.id" || key == "cluster.founders" ||
-         key == "cluster.preference" || key == "member.id" ||
-         (key.starts_with("member.") && key.ends_with("address"));
+  return key == "members" || key == "cluster.id" || key == "cluster.preference" ||
+         key == "member.id" || (key.starts_with("member.") && key.ends_with("address"));
 }
 
 // Adds to the machine's file in the folder the keys that only `on_machine` has, so that the restore

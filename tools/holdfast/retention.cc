@@ -30,9 +30,9 @@ using real::RetentionLimits;
 using real::RetentionReport;
 
 constexpr const char* kRetentionFooter =
-    "These settings belong to the log, and need a finished upgrade.  Each command can be\n"
-    "repeated.  Exit codes: 0 done, 2 bad usage or configuration, 6 refused, 7 no answer in time\n"
-    "(in both cases nothing was changed), 8 outcome unknown: repeat it.";
+    "These settings belong to the log.  Each command can be repeated.  Exit codes: 0 done, 2 bad\n"
+    "usage or configuration, 6 refused, 7 no answer in time (in both cases nothing was changed),\n"
+    "8 outcome unknown: repeat it.";
 
 struct RetentionArguments : CommonArguments {
   std::optional<std::string> age;
@@ -72,9 +72,7 @@ std::string retention_text(real::Client& client, const RetentionReport& report, 
         ", and has {} since {}", real::size_text(report.bytes), time_text(report.oldest_ms));
   }
   text += ".\n";
-  if (!report.has_times) {
-    text += "Entries have no time until `holdfast upgrade --finish`.\n";
-  } else if (report.keep_from > report.begin) {
+  if (report.keep_from > report.begin) {
     text += fmt::format("The positions below {} ({}) {}.\n",
                         report.keep_from.value,
                         real::size_text(report.bytes_to_go),

@@ -131,7 +131,7 @@ std::string service_of(const Row& row) {
   return unapplied == 0 ? "ready" : fmt::format("{} behind", unapplied);
 }
 
-// Returns "" if the machine's service has only one version, or is of release 0.3.0.
+// Returns "" if the machine's service has only one version.
 std::string program_of(const Row& row) {
   if (!runs_service(row) || row.status->service->newest == 1) return "";
   const real::ServiceStatus& service = *row.status->service;
@@ -168,9 +168,8 @@ std::string tables_of(const Survey& found) {
       }))};
   if (std::ranges::any_of(found.rows, runs_service))
     state.push_back(answers_of(found, "service", service_of));
-  Table setup{ids, answers_of(found, "version", [](const Row& row) {
-                return real::version_of(*row.status);
-              })};
+  Table setup{ids,
+              answers_of(found, "version", [](const Row& row) { return row.status->version; })};
   if (std::ranges::any_of(found.rows, [](const Row& row) { return !program_of(row).empty(); })) {
     setup.push_back(answers_of(found, "service's versions", [](const Row& row) {
       return program_of(row).empty() && runs_service(row) ? "1" : program_of(row);

@@ -22,7 +22,7 @@ using enum Finding::Level;
 // Returns true for the keys that `member config --write` sets.  A running machine needs no restart
 // for them, because the log has its members.
 bool follows_from_list(const std::string& key) {
-  return key == "members" || key == "cluster.founders" || key == "member.id";
+  return key == "members" || key == "member.id";
 }
 
 class Comparison {
@@ -167,10 +167,10 @@ class Comparison {
   }
 
   void note_absent(const Holder& machine, const real::Failed& failed) {
-    if (machine.listed_as != NodeId{} || failed.kind == real::ErrorKind::kBadRequest)
+    if (machine.listed_as != NodeId{})
       return add("machines",
                  machine.name + " cannot be compared: " + failed.text,
-                 "Start or upgrade it, and compare again.");
+                 "Start it, and compare again.");
     const MachineSteps steps = machine.steps_with_key();
     add("machines",
         machine.name + " is no member, and does not answer",

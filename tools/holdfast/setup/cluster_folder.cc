@@ -189,7 +189,6 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
   folder.patience = patience;
   const MachineAnswers heard = ask_machines(folder.holders, patience);
   if (heard.newest) {
-    folder.format = heard.newest->format;
     const auto present = members_in(*heard.newest, folder.holders.front().config.members);
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;

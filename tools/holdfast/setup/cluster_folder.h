@@ -64,10 +64,9 @@ struct ClusterFolder {
   std::vector<Holder> holders;
   // Unset if no machine answered.
   std::optional<std::vector<real::Config::Member>> present;
-  // The roles and revocations in the cluster's log, its format, and whether a member runs a
-  // service, as the cluster reported them.
+  // The roles and revocations in the cluster's log, and whether a member runs a service, as the
+  // cluster reported them.
   std::optional<Access> access = {};
-  std::uint32_t format = kFormat2;
   bool runs_service = false;
   // The latest time on a member's clock, in Unix milliseconds, or 0.
   std::uint64_t clock_ms = 0;
@@ -107,7 +106,7 @@ struct ClusterFolder {
   // Returns the keys that the log has revoked, or else those that the folder knows of.
   KeyNames revoked_keys() const;
 
-  // Asks a machine what it uses.  It fails with kBadRequest at release 0.3.0 or older.
+  // Asks a machine what it uses.
   real::ClientResult<real::MachineFiles> files_at(const Holder& machine) const;
 
   // Returns the names for a new certificate of the machine at `host`.

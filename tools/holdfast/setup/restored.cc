@@ -77,7 +77,6 @@ SetupResult<File> restored_configuration(const Holder& holder,
   std::ranges::sort(members, {}, &real::Config::Member::id);
   ConfigText text(holder.config);
   text.set("cluster", "id", std::to_string(cluster));
-  text.set("cluster", "founders", "");
   text.set_members(members);
   if (const auto seat = seats.find(holder.name); seat != seats.end()) {
     for (const char* const key : {"address", "client_address", "http_address", "grpc_address"})
