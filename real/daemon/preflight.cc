@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <optional>
 #include <system_error>
 
@@ -119,6 +120,16 @@ std::string why_cannot_listen(const Config::Member& running, const Config::Membe
   return "";
 }
 
+// Returns a warning if the first line of the file `identity` names a format that a start migrates.
+std::string look_at_format(const std::string& directory) {
+  std::ifstream identity(directory + "/identity");
+  std::string word;
+  std::uint32_t format = 0;
+  if (!(identity >> word >> format) || format >= kFormat4) return "";
+  return "; warning: the directory has an older format, which the next start migrates; this member "
+         "then cannot talk to members of release 0.4.0 until a quorum is upgraded";
+}
+
 Said look_at_directory(const Config& config) {
   const std::string& path = config.self->data_directory;
   if (const auto on_disk = check_on_disk(config); !on_disk)
@@ -171,7 +182,8 @@ Said check_before_start(const Config& config) {
   }
   const Said directory = look_at_directory(config);
   if (!directory) return directory;
-  return *certificates + "; " + *directory + look_at_addresses(config.self->listens());
+  return *certificates + "; " + *directory + look_at_format(config.self->data_directory) +
+         look_at_addresses(config.self->listens());
 }
 
 std::string why_foreign(const Config& running, const Config& changed) {
