@@ -150,7 +150,7 @@ void AppendQueue::disconnect(const Failed& why, Instant now) {
 
 std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
   if (pending.sent_before || pending.is_repeat) return pending.after;
-  return version_ >= kAgesVersion ? std::optional(chosen_.get()) : std::nullopt;
+  return chosen_.get();
 }
 
 // Packs the appends that are queued behind `first` into its request, as long as they are sure to
@@ -161,9 +161,7 @@ decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iter
   const std::size_t room =
       *frame_bytes_max_ - std::min(*frame_bytes_max_, kClientOverheadBytes / 2);
   AppendPack pack({first->second.entry, first->second.key, first->second.after},
-                  version_ >= kAgesVersion
-                      ? std::min(room, lowered(Limit::kPackBytes, AppendPack::kBytes))
-                      : 0);
+                  std::min(room, lowered(Limit::kPackBytes, AppendPack::kBytes)));
   StreamOrder& order = pack.request().order;
   if (first != pending_.begin() && !std::prev(first)->second.answer)
     order.follows = std::prev(first)->second.key;
@@ -187,10 +185,9 @@ decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iter
 
 std::optional<std::string> AppendQueue::next_frame(Instant now) {
   HOLDFAST_REQUIRE(is_connected());
-  const bool sends_after = version_ >= kAgesVersion;
   while (has_frames(now)) {
     awaits_answers_ = false;
-    if (sends_after && !chosen_.is_recent(route_.options(), now)) return ask_status(now);
+    if (!chosen_.is_recent(route_.options(), now)) return ask_status(now);
     const auto at = pending_.lower_bound(next_to_send_);
     next_to_send_ = (at == pending_.end() ? last_id_ : at->first) + 1;
     if (at == pending_.end() || at->second.sent) continue;

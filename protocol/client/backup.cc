@@ -1,5 +1,6 @@
 #include "protocol/client/backup.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "protocol/client/pin.h"
@@ -52,15 +53,15 @@ class BackupCall {
   }
 
   ClientResult<BackupEnd> try_once(const Address& at) {
-    // The member catches up first.  Otherwise it may lack the first member list, which stores the
-    // retention settings, and the backup would lack those settings.
+    // The member catches up first.  Otherwise its member list may name an earlier format, or none
+    // of the present members.
     if (const auto current = control_.catch_up(at); !current)
       return tl::unexpected(current.error());
     // The retention settings are read before the backup's end is chosen, so that no hold (a
     // position that a reader protects from truncation) lies beyond that end.
     BackupRange range;
     if (auto failed = ask_settings(at, range)) return tl::unexpected(std::move(*failed));
-    if (may_pin_) pin_.set(Position{});
+    pin_.set(Position{});
     // The log's first position is read before its end, so that the backup has every entry that was
     // appended before the truncation to that position.  For a replicated service, those entries
     // include the snapshot that replaces the truncated ones.
@@ -76,34 +77,23 @@ class BackupCall {
     return copy(at, range);
   }
 
-  // Reads the log's settings into `range`.  A backup without retention settings is better than no
-  // backup.  But from storage format 3 on the settings include the clients' access roles, so the
-  // call fails: a backup without them would let every client into the restored cluster.
+  // Reads the log's settings into `range`.  The call fails without them, because they include the
+  // access roles: a backup that lacks those would let every client into the restored cluster.
   std::optional<Failed> ask_settings(const Address& at, BackupRange& range) {
-    // Until `upgrade --finish` has run, a log from an older release may have no stored member list
-    // and no settings, and its coordinator may not know the request for them.
     const auto list = client_.members(at, control_.timeout);
-    if (list ? list->version == 0 : list.error().kind == ErrorKind::kRefused) {
-      range.retention = Retention();
-      return std::nullopt;
-    }
     if (!list) return list.error();
-    range.format = list->format;
-    may_pin_ = true;
+    if (list->version > 0) range.format = std::max(list->format, kFormat4);
     const auto report = client_.show_retention(control_.timeout);
-    if (report) {
-      range.retention = report->retention;
-      range.access = report->access;
-    } else if (range.format >= kFormat3) {
+    if (!report) {
       return Failed{.kind = report.error().kind == ErrorKind::kUnknown ? ErrorKind::kDeadline
                                                                        : report.error().kind,
                     .text =
                         "the settings of the log cannot be read; repeat it when `holdfast "
                         "retention show` works: " +
                         report.error().text};
-    } else {
-      control_.lacks_retention(report.error());
     }
+    range.retention = report->retention;
+    range.access = report->access;
     return std::nullopt;
   }
 
@@ -111,7 +101,7 @@ class BackupCall {
     has_begun_ = true;
     if (!control_.begin(range)) return BackupEnd::kStopped;
     for (std::optional<Position> next = range.begin; next && *next <= range.end;) {
-      if (may_pin_) pin_.advance(*next);
+      pin_.advance(*next);
       const ReadRequest rest{.from = next, .to = range.end};
       auto page = read_page(at, rest);
       if (!is_final(page)) page = read_elsewhere(at, rest, page.error());
@@ -147,7 +137,7 @@ class BackupCall {
     const Instant end = dialer.now() + control_.timeout;
     do {
       for (const Address& other : sources_after(at)) {
-        if (may_pin_) pin_.advance(*rest.from);
+        pin_.advance(*rest.from);
         auto page = read_page(other, rest);
         if (!is_final(page) && !has_gone_away(page.error()) && control_.catch_up(other))
           page = read_page(other, rest);
@@ -167,9 +157,7 @@ class BackupCall {
   ClusterClient& client_;
   const BackupControl& control_;
   bool has_begun_ = false;
-  // True if the log may be truncated automatically.  The backup then needs `pin_`, which protects
-  // the entries that it has yet to copy.
-  bool may_pin_ = false;
+  // Protects the entries that the backup has yet to copy.
   Pin pin_{client_, "", control_.timeout};
 };
 

@@ -17,11 +17,11 @@ struct BackupRange {
   // The first and the last position, both inclusive.
   Position begin;
   Position end;
-  // The log's limits and holds, or nullopt if they could not be read.
+  // The log's limits and holds, or nullopt for a stored backup that lacks them.
   std::optional<Retention> retention{};
   // The other settings, which are empty too if `retention` is, and the format of the log.
   Access access{};
-  std::uint32_t format = kFormat2;
+  std::uint32_t format = kFormat4;
   // The positions that earlier restores have left out.
   RestoreGaps gaps{};
 };
@@ -33,8 +33,6 @@ struct BackupControl {
   bool can_begin_again = true;
   // Calls ClusterClient::catchup(), and may show the progress.
   std::function<ClientResult<std::optional<Position>>(const Address&)> catch_up;
-  // Reports why the backup will lack the limits and holds.
-  std::function<void(const Failed&)> lacks_retention;
   // `begin` discards any earlier output and starts a backup.  `add` gets its pages in order.  Both
   // return false to end the call.
   std::function<bool(const BackupRange&)> begin;

@@ -8,7 +8,6 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/causes.h"
-#include "protocol/client/change_progress.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/client/write_call.h"
@@ -144,10 +143,6 @@ ClientResult<Response> ClusterClient::watch_once(const Address& at,
   begin_reading();
   const auto open = channel(at, std::min(deadline, dialer_->now() + silence));
   if (!open) return tl::unexpected(open.error());
-  if (auto refusal = too_new_for((*open)->version(), request)) {
-    refusal->kind = ErrorKind::kNotReady;
-    return tl::unexpected(std::move(*refusal));
-  }
   const Duration wait =
       std::clamp(deadline - dialer_->now(), Duration::milliseconds(1), silence * 2);
   auto response = ask(at, request, wait, silence);
@@ -295,7 +290,6 @@ ClientResult<Response> ClusterClient::first_attempt(const Request& request,
   after.reset();
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
-  if ((*open)->version() < kAgesVersion) return ask(at, request, deadline - dialer_->now());
   if (!chosen_.is_recent(options(), dialer_->now())) {
     auto known = status(at, deadline - dialer_->now());
     if (!known && known.error().kind == ErrorKind::kBroken)
@@ -398,13 +392,7 @@ void ClusterClient::keep_only(const Address& at) {
 
 ClientResult<ListOfMembers> ClusterClient::change_members(const ChangeMembersRequest& request,
                                                           Duration patience) {
-  auto list = ask_coordinator<ListOfMembers>({.body = request}, patience, options().silence);
-  // Release 0.2.0 answers with a list even if the change was cancelled, so the list is checked
-  // here.
-  if (list && progress_of(request, *list) == ChangeProgress::kAbsent) {
-    return tl::unexpected(overruled(*list));
-  }
-  return list;
+  return ask_coordinator<ListOfMembers>({.body = request}, patience, options().silence);
 }
 
 ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,

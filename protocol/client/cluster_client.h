@@ -141,8 +141,7 @@ class ClusterClient {
   // The pauses grow while calls fail.
   ClientResult<Followed> follow(NodeId member, Position from, Duration patience);
 
-  // These overloads ask the machine with the client address `at`, which need not be a member.  A
-  // machine that is not a member must run release 0.2 or later.
+  // These overloads ask the machine with the client address `at`, which need not be a member.
   ClientResult<Entries> read(const Address& at,
                              const ReadRequest& range,
                              Duration patience,

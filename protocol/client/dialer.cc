@@ -31,6 +31,7 @@ Channel::Error Channel::receive_extended(Frame& frame,
 
 Hello hello_of(const ClientOptions& options, NodeId receiver) {
   return {.party = Party::kClient,
+          .version_min = kClientVersionMin,
           .version_max = kClientVersion,
           .cluster = options.cluster,
           .log = options.log,

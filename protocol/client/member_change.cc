@@ -118,9 +118,9 @@ class MemberChange {
     }
     if (failed.kind == ErrorKind::kNewcomerWaits) {
       failed.text +=
-          request_.format == kFormat2
-              ? "; nothing was changed"
-              : "; the other members may already be unable to go back to an older release";
+          request_.finishes()
+              ? "; the other members may already be unable to go back to an older release"
+              : "; nothing was changed";
       if (request_.moved) failed.kind = ErrorKind::kChangeRefused;
     } else if (request_.moved && is_temporary_error(failed.kind)) {
       failed.text += "; if most members have new addresses, run `holdfast member move --all`";

@@ -130,7 +130,6 @@ class MoveAll {
     request.version = list_.version;
     request.purpose = purpose;
     request.instead = true;
-    request.format = list_.format;
     has_begun_ |= purpose != Purpose::kCheckMove;
     for (const Found& other : found_) {
       wait_.restart();
@@ -185,7 +184,7 @@ ClientResult<ListOfMembers> move_all(ClusterClient& client,
   if (list->version == 0) {
     return tl::unexpected(
         Failed{.kind = ErrorKind::kChangeRefused,
-               .text = "nothing was changed: until `holdfast upgrade --finish`, the members' files "
+               .text = "nothing was changed: the log has no member list yet, so the members' files "
                        "decide the addresses; correct them, and restart the members"});
   }
   return MoveAll(client, std::move(*list), control).run(file, old_machines);

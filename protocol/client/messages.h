@@ -137,8 +137,8 @@ struct AppendRequest {
   // A position that was chosen before the first attempt with this key was sent.  If it is set, the
   // entry is never appended twice, however late the attempt arrives (docs/internals/proofs.md, 8).
   std::optional<Position> after = std::nullopt;
-  // From version 5 on: further entries with the same `after`, each an append of its own.  The reply
-  // is then Appended, or one Failed that holds for all.
+  // Further entries with the same `after`, each an append of its own.  The reply is then Appended,
+  // or one Failed that holds for all.
   std::vector<KeyedEntry> more{};
   // From version 7 on.
   StreamOrder order{};
@@ -170,7 +170,6 @@ struct TruncateRequest {
 
 struct StatusRequest {
   // If true, a machine that does not coordinate answers with the error that a write would get.
-  // Before version 6 the field is not sent.
   bool before_write = false;
 };
 
@@ -211,17 +210,19 @@ struct ChangeMembersRequest {
   // Confirms that a cluster of two members is intended, although it cannot survive the loss of
   // either.
   bool two = false;
-  // For kFinishUpgrade: the format that the log should have at least.
-  std::uint32_t format = kFormat2;
+  // For kFinishUpgrade: the format that the log should have at least.  Not sent otherwise.
+  std::uint32_t format = kFormat4;
   // With `moved`: other members that move in the same step, because addresses are exchanged.
   std::vector<ListedClient> also_moved{};
+
+  bool finishes() const { return purpose == Purpose::kFinishUpgrade; }
 
   bool needs_no_quorum() const { return purpose >= Purpose::kCheckMove; }
 };
 
 // Asks a machine from which machine it learns the log, and which listeners learn the log from it.
 struct ListenersRequest {
-  // What else the reply has.  From version 6 on.
+  // What else the reply has.
   enum class Detail : std::uint8_t {
     kNone = 0,
     kReaders = 1,  // Branch::readers
@@ -450,8 +451,7 @@ struct ServiceStatus {
   Position snapshot;
   std::uint64_t snapshot_bytes = 0;
   std::uint64_t sessions = 0;
-  // The name and the versions of this machine's program.  The name is empty for release 0.3.0,
-  // which reports none of the following fields.
+  // The name and the versions of this machine's program.
   std::string name{};
   std::uint32_t oldest = 1;
   std::uint32_t newest = 1;
@@ -497,20 +497,19 @@ struct MemberStatus {
   // A message for people that says why the member does not vote and what to do.  If it votes,
   // it says what holds its service back, or is empty.
   std::string waits_for;
-  // Unset if the member runs release 0.1.0, which does not report the state of its disk.
+  // Unset if the member does not watch its disk.
   std::optional<DiskStatus> disk{};
   // True if the member is the coordinator but refuses appends, because its disk is nearly full and
   // no other member can take over.
   bool refuses_appends = false;
-  // The release that the member runs.  Empty for release 0.1.0, which reports neither this field
-  // nor the next two.
+  // The release that the member runs.
   std::string version{};
   // When the member's certificate expires, in Unix seconds.  Unset if it has no certificate.
   std::optional<std::int64_t> certificate_expires{};
   // The time on the member's wall clock, in Unix milliseconds.
   std::uint64_t clock_ms = 0;
   // The time since the machine last had every entry that a coordinator then called chosen, or since
-  // its start.  Unset for releases up to 0.2.0, which report none of the following fields.
+  // its start.
   std::optional<Duration> age{};
   // True if the age is so high that readers should use another machine.
   bool out_of_touch = false;
@@ -526,8 +525,7 @@ struct MemberStatus {
   std::optional<ServiceStatus> service{};
   // Tells the machine's log from others with the same cluster id.
   Founding founding{};
-  // The established connections to other members.  Releases up to 0.3.0 report none, nor the
-  // following fields.
+  // The established connections to other members.
   std::vector<LinkStatus> links{};
   // The number of positions that damage has destroyed here, and that are not fetched yet.
   std::uint64_t lost = 0;
@@ -573,8 +571,8 @@ struct ListOfMembers {
   std::string waits_for{};
   // The members that founded the log, as far as the replying member knows.
   std::vector<NodeId> founders{};
-  // The format of the log (MemberList::format).
-  std::uint32_t format = kFormat2;
+  // The format of the log (MemberList::format).  It is below kFormat4 until the log is migrated.
+  std::uint32_t format = kFormat4;
 
   bool operator==(const ListOfMembers&) const = default;
 };
@@ -640,7 +638,7 @@ struct Branch {
   // The maximum number of listeners that this machine accepts.
   std::uint32_t places = 0;
   // The newest format that the machine reads.
-  std::uint32_t format_max = kFormat2;
+  std::uint32_t format_max = kFormat4;
   // Has the same meaning as MemberStatus::roles_digest.
   std::optional<std::uint64_t> roles_digest{};
 
@@ -652,7 +650,6 @@ struct Branch {
     bool operator==(const Gone&) const = default;
   };
 
-  // Releases up to 0.3.0 report none of the following fields.
   std::vector<Gone> gone{};
   // The readers that are furthest behind, and the number of all readers.
   std::vector<ConnectedReader> readers{};
@@ -669,13 +666,9 @@ struct Found {
   bool operator==(const Found&) const = default;
 };
 
-// The reply to a RetentionRequest.  Its byte counts include only the entries that have a timestamp
-// (see `has_times`).
+// The reply to a RetentionRequest.  Its byte counts include only the entries that have a timestamp.
 struct RetentionReport {
   Retention retention{};
-  // True if new entries get a timestamp, which is so once an upgrade from an older release has been
-  // declared finished (kFinishUpgrade).
-  bool has_times = false;
   Position begin{};
   std::uint64_t bytes = 0;
   // The Unix time of the first entry that has a timestamp, or 0 if there is no such entry.

@@ -121,7 +121,7 @@ Notice notice_of_suspension(const Survey& found, const Survey::Row& row) {
 void note_names(const Survey& found, Notices& notices) {
   std::map<std::string, std::string> members_by_name;
   for (const Survey::Row& row : found.rows) {
-    if (row.status && row.status->service && !row.status->service->name.empty())
+    if (row.status && row.status->service)
       members_by_name[terminal_text(row.status->service->name)] += " " + id_of(row);
   }
   if (members_by_name.size() < 2) return;
@@ -297,7 +297,7 @@ void note_versions(const Survey& found, Notices& notices) {
   std::map<std::string, std::string> members;
   for (const Survey::Row& row : found.rows) {
     if (!row.status) continue;
-    std::string& ids = members[version_of(*row.status)];
+    std::string& ids = members[row.status->version];
     ids += (ids.empty() ? "" : ", ") + id_of(row);
   }
   if (members.size() < 2) return;
@@ -375,10 +375,6 @@ std::uint64_t unapplied_of(const MemberStatus& status) {
   if (!status.service || !status.learned) return 0;
   const Position next = std::max(status.service->next, status.begin);
   return status.gaps.count(next, status.learned->next());
-}
-
-std::string version_of(const MemberStatus& status) {
-  return status.version.empty() ? "0.1.0" : status.version;
 }
 
 std::optional<std::int64_t> certificate_seconds_left(const MemberStatus& status) {

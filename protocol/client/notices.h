@@ -28,9 +28,6 @@ std::vector<Notice> notices_of(const Survey& found);
 // 0 if it runs no service.
 std::uint64_t unapplied_of(const MemberStatus& status);
 
-// Returns the release that the member runs, or "0.1.0" if it does not report one.
-std::string version_of(const MemberStatus& status);
-
 // Returns the seconds until the member's certificate expires, by the member's own clock.  The
 // result is negative if the certificate has expired, and nullopt if the member has none.
 std::optional<std::int64_t> certificate_seconds_left(const MemberStatus& status);

@@ -62,8 +62,6 @@ class Walk {
     }
     Address top = member;
     while (true) {
-      // A failed request is treated as "no listeners" (machines that copy the log without a vote),
-      // because a member of release 0.1.0 has none and does not know the request.
       const auto branch = client_.listeners(top, left());
       if (!branch || branch->listeners.empty()) return at;
       // The current machine is as likely to be chosen as each of its listeners.

@@ -23,7 +23,7 @@ RequestTraits traits_of_kind(const AppendRequest& request) {
   return {.name = "append",
           .role = Role::kAppend,
           .role_check = RoleCheck::kOnArrival,
-          .since = request.more.empty() ? RequestTraits::kAnyVersion : kAgesVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kWrites,
           .entries = request.count(),
           .forwarding = Forwarding::kToCoordinator,
@@ -36,7 +36,7 @@ RequestTraits traits_of_kind(const ReadRequest&) {
   return {.name = "read",
           .role = Role::kRead,
           .role_check = RoleCheck::kAlsoOnResponse,
-          .since = RequestTraits::kAnyVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -49,7 +49,7 @@ RequestTraits traits_of_kind(const TruncateRequest&) {
   return {.name = "truncate",
           .role = Role::kTruncate,
           .role_check = RoleCheck::kOnArrival,
-          .since = RequestTraits::kAnyVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kWrites,
           .entries = 0,
           .forwarding = Forwarding::kToCoordinator,
@@ -64,7 +64,7 @@ RequestTraits traits_of_kind(const StatusRequest&) {
   return {.name = "status",
           .role = std::nullopt,
           .role_check = RoleCheck::kOnArrival,
-          .since = RequestTraits::kAnyVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -77,7 +77,7 @@ RequestTraits traits_of_kind(const CatchupRequest&) {
   return {.name = "catchup",
           .role = Role::kRead,
           .role_check = RoleCheck::kOnArrival,
-          .since = RequestTraits::kAnyVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -92,7 +92,7 @@ RequestTraits traits_of_kind(const HandOverRequest&) {
   return {.name = "hand_over",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = RequestTraits::kAnyVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -105,7 +105,7 @@ RequestTraits traits_of_kind(const MembersRequest&) {
   return {.name = "members",
           .role = std::nullopt,
           .role_check = RoleCheck::kOnArrival,
-          .since = kMembersVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -115,21 +115,17 @@ RequestTraits traits_of_kind(const MembersRequest&) {
 }
 
 RequestTraits traits_of_kind(const ChangeMembersRequest& request) {
-  const bool has_newer_fields =
-      request.needs_no_quorum() || request.format != kFormat2 || !request.also_moved.empty();
-  return {.name = "change_members",
-          .role = Role::kAdminister,
-          .role_check = RoleCheck::kOnArrival,
-          .since = request.format >= kFormat5   ? kGapsVersion
-                   : request.format >= kFormat4 ? kLinksVersion
-                   : has_newer_fields           ? kAgesVersion
-                                                : kMembersVersion,
-          .effect = Effect::kAdministers,
-          .entries = 0,
-          .forwarding = Forwarding::kListenerRedirects,
-          .at_shutdown = AtShutdown::kAwaited,
-          .counts_as = CountsAs::kNeither,
-          .repeat = Repeat::kNever};
+  return {
+      .name = "change_members",
+      .role = Role::kAdminister,
+      .role_check = RoleCheck::kOnArrival,
+      .since = request.finishes() && request.format >= kFormat5 ? kGapsVersion : kClientVersionMin,
+      .effect = Effect::kAdministers,
+      .entries = 0,
+      .forwarding = Forwarding::kListenerRedirects,
+      .at_shutdown = AtShutdown::kAwaited,
+      .counts_as = CountsAs::kNeither,
+      .repeat = Repeat::kNever};
 }
 
 RequestTraits traits_of_kind(const ListenersRequest& request) {
@@ -139,7 +135,7 @@ RequestTraits traits_of_kind(const ListenersRequest& request) {
   return {.name = "listeners",
           .role = has_detail ? std::optional(role) : std::nullopt,
           .role_check = RoleCheck::kOnArrival,
-          .since = has_detail ? kLinksVersion : kMembersVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -152,7 +148,7 @@ RequestTraits traits_of_kind(const KickListenerRequest&) {
   return {.name = "kick_listener",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = kMembersVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -165,7 +161,7 @@ RequestTraits traits_of_kind(const ResetUpstreamsRequest&) {
   return {.name = "reset_upstreams",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = kMembersVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -178,7 +174,7 @@ RequestTraits traits_of_kind(const FindRequest&) {
   return {.name = "find",
           .role = Role::kRead,
           .role_check = RoleCheck::kOnArrival,
-          .since = kMembersVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -195,9 +191,7 @@ RequestTraits traits_of_kind(const RetentionRequest& request) {
   return {.name = "retention",
           .role = is_for_readers ? Role::kRead : Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = purpose >= Purpose::kRevoke ? kLinksVersion
-                   : purpose >= Purpose::kPin  ? kAgesVersion
-                                               : kMembersVersion,
+          .since = kClientVersionMin,
           .effect = purpose == Purpose::kShow ? Effect::kNone : Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kToCoordinator,
@@ -210,7 +204,7 @@ RequestTraits traits_of_kind(const SubmitRequest& request) {
   return {.name = "submit",
           .role = Role::kAppend,
           .role_check = RoleCheck::kOnArrival,
-          .since = kAgesVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kWrites,
           .entries = 1,
           .forwarding = Forwarding::kToCoordinator,
@@ -223,7 +217,7 @@ RequestTraits traits_of_kind(const QueryRequest&) {
   return {.name = "query",
           .role = Role::kRead,
           .role_check = RoleCheck::kAlsoOnResponse,
-          .since = kAgesVersion,
+          .since = kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,
@@ -235,7 +229,6 @@ RequestTraits traits_of_kind(const QueryRequest&) {
 RequestTraits traits_of_kind(const WatchRequest&) {
   RequestTraits traits = traits_of_kind(QueryRequest{});
   traits.name = "watch";
-  traits.since = kLinksVersion;
   return traits;
 }
 
@@ -243,7 +236,7 @@ RequestTraits traits_of_kind(const ServiceRequest& request) {
   return {.name = "service",
           .role = Role::kAdminister,
           .role_check = RoleCheck::kOnArrival,
-          .since = request.discards_from ? kGapsVersion : kLinksVersion,
+          .since = request.discards_from ? kGapsVersion : kClientVersionMin,
           .effect = Effect::kAdministers,
           .entries = 0,
           .forwarding = Forwarding::kListenerRedirects,

@@ -72,9 +72,6 @@ struct RequestTraits {
     kAsQuery,                // a lost connection is no unknown outcome; see QueryCall
   };
 
-  // The value of `since` for a request that every release knows.
-  static constexpr std::uint16_t kAnyVersion = 0;
-
   // The label `kind` in metrics.  All requests of a kind have the same name.
   Stated<std::string_view> name;
   // The role that the client needs, or nullopt if every client may make the request.

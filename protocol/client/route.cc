@@ -156,8 +156,8 @@ Duration Route::move_on(const Failed& why, std::size_t refusals, Instant now, Ra
   if (silent_.erase(before) == 0 && is_silent) silent_.insert(before);
   unanswered_ = is_silent ? unanswered_ + 1 : 0;
   maybe(follow(why.members));
-  // In a log from an older release, refusals may carry no member list until `upgrade --finish`.
-  // The client may then lack the address of the coordinator that a refusal names.
+  // A refusal may carry no member list.  The client may then lack the address of the coordinator
+  // that the refusal names.
   if (why.coordinator && why.members.empty())
     lacks_coordinator_ =
         options_.members[place_of(options_, *why.coordinator)].id != why.coordinator;

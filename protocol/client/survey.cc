@@ -307,8 +307,7 @@ class Descent {
 
   void run() {
     for (const Survey::Row& row : found_.rows) {
-      // Release 0.1.0, which reports no disk, has no listeners and does not know the request.
-      if (!row.status || !row.status->disk || !has_time()) continue;
+      if (!row.status || !has_time()) continue;
       if (const auto branch = client_.listeners(row.member.address, answer_time_))
         descend(*branch, "member " + std::to_string(int{row.member.id.value}), 1);
     }
@@ -387,9 +386,8 @@ Survey survey_members(ClusterClient& client, Duration patience) {
     if (lag() > kFarBehind) ask_again(client, row, patience);
     row.lag = lag();
     // The member list is fetched again from the coordinator, because only it knows what a
-    // membership change waits for.  A status without `disk` is from release 0.1.0, which lacks the
-    // request.
-    if (coordinates(row) && row.status->disk) {
+    // membership change waits for.
+    if (coordinates(row)) {
       if (const auto list = client.members(row.member.id, patience))
         found.change = change_text(*list);
     }
@@ -433,11 +431,8 @@ Survey survey_with_holds(ClusterClient& client, Duration patience) {
   for (Survey::Row& row : found.rows)
     if (row.status) row.entry_bytes_max = entry_limit_of(client, row.member, patience);
   if (found.health_summary.level == HealthSummary::Level::kStopped) return found;
-  for (Survey::Row& row : found.rows) {
-    // A status without `disk` comes from release 0.1.0, which does not know the request for the
-    // retention settings.
-    if (coordinates(row) && row.status->disk) ask_for_holds(client, found, row, patience);
-  }
+  for (Survey::Row& row : found.rows)
+    if (coordinates(row)) ask_for_holds(client, found, row, patience);
   return found;
 }
 

@@ -32,7 +32,7 @@ struct Survey {
     // The number of positions by which this member is behind the most advanced member.  A machine's
     // progress is how much of the log it has *learned*, that is, knows to be chosen.
     std::uint64_t lag = 0;
-    // Unset if the member does not answer or runs release 0.1.0.
+    // Unset if the member does not answer.
     std::optional<ClockReading> clock{};
     CoordinatorTrouble trouble = CoordinatorTrouble::kNone;
     // The member's tunable of that name.  Set by survey_with_holds().

@@ -11,8 +11,8 @@ namespace holdfast::protocol_client {
 namespace {
 
 // A query is given up after this many connections have ended, because it may be killing members: a
-// member that runs out of memory, or runs release 0.3.0, dies without an answer.  A single ended
-// connection is more likely an ordinary failure.
+// member that runs out of memory dies without an answer.  A single ended connection is more likely
+// an ordinary failure.
 constexpr int kEndedConnectionsMax = 2;
 
 // Waits for the response to either of two requests.

@@ -141,10 +141,7 @@ FrameLabel label_of(const Message& message) {
       E::kRecallReplyFieldNumber,
   });
   static_assert(kKinds.size() == std::variant_size_v<Message>);
-  const auto* const fetch = std::get_if<FetchRequest>(&message);
-  return {.kind = kKinds[message.index()],
-          .is_urgent = !carries_entries(message),
-          .needs_pacing = fetch != nullptr && fetch->is_abridged};
+  return {.kind = kKinds[message.index()], .is_urgent = !carries_entries(message)};
 }
 
 struct Codec::Scratch {

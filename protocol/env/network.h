@@ -22,9 +22,6 @@ struct FrameLabel {
   std::uint8_t kind = 0;
   // True if the frame carries no entries, and should overtake those that do.
   bool is_urgent = false;
-  // True if the frame must be dropped on a link that is not paced (LinkView::is_paced), because the
-  // receiver's release cannot read it.
-  bool needs_pacing = false;
 };
 
 // What the network knows about its connections to another machine.  The values are hints for

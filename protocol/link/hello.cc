@@ -54,6 +54,21 @@ std::string_view verdict_text(Verdict verdict) {
   return "a reason that this release does not know: upgrade the older side";
 }
 
+std::string_view version_refusal(std::uint16_t newest, const Hello& own) {
+  if (own.party == Party::kClient && newest < kClientVersionMin) {
+    return "no common version of the wire protocol: the client is from a release before 0.4.0; "
+           "upgrade it, or build it again with this release's library";
+  }
+  if (newest < kWireVersionMin) {
+    return "no common version of the wire protocol: the other machine runs a release before 0.4.0; "
+           "stop all machines, install this release on each, and start them again";
+  }
+  if (newest >= kWireVersion) return verdict_text(Verdict::kVersion);
+  return "no common version of the wire protocol: the other machine runs release 0.4.0, which this "
+         "one refuses while it opens its directory, while it migrates a log of an older format, "
+         "and once the log has format 5; if this lasts, upgrade that machine too";
+}
+
 std::string encode(const Hello& hello) {
   std::string out(kHelloMagic);
   put_number(out, hello.version_min, 2);
@@ -139,11 +154,17 @@ std::optional<std::uint64_t> decode_proof(std::string_view bytes) {
 }
 
 std::string_view refusal_in(const Welcome& welcome, const Hello& own) {
-  if (welcome.verdict != Verdict::kWelcome) return verdict_text(welcome.verdict);
-  const bool spoken = own.version_min <= welcome.version && welcome.version <= own.version_max;
-  return spoken ? ""
-                : "it chose a version of the wire protocol that this release does not support: "
-                  "upgrade the older side";
+  if (welcome.verdict == Verdict::kWelcome) {
+    if (own.version_min <= welcome.version && welcome.version <= own.version_max) return "";
+  } else if (welcome.verdict != Verdict::kVersion) {
+    return verdict_text(welcome.verdict);
+  }
+  if (own.party != Party::kClient) return version_refusal(welcome.version, own);
+  // Only the members' port names its process, and its versions say nothing about those of clients.
+  if (welcome.process != 0) return verdict_text(Verdict::kParty);
+  if (welcome.version >= kClientVersionMin) return verdict_text(Verdict::kVersion);
+  return "no common version of the wire protocol: the machine runs a release before 0.4.0; upgrade "
+         "the cluster, or use a client of the machine's own release";
 }
 
 std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b) {
@@ -153,9 +174,9 @@ std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b) {
 }
 
 Verdict judge(const Hello& hello, const Hello& own) {
-  if (!common_version(hello, own)) return Verdict::kVersion;
   const bool is_guest = hello.party == Party::kNonVoter && own.party == Party::kMember;
   if (hello.party != own.party && !is_guest) return Verdict::kParty;
+  if (!common_version(hello, own)) return Verdict::kVersion;
   if (hello.cluster != own.cluster) return Verdict::kCluster;
   if (hello.log != own.log) return Verdict::kLog;
   const bool are_stated = hello.program != Program::kUnstated && own.program != Program::kUnstated;

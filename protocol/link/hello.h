@@ -20,43 +20,21 @@ namespace holdfast::protocol_link {
 // The newest and the oldest version of the protocol between members that this release supports.  A
 // release that adds a version also supports the previous one, so that members can be upgraded or
 // downgraded one at a time.  Each connection uses the newest version that both sides support.
+// Version 6 has the frames of version 5, and says that the machine reads format 5.
 inline constexpr std::uint16_t kWireVersion = 6;
-inline constexpr std::uint16_t kWireVersionMin = 1;
-// From this version on, a calling member must echo Welcome::challenge before it sends anything
-// else.
-inline constexpr std::uint16_t kProvenVersion = 2;
-// From this version on, members support changes of the member list and accept connections from
-// machines that are not members.
-inline constexpr std::uint16_t kListsVersion = 3;
-// From this version on, members read format 3, and the handshake names their processes.
-inline constexpr std::uint16_t kFormat3Version = 4;
-// From this version on, large frames travel in pieces, and receivers confirm them (pacer.h).
-inline constexpr std::uint16_t kPacedVersion = 5;
-// From this version on, members read format 4, and their services exchange reports (mesh.h).
-inline constexpr std::uint16_t kFormat4Version = 5;
-// From this version on, members read format 5.
-inline constexpr std::uint16_t kFormat5Version = 6;
+inline constexpr std::uint16_t kWireVersionMin = 5;
 
-// Versions of the protocol between clients and members.  kClientVersion is the newest.  From
-// kDiskStatusVersion on, a member's status includes the state of its disk.  From kMembersVersion
-// on, all other features that are newer than release 0.1.0 are supported, such as membership
-// changes.  From kAgesVersion on, the features that are newer than release 0.2.0 are supported,
-// such as a machine's age in its status.  From kLinksVersion on, a member's status includes its
-// links to the other members, a member reports the progress of slow requests, and services have
-// watches and versions.  From kGapsVersion on, clients know the gaps that a restore leaves.
+// The same for the protocol between clients and members.
 inline constexpr std::uint16_t kClientVersion = 7;
-inline constexpr std::uint16_t kDiskStatusVersion = 3;
-inline constexpr std::uint16_t kMembersVersion = 4;
-inline constexpr std::uint16_t kAgesVersion = 5;
-inline constexpr std::uint16_t kLinksVersion = 6;
+inline constexpr std::uint16_t kClientVersionMin = 6;
+// From this version on, clients know the gaps that a restore leaves, and the order of streams.
 inline constexpr std::uint16_t kGapsVersion = 7;
 
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;
 
 // The value of Hello::config with which a client says that it comes to write, to administer or to
-// report on the cluster.  A full member may still take it.  Older releases do not look at that
-// field of a client.
+// report on the cluster.  A full member may still take it.
 inline constexpr std::uint64_t kUrgentClient = 1;
 
 enum class Party : std::uint8_t {
@@ -92,8 +70,7 @@ struct Hello {
   NodeId sender;
   // The member that the caller expects to reach.  A client may send 0 to accept any machine.
   NodeId receiver;
-  // A random number that tells two processes with the same member id apart.  0 for a client, and
-  // before kFormat3Version; older releases pass over the field.
+  // A random number that tells two processes with the same member id apart.  0 for a client.
   std::uint64_t process = 0;
   Program program = Program::kUnstated;
 
@@ -118,6 +95,10 @@ enum class Verdict : std::uint8_t {
 // numeric value, because a later release may have more verdicts.
 std::string_view verdict_text(Verdict verdict);
 
+// Returns the text for Verdict::kVersion on a port whose hello is `own`.  `newest` is the newest
+// version of the other side, which tells what must be done.
+std::string_view version_refusal(std::uint16_t newest, const Hello& own);
+
 std::string encode(const Hello& hello);
 std::optional<Hello> decode_hello(std::string_view bytes);
 
@@ -126,10 +107,11 @@ struct Welcome {
   Verdict verdict = Verdict::kWelcome;
   // The largest frame that the answering side accepts.
   std::uint32_t frame_bytes_max = 0;
-  // If the verdict is kWelcome: the protocol version that the connection uses from now on.
+  // The protocol version that the connection uses from now on.  With kVersion, the newest version
+  // of the answering side.
   std::uint16_t version = kWireVersion;
   // A random number that the caller must echo with encode_proof().  It is set only when a member
-  // accepts another member, with kProvenVersion or later.
+  // accepts another member.
   std::uint64_t challenge = 0;
   // Hello::process of the answering side.
   std::uint64_t process = 0;

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace holdfast::protocol_link {
@@ -80,7 +81,7 @@ TEST(Welcome, IsReadAsItIsWritten) {
 }
 
 TEST(Welcome, MayAskForAProof) {
-  const Welcome welcome{Verdict::kWelcome, 7, kProvenVersion, 0x123456789abcdef0};
+  const Welcome welcome{Verdict::kWelcome, 7, kWireVersion, 0x123456789abcdef0};
   EXPECT_EQ(decode_welcome(encode(welcome)), welcome);
   EXPECT_LE(encode(welcome).size(), kHelloBytesMax);
   EXPECT_EQ(decode_proof(encode_proof(welcome.challenge)), welcome.challenge);
@@ -112,15 +113,28 @@ TEST(Hello, TheLatestVersionThatBothSpeakIsSpoken) {
 }
 
 TEST(Welcome, MustBeOfAVersionThatIsSpoken) {
-  const Hello own{.version_min = 2, .version_max = 3};
+  const Hello own;
   const auto refusal = [&](std::uint16_t version) {
     return refusal_in({Verdict::kWelcome, 7, version}, own);
   };
-  EXPECT_EQ(refusal(2), "");
-  EXPECT_EQ(refusal(3), "");
-  EXPECT_NE(refusal(1).find("upgrade"), std::string_view::npos);
-  EXPECT_NE(refusal(4).find("upgrade"), std::string_view::npos);
+  EXPECT_EQ(refusal(kWireVersionMin), "");
+  EXPECT_EQ(refusal(kWireVersion), "");
+  EXPECT_THAT(refusal(kWireVersionMin - 1), testing::HasSubstr("stop all machines"));
+  EXPECT_THAT(refusal(kWireVersion + 1), testing::HasSubstr("upgrade the older side"));
   EXPECT_EQ(refusal_in({Verdict::kLog, 7, 2}, own), verdict_text(Verdict::kLog));
+}
+
+TEST(Welcome, TellsAClientWhatToDoAboutTheVersion) {
+  const Hello own{
+      .party = Party::kClient, .version_min = kClientVersionMin, .version_max = kClientVersion};
+  EXPECT_EQ(refusal_in({Verdict::kWelcome, 7, kClientVersionMin}, own), "");
+  EXPECT_THAT(refusal_in({Verdict::kVersion, 7, kClientVersionMin - 1}, own),
+              testing::HasSubstr("before 0.4.0; upgrade the cluster"));
+  EXPECT_EQ(refusal_in({Verdict::kVersion, 7, kClientVersion + 2}, own),
+            verdict_text(Verdict::kVersion));
+  // The members' port of release 0.4.0 compares the versions first.
+  EXPECT_EQ(refusal_in({Verdict::kVersion, 7, kWireVersionMin, 0, 99}, own),
+            verdict_text(Verdict::kParty));
 }
 
 TEST(Welcome, AnythingElseIsNone) {

@@ -58,6 +58,17 @@ class Mesh::Link {
     if (again_.is_set()) again_.set(mesh_.loop_.now());
   }
 
+  // Calls at once.  If an attempt is under way and fails, the next pause is the shortest.
+  void hurry() {
+    pause_ = mesh_.options_.reconnect_min;
+    cut_pause_short();
+  }
+
+  void end_if_too_old() {
+    const Hello& own = mesh_.options_.hello;
+    if (up_ && version_ < own.version_min) fail(std::string(version_refusal(version_, own)));
+  }
+
   // Probes the member's address, because a process other than the connected one has called from
   // `from` with the member's id.  Either the member has restarted and this link has not noticed
   // yet, or a second process runs with the same id.
@@ -101,7 +112,7 @@ class Mesh::Link {
             .version = version_,
             .queued_bytes = pacer_->queued_bytes(),
             .round_trip = link.round_trip,
-            .backlog_bytes = link.is_paced ? pacer_->backlog_bytes() : pacer_->queued_bytes(),
+            .backlog_bytes = pacer_->backlog_bytes(),
             .backlog_age = link.queued_for};
   }
 
@@ -126,14 +137,7 @@ class Mesh::Link {
             .goes_first = true};
   }
 
-  bool is_understood(FrameLabel label) const {
-    if (label.needs_pacing && version_ < kPacedVersion) return false;
-    const auto& version_of = mesh_.options_.version_of;
-    return version_ == kWireVersion || !version_of || version_of(label.kind) <= version_;
-  }
-
   bool pass_on(Frame frame, FrameLabel label) {
-    if (!is_understood(label)) return false;
     if (frame->size() <= frame_bytes_max_) return pacer_->send(std::move(frame), label.is_urgent);
     std::uint64_t held_back = 0;
     if (mesh_.quiet_.allows("frame to " + text_of(to_.id), mesh_.loop_.now(), held_back)) {
@@ -167,12 +171,10 @@ class Mesh::Link {
     if (const auto why = refusal_in(*welcome, mesh_.options_.hello); !why.empty()) {
       return fail("it refused the connection: " + std::string(why));
     }
-    if (welcome->version >= kProvenVersion) {
-      connection_->send(std::make_shared<const std::string>(encode_proof(welcome->challenge)));
-    }
+    connection_->send(std::make_shared<const std::string>(encode_proof(welcome->challenge)));
     up_ = true;
     version_ = welcome->version;
-    pacer_.emplace(mesh_.loop_, *connection_, version_, limits(), mesh_.options_.pace);
+    pacer_.emplace(mesh_.loop_, *connection_, limits(), mesh_.options_.pace);
     pacer_->keep_measuring(mesh_.loop_.now() - greeted_at_);
     process_ = welcome->process;
     copy_.reset();
@@ -285,8 +287,6 @@ class Mesh::Link {
 //     stranger ---> welcomed ---> member
 //         |   hello     |   proof
 //         +-------------+-----------------> closed: after a timeout, or an invalid frame
-//
-// A caller whose protocol version has no challenge becomes a member at once.
 class Mesh::Caller {
  public:
   Caller(Mesh& mesh, std::uint64_t number, ConnectionPtr connection)
@@ -315,14 +315,10 @@ class Mesh::Caller {
     claimed_ = id;
     version_ = version;
     Welcome answer = welcome(Verdict::kWelcome, version);
-    if (version >= kProvenVersion) {
-      // The caller must echo this random number, so a recorded handshake cannot be replayed.  Any
-      // stream of random numbers serves for that, so the one for boot nonces is reused.
-      challenge_ = mesh_.random_.draw(RandomStream::kBootNonce) | 1;
-      answer.challenge = challenge_;
-    } else {
-      mesh_.let_in(*this, id);
-    }
+    // The caller must echo this random number, so a recorded handshake cannot be replayed.  Any
+    // stream of random numbers serves for that, so the one for boot nonces is reused.
+    challenge_ = mesh_.random_.draw(RandomStream::kBootNonce) | 1;
+    answer.challenge = challenge_;
     say(answer);
   }
 
@@ -339,7 +335,7 @@ class Mesh::Caller {
     member_ = id;
     deadline_.cancel();
     const NetworkOptions& options = mesh_.options_;
-    pacer_.emplace(mesh_.loop_, *connection_, version_, options.limits, options.pace);
+    pacer_.emplace(mesh_.loop_, *connection_, options.limits, options.pace);
   }
 
   // Requires: the caller is a member.
@@ -401,7 +397,7 @@ class Mesh::Caller {
 
   void on_frame(const Frame& frame) {
     if (!stranger() && version_ < mesh_.options_.hello.version_min)
-      return gone(std::string(verdict_text(Verdict::kVersion)));
+      return gone(std::string(version_refusal(version_, mesh_.options_.hello)));
     if (line_ != ConnectionId{}) {
       if (const std::string wrong = mesh_.lines_.heard(line_, frame); !wrong.empty()) gone(wrong);
       return;
@@ -473,8 +469,7 @@ Mesh::Mesh(Host host, NetworkOptions options, Callbacks callbacks)
       refusals_(loop_, journal_, "members"),
       lingering_connections_(options_.strangers_max),
       lines_(loop_, dial_, options_, callbacks_.lines) {
-  if (options_.hello.version_max >= kFormat3Version)
-    options_.hello.process = random_.draw(RandomStream::kBootNonce) | 1;
+  options_.hello.process = random_.draw(RandomStream::kBootNonce) | 1;
 }
 
 Mesh::~Mesh() = default;
@@ -525,6 +520,13 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
   }
 }
 
+// A frame of an incoming connection may be on the stack, so those end only with their next frame.
+void Mesh::require_version(std::uint16_t version) {
+  const bool is_lower = version < std::exchange(options_.hello.version_min, version);
+  for (const auto& [member, link] : links_)
+    is_lower ? link->hurry() : link->end_if_too_old();
+}
+
 void Mesh::call_at(NodeId member, const Address& address) {
   const auto link = links_.find(member);
   if (link == links_.end() || link->second->address() == address) return;
@@ -552,7 +554,7 @@ void Mesh::send_labelled(NodeId to, Frame frame, FrameLabel label) {
 
 void Mesh::send_report(NodeId to, std::string_view report) {
   const auto link = links_.find(to);
-  if (link == links_.end() || link->second->state().version < kFormat4Version) return;
+  if (link == links_.end() || !link->second->up()) return;
   const auto frame = std::make_shared<const std::string>(std::string(kReportPrefix).append(report));
   maybe(link->second->send(frame, {.is_urgent = true}));
 }
@@ -631,6 +633,8 @@ void Mesh::make_room_for_stranger() {
 
 void Mesh::admit(Caller& caller, const Hello& hello) {
   const Verdict verdict = judge_hello(hello);
+  if (verdict == Verdict::kVersion)
+    return refuse(caller, verdict, version_refusal(hello.version_max, options_.hello));
   if (verdict != Verdict::kWelcome) return refuse(caller, verdict);
   const std::uint16_t version = *common_version(hello, options_.hello);
   if (hello.party == Party::kNonVoter) return admit_non_voter(caller, version);
@@ -644,7 +648,7 @@ void Mesh::admit(Caller& caller, const Hello& hello) {
 }
 
 void Mesh::admit_non_voter(Caller& caller, std::uint16_t version) {
-  const auto line = lines_.take(caller.connection(), version);
+  const auto line = lines_.take(caller.connection());
   if (!line) return refuse(caller, Verdict::kFull);
   strangers_.erase(caller.number());
   caller.welcome_non_voter(*line, version);
@@ -695,8 +699,8 @@ Verdict Mesh::judge_hello(const Hello& hello) const {
   return members_.contains(hello.sender) ? verdict : Verdict::kNoMember;
 }
 
-void Mesh::refuse(Caller& caller, Verdict verdict) {
-  note_refusal(caller, std::string(verdict_text(verdict)), verdict_text(verdict));
+void Mesh::refuse(Caller& caller, Verdict verdict, std::string_view why) {
+  note_refusal(caller, std::string(why), why);
   caller.say_goodbye(verdict);
   drop(caller);
 }

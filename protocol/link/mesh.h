@@ -73,9 +73,6 @@ struct NetworkOptions {
   // Returns the kind of a frame that has no label (FrameLabel), for NetworkCounters::by_kind.  If
   // unset, frames are not counted by kind.
   std::function<std::size_t(std::string_view frame)> kind_of;
-  // Returns the first protocol version that supports a kind of frame.  Such frames are dropped on
-  // connections with an older version.  If unset, every version supports every frame.
-  std::function<std::uint16_t(std::size_t kind)> version_of = {};
 
   Pace pace = {};
 };
@@ -104,7 +101,6 @@ struct LinkState {
   // The measured round trip, or 0 while there is no connection.
   Duration round_trip = {};
   // The bytes of entries whose arrival the member has not confirmed, and the age of the oldest.
-  // Before kPacedVersion, these are `queued_bytes` and 0.
   std::uint64_t backlog_bytes = 0;
   Duration backlog_age = {};
 };
@@ -160,7 +156,7 @@ class Mesh : public Network {
   void note_kind(std::uint8_t kind) override { noted_kind_ = kind; }
 
   // A *report* is a short frame between the members' services, which the node never gets.  It is
-  // dropped unless the connection is up, and the member's release knows reports.
+  // dropped unless the connection is up.
   void send_report(NodeId to, std::string_view report);
 
   void take_reports(std::function<void(NodeId from, std::string_view report)> take) {
@@ -174,9 +170,11 @@ class Mesh : public Network {
   // the log began.  Hellos carry that digest to identify the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
-  // Refuses machines that speak no version from `version` on.  Their open connections end with
-  // their next frame.
-  void require_version(std::uint16_t version) { options_.hello.version_min = version; }
+  // Refuses machines that speak no version from `version` on, with or without a vote.  No further
+  // frame of theirs is delivered, and their connections end.  If `version` is lower than before,
+  // the members that are not connected are called at once.  Until the first call, the requirement
+  // is `version_min` of NetworkOptions::hello.
+  void require_version(std::uint16_t version);
 
   // Sets the source of Welcome::clock_ms.
   void tell_time(std::function<std::uint64_t()> wall_ms) { wall_ms_ = std::move(wall_ms); }
@@ -213,7 +211,10 @@ class Mesh : public Network {
   bool is_impostor(NodeId member, std::uint64_t process) const;
   void note_two_processes(NodeId member, const std::string& from, const std::string& and_from);
   Verdict judge_hello(const Hello& hello) const;
-  void refuse(Caller& caller, Verdict verdict);
+
+  void refuse(Caller& caller, Verdict verdict) { refuse(caller, verdict, verdict_text(verdict)); }
+
+  void refuse(Caller& caller, Verdict verdict, std::string_view why);
   // Closes the oldest connections that wait for their handshake, until there is room for one more.
   void make_room_for_stranger();
   void note_refusal(const Caller& caller, const std::string& sort, std::string_view why);

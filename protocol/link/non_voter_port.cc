@@ -72,12 +72,13 @@ class NonVoterPort::Call {
   void greet() {
     Hello hello = port_.options_.hello;
     hello.party = Party::kNonVoter;
-    hello.version_min = kListsVersion;
     connection_->send(std::make_shared<const std::string>(encode(hello)));
   }
 
   void on_frame(const Frame& frame) {
+    const Hello& own = port_.options_.hello;
     if (pacer_) {
+      if (version_ < own.version_min) return fail(std::string(version_refusal(version_, own)));
       const auto whole = pacer_->take(frame);
       if (!whole) return fail(whole.error());
       if (*whole) port_.callbacks_.deliver(line_, *whole);
@@ -85,15 +86,11 @@ class NonVoterPort::Call {
     }
     const auto welcome = decode_welcome(*frame);
     if (!welcome) return fail("the server at this address is not a holdfast member");
-    if (welcome->verdict == Verdict::kGarbage) {
-      return fail("it runs release 0.1.0, which serves members only: upgrade it");
-    }
-    if (const auto why = refusal_in(*welcome, port_.options_.hello); !why.empty()) {
-      return fail(std::string(why));
-    }
+    if (const auto why = refusal_in(*welcome, own); !why.empty()) return fail(std::string(why));
+    version_ = welcome->version;
     late_.cancel();
     const NetworkOptions& options = port_.options_;
-    pacer_.emplace(port_.loop_, *connection_, welcome->version, options.limits, options.pace);
+    pacer_.emplace(port_.loop_, *connection_, options.limits, options.pace);
     for (Frame& each : waiting_)
       send_by_size(*pacer_, std::move(each));
     waiting_.clear();
@@ -118,6 +115,7 @@ class NonVoterPort::Call {
   ConnectionPtr connection_;
   // The pacer exists once the other side has accepted the call.
   std::optional<Pacer> pacer_;
+  std::uint16_t version_ = 0;
   std::deque<Frame> waiting_;
   std::string problem_;
   Timer late_;
@@ -169,12 +167,12 @@ void NonVoterPort::hang_up(ConnectionId line) {
   calls_.erase(call);
 }
 
-std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection, std::uint16_t version) {
+std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection) {
   if (callers_.size() >= kCallersMax) return std::nullopt;
   const ConnectionId line{2 * ++answered_};
   Caller& caller = callers_[line];
   caller.connection = std::move(connection);
-  caller.pacer.emplace(loop_, *caller.connection, version, options_.limits, options_.pace);
+  caller.pacer.emplace(loop_, *caller.connection, options_.limits, options_.pace);
   return line;
 }
 

@@ -47,8 +47,7 @@ class NonVoterPort final : public NonVoterNetwork {
   // Registers an incoming connection whose handshake (hello.h) has succeeded, and returns its id.
   // The caller of this function must then report each frame to heard() and the end of the
   // connection to lost().  Returns nullopt if there are already kCallersMax incoming connections.
-  // `version` is the one that the handshake has agreed on.
-  std::optional<ConnectionId> take(ConnectionPtr connection, std::uint16_t version = 0);
+  std::optional<ConnectionId> take(ConnectionPtr connection);
 
   // Returns why the connection must be closed, or an empty string.
   std::string heard(ConnectionId line, const Frame& frame);

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "protocol/link/hello.h"
 #include "protocol/link/little_endian.h"
 
 namespace holdfast::protocol_link {
@@ -29,14 +28,9 @@ constexpr Duration kLongestSample = Duration::seconds(4);
 
 }  // namespace
 
-Pacer::Pacer(Loop& loop,
-             Connection& connection,
-             std::uint16_t version,
-             const Connection::Limits& limits,
-             const Pace& pace)
+Pacer::Pacer(Loop& loop, Connection& connection, const Connection::Limits& limits, const Pace& pace)
     : loop_(loop),
       connection_(connection),
-      is_on_(version >= kPacedVersion),
       limits_(limits),
       pace_(pace),
       window_(pace.window_bytes_min),
@@ -48,12 +42,12 @@ Pacer::Pacer(Loop& loop,
   // The connection must not refuse a piece, so this class applies the limit on the queue.
   Connection::Limits unlimited = limits;
   unlimited.queue_bytes_max = std::numeric_limits<std::size_t>::max() / 2;
-  connection_.set_limits(is_on_ ? unlimited : limits);
+  connection_.set_limits(unlimited);
 }
 
 void Pacer::keep_measuring(Duration handshake) {
   round_trip_ = std::min(handshake, kLongestSample);
-  if (is_on_) probe_due_.set(loop_.now() + pace_.probe_interval);
+  probe_due_.set(loop_.now() + pace_.probe_interval);
 }
 
 void Pacer::on_probe_due() {
@@ -86,7 +80,6 @@ std::size_t Pacer::piece_bytes() const {
 }
 
 bool Pacer::send(Frame frame, bool is_urgent) {
-  if (!is_on_) return connection_.send(std::move(frame));
   const std::size_t queued = queued_bytes();
   if (is_urgent && !frame->starts_with(kPrefix)) {
     const std::size_t room = std::max(limits_.queue_bytes_max, filled_to_) + pace_.window_bytes_min;
@@ -186,7 +179,6 @@ void Pacer::on_receipt() {
 }
 
 tl::expected<Frame, std::string> Pacer::take(const Frame& arrived) {
-  if (!is_on_) return arrived;
   if (arrived->starts_with(kPrefix)) return take_own(*arrived);
   received_ += arrived->size();
   if (expected_ > 0) received_at_ = loop_.now();
@@ -226,8 +218,7 @@ tl::expected<Frame, std::string> Pacer::take_own(std::string_view frame) {
 }
 
 LinkView Pacer::view() const {
-  LinkView view{.is_paced = is_on_, .round_trip = round_trip_.value_or(Duration())};
-  if (!is_on_) return view;
+  LinkView view{.is_paced = true, .round_trip = round_trip_.value_or(Duration())};
   const Instant now = loop_.now();
   view.window_bytes = window_;
   if (!frames_.empty()) view.queued_for = now - frames_.front().at;

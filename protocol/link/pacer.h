@@ -38,14 +38,9 @@ struct Pace {
 
 class Pacer {
  public:
-  // Takes over the sending on `connection`, whose handshake has agreed on `version`, and gives it
-  // `limits`.  Before kPacedVersion, frames pass unchanged and nothing is measured.  `loop` and
-  // `connection` must outlive this object.
-  Pacer(Loop& loop,
-        Connection& connection,
-        std::uint16_t version,
-        const Connection::Limits& limits,
-        const Pace& pace);
+  // Takes over the sending on `connection`, whose handshake is complete, and gives it `limits`.
+  // `loop` and `connection` must outlive this object.
+  Pacer(Loop& loop, Connection& connection, const Connection::Limits& limits, const Pace& pace);
 
   // Starts to measure the round trip periodically.  `handshake` is the first measurement.
   void keep_measuring(Duration handshake);
@@ -96,7 +91,6 @@ class Pacer {
 
   Loop& loop_;
   Connection& connection_;
-  const bool is_on_;
   const Connection::Limits limits_;
   const Pace pace_;
 

@@ -10,8 +10,6 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "protocol/link/hello.h"
-
 namespace holdfast::protocol_link {
 namespace {
 
@@ -81,9 +79,9 @@ struct PacedPair {
   static constexpr Connection::Limits kLimits{.frame_bytes_max = 4 << 20,
                                               .queue_bytes_max = 8 << 20};
 
-  explicit PacedPair(std::uint16_t version = kPacedVersion, const Pace& pace = {})
-      : sender(loop, out, version, kLimits, pace),
-        receiver(loop, back, version, kLimits, pace) {}
+  explicit PacedPair(const Pace& pace = {})
+      : sender(loop, out, kLimits, pace),
+        receiver(loop, back, kLimits, pace) {}
 
   // Carries all that is on the wire to the receiver and its receipts back, which takes `time`.
   void round(Duration time) {
@@ -111,7 +109,7 @@ struct PacedPair {
 
 RC_GTEST_PROP(Pacer, FramesArriveWholeAndInOrder, (std::vector<std::string> frames)) {
   frames.emplace_back("\xffpaced: a frame that looks like a piece");
-  PacedPair pair(kPacedVersion, {.window_bytes_min = 16});
+  PacedPair pair(Pace{.window_bytes_min = 16});
   for (const std::string& frame : frames)
     RC_ASSERT(pair.sender.send(frame_with(frame), false));
   pair.drain(Duration::milliseconds(1));
@@ -185,16 +183,6 @@ TEST(Pacer, PiecesOfTooLargeAFrameAreRefused) {
   for (const Frame& frame : pair.out.frames)
     if (const auto taken = pair.receiver.take(frame); !taken) error = taken.error();
   EXPECT_THAT(error, testing::HasSubstr("more than the 4194304 bytes allowed"));
-}
-
-TEST(Pacer, AnEarlierReleaseGetsItsFramesUnchanged) {
-  PacedPair pair(kFormat3Version);
-  const Frame large = frame_with(std::string(1 << 20, 'e'));
-  pair.sender.send(large, false);
-  EXPECT_THAT(pair.out.frames, testing::ElementsAre(large));
-  pair.round(Duration::milliseconds(1));
-  EXPECT_TRUE(pair.out.frames.empty() && pair.back.frames.empty());
-  EXPECT_FALSE(pair.sender.view().is_paced);
 }
 
 }  // namespace

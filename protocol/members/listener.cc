@@ -222,10 +222,8 @@ void Listener::ask() {
   const Instant asked = w_.scheduler.now();
   Instant deadline = asked + least * patience_;
   const Links links(w_);
-  if (large_hash_ != 0 && large_position_ == question.from && question.from < request().from) {
-    if (links.await_version_5(line_, deadline)) question.known_hash = large_hash_;
-    if (line_ == ConnectionId{}) return;
-  }
+  if (large_hash_ != 0 && large_position_ == question.from && question.from < request().from)
+    question.known_hash = large_hash_;
   non_voter_channel_.say(line_, std::move(question));
   bool is_long = false;
   const StackNote note(w_.scheduler, "ask", [&](StateHash& hash) { hash.add(deadline); });

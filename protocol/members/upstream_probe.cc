@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "protocol/fiber/stack_note.h"
-#include "protocol/paxos/links.h"
 
 namespace holdfast {
 namespace {
@@ -36,11 +35,9 @@ void UpstreamProbe::run() {
   for (index_ = 0; index_ < depths_.size(); ++index_) {
     line_ = channel_.call(search_.addresses[index_]);
     const Instant deadline = w_.scheduler.now() + search_.timeout;
-    const bool has_version_5 = Links(w_).await_version_5(line_, deadline);
-    if (line_ == ConnectionId{}) continue;
     FeedRequest question = request_();
     // The present upstream sends the entries, so they would cross the listener's link twice.
-    question.without_entries = has_version_5;
+    question.without_entries = true;
     channel_.say(line_, std::move(question));
     const StackNote note(w_.scheduler, "probe", [&](StateHash& hash) { hash.add(deadline); });
     const NotedWait wait(w_.scheduler, "for a better place");

@@ -26,19 +26,6 @@ T of_quorum(std::vector<T> values, std::size_t others, Order is_better) {
 
 }  // namespace
 
-bool Links::await_version_5(const ConnectionId& line, Instant deadline) const {
-  if (w_.members.format() >= kFormat4) return true;
-  // The network does not report the end of a handshake, so this fiber polls.
-  constexpr Duration kPauseMax = Duration::milliseconds(50);
-  for (Duration pause = Duration::milliseconds(1); line != ConnectionId{};
-       pause = std::min(pause * 2, kPauseMax)) {
-    const LinkView link = on(line);
-    if (!link.is_down || w_.scheduler.now() >= deadline) return link.is_paced;
-    w_.scheduler.sleep_for(pause);
-  }
-  return false;
-}
-
 bool Links::any_moves() const {
   return std::ranges::any_of(w_.members.now().members,
                              [this](NodeId id) { return is_moving(to(id)); });

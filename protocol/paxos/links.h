@@ -25,11 +25,6 @@ class Links {
     return w_.ports.lines == nullptr ? LinkView() : w_.ports.lines->line_view(line);
   }
 
-  // Returns true if the machine at the other end of `line` knows wire version 5.  Unless the log's
-  // format says so, the calling fiber waits for the handshake, up to `deadline` or until another
-  // fiber clears `line`.
-  bool await_version_5(const ConnectionId& line, Instant deadline) const;
-
   // These three return true if a long transfer is under way, and has moved lately.
   bool is_sending(const LinkView& link) const { return link.is_sending && link.sent_ago < stall(); }
 

@@ -47,9 +47,7 @@ ClientConnection::~ClientConnection() {
 
 tl::expected<bool, Failed> ClientConnection::send(const Request& request) {
   HOLDFAST_REQUIRE(is_up());
-  if (auto refusal = too_new_for(welcome_->version, request)) {
-    return tl::unexpected(Failed{.kind = ErrorKind::kBadRequest, .text = std::move(refusal->text)});
-  }
+  if (auto refusal = too_new_for(welcome_->version, request)) return tl::unexpected(*refusal);
   std::string bytes = encode(request, welcome_->version);
   if (bytes.size() > welcome_->frame_bytes_max) {
     return tl::unexpected(Failed{

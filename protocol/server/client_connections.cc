@@ -22,8 +22,7 @@ constexpr std::size_t kMemberConnectionsMax = 16;
 constexpr std::size_t kBorrowedConnectionsMax = 8;
 
 // A machine that lags far behind refuses a client's polls for new entries at most this often.
-// `holdfast tail` of releases up to 0.2.0 switches machines after one error, but exits if errors
-// continue.
+// One error makes a reader look for another machine, and it may have to stay if there is none.
 constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
 // A connection gets at most about one kProgressFrame in this time.
@@ -105,9 +104,7 @@ class ClientConnections::Caller {
 
   void wrote() { has_written_ = true; }
 
-  bool knows_progress() const { return version_ >= kLinksVersion; }
-
-  bool wants_progress() const { return knows_progress() && has_written_ && waiting_ > 0; }
+  bool wants_progress() const { return has_written_ && waiting_ > 0; }
 
   // The report is left out behind a long queue, whose arrival shows the same to the client.
   void report_progress() {
@@ -133,7 +130,7 @@ class ClientConnections::Caller {
 
  private:
   void on_partial() {
-    if (knows_progress() && port_.loop_.now() >= next_report_) report_progress();
+    if (port_.loop_.now() >= next_report_) report_progress();
   }
 
   void on_frame(const Frame& frame) {
@@ -157,7 +154,9 @@ class ClientConnections::Caller {
       connection_->set_limits(port_.options_.limits);
       return;
     }
-    say_farewell(std::string(verdict_text(verdict)));
+    say_farewell(std::string(verdict == Verdict::kVersion
+                                 ? version_refusal(hello->version_max, port_.options_.hello)
+                                 : verdict_text(verdict)));
   }
 
   void say_farewell(const std::string& why) {
@@ -185,7 +184,7 @@ class ClientConnections::Caller {
   bool got_nothing_ = false;
   Instant next_poll_;
   Instant next_report_;
-  std::uint16_t version_ = kWireVersionMin;
+  std::uint16_t version_ = kClientVersion;
   std::size_t waiting_ = 0;
   Timer deadline_;
 };
@@ -289,7 +288,7 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
   }
   request->peer = caller.peer();
   request->polls = caller.polls(*request);
-  request->waits_while_moving = caller.knows_progress();
+  request->waits_while_moving = true;
   caller.asked();
   if (caller.wants_progress() && !progress_due_.is_set())
     progress_due_.set(loop_.now() + kProgressInterval);

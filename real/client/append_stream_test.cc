@@ -191,8 +191,11 @@ TEST_F(AppendStreamTest, ARefusalThatStaysIsToldAndTheRestGoesOn) {
   AppendStream stream(options_, kPatience);
   append_all(stream, 3);
   ASSERT_EQ(results_.size(), 3u);
-  EXPECT_EQ(results_[1].error().kind, ErrorKind::kTooLarge);
-  EXPECT_TRUE(results_[2].has_value());
+  // Of the entries in one request, those that were written are reported first.
+  EXPECT_THAT(entries_, ElementsAre("0", "2"));
+  EXPECT_TRUE(results_[0].has_value() && results_[1].has_value());
+  ASSERT_FALSE(results_[2].has_value());
+  EXPECT_EQ(results_[2].error().kind, ErrorKind::kTooLarge);
 }
 
 // The entry was written before the connection broke, and the next member refuses it.
@@ -229,6 +232,14 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
   append_all(stream, 1);
   ASSERT_EQ(results_.size(), 1u);
   EXPECT_EQ(results_[0].error().kind, ErrorKind::kUnknown);
+  // From now on member 1 does not tell its status either.
+  for (std::uint8_t id = 2; id <= 3; ++id) {
+    answer(id, [this, id](const Request& request) -> std::optional<Response> {
+      if (appends_in(request) > 0) return write(request);
+      return Response{request.id, MemberStatus{.member = {id}}};
+    });
+  }
+  passes_status_on_ = true;
   for (int i = 0; i < 100 && !results_.back().has_value(); ++i)
     append_all(stream, 2);
   EXPECT_TRUE(results_.back().has_value());
@@ -239,12 +250,13 @@ TEST_F(AppendStreamTest, ASilentMemberIsPassedOverAfterDeadlinesThatComeFirst) {
 TEST_F(AppendStreamTest, AProgramThatWasBusyDoesNotTakeItsMemberForSilent) {
   options_.silence = kSilence;
   AppendStream stream(options_, kPatience);
-  stream.append("0", {7, 1}, [this](const auto& r) { results_.push_back(r); });
+  append_all(stream, 1);
+  stream.append("1", {7, 2}, [this](const auto& r) { results_.push_back(r); });
   stream.progress();
   std::this_thread::sleep_for(std::chrono::nanoseconds(2 * kSilence.ns()));
   stream.progress();
-  EXPECT_THAT(results_, ElementsAre(Position{0}));
-  EXPECT_THAT(asked(), ElementsAre(1));
+  EXPECT_THAT(results_, ElementsAre(Position{0}, Position{1}));
+  EXPECT_THAT(asked(), ElementsAre(1, 1));
 }
 
 TEST_F(AppendStreamTest, WhatNoMemberReadsIsNotSent) {

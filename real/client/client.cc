@@ -52,7 +52,7 @@ class SocketDialer final : public Dialer {
 
 }  // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): as release 0.1 declared it
+// NOLINTNEXTLINE(performance-unnecessary-value-param): callers may move their options in
 Client::Client(ClientOptions options)
     : ClusterClient(options, std::make_unique<SocketDialer>(options.tls)) {}
 

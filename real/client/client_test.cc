@@ -57,6 +57,7 @@ std::optional<Response> as_a_short_log(const Request& request) {
 }
 
 TEST_F(ClientTest, FollowTellsOfTruncationEntriesEmptyPositionsAndNothingNew) {
+  passes_status_on_ = true;
   using Kind = Followed::Kind;
   answer(1, as_a_short_log);
   options_.silence = Duration::seconds(60);
@@ -79,6 +80,7 @@ TEST_F(ClientTest, FollowTellsOfTruncationEntriesEmptyPositionsAndNothingNew) {
 }
 
 TEST_F(ClientTest, FollowPausesBeforeAnErrorAndATruncation) {
+  passes_status_on_ = true;
   answer(1, as_a_short_log);
   answer(2, fails(ErrorKind::kNotReady));
   options_.pause = Duration::milliseconds(100);
@@ -257,6 +259,22 @@ TEST_F(ClientTest, ARefusalSaysWhy) {
   EXPECT_THAT(told.error().text, HasSubstr("the cluster id differs"));
 }
 
+TEST_F(ClientTest, AMemberBeforeThePreviousReleaseGetsNoRequest) {
+  verdict_ = Verdict::kVersion;
+  version_ = kClientVersionMin - 1;
+  Client client(options_);
+  const auto told = client.append("x", Duration::milliseconds(500));
+  ASSERT_FALSE(told.has_value());
+  EXPECT_EQ(told.error().kind, ErrorKind::kRefused);
+  EXPECT_THAT(told.error().text, HasSubstr("before 0.4.0; upgrade the cluster"));
+  EXPECT_TRUE(asked().empty());
+}
+
+TEST_F(ClientTest, AMemberOfThePreviousReleaseTakesAppends) {
+  version_ = kClientVersionMin;
+  EXPECT_EQ(Client(options_).append("x", kPatience), Position{42});
+}
+
 TEST_F(ClientTest, WhatTheMemberWouldNotReadIsNotSent) {
   Client client(options_);
   const auto told = client.append(std::string(20'000, 'x'), kPatience);
@@ -266,6 +284,7 @@ TEST_F(ClientTest, WhatTheMemberWouldNotReadIsNotSent) {
 }
 
 TEST_F(ClientTest, AnAnswerToAnotherQuestionIsBroken) {
+  passes_status_on_ = true;
   answer(2, [](const Request& r) { return Response{r.id, Written{Position{1}}}; });
   Client client(options_);
   const auto told = client.status(NodeId{2}, kPatience);
@@ -286,6 +305,7 @@ TEST_F(ClientTest, AHandOverGoesToWhoeverCoordinates) {
 }
 
 TEST_F(ClientTest, ReadsCatchUpsAndStatusGoToTheMemberNamed) {
+  passes_status_on_ = true;
   answer(3, [](const Request& r) {
     Response response;
     response.id = r.id;
@@ -308,6 +328,7 @@ TEST_F(ClientTest, ReadsCatchUpsAndStatusGoToTheMemberNamed) {
 }
 
 TEST_F(ClientTest, the_list_of_members_is_that_of_the_coordinator) {
+  passes_status_on_ = true;
   const auto knows = [](std::uint64_t version) {
     return [version](const Request& r) {
       Response response;

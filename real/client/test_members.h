@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "protocol/client/append_many.h"
 #include "protocol/client/codec.h"
 
 #include "real/client/client.h"
@@ -34,8 +35,10 @@ inline constexpr Duration kSilence = Duration::milliseconds(250);
 class TestMembers : public ::testing::Test {
  protected:
   // Computes a member's reply to a request.  Returning nullopt closes the connection instead of
-  // replying.  Returning a response with the id 0 makes the member send nothing.
+  // replying.  Returning a response with the id kNoReply makes the member send nothing.
   using Answer = std::function<std::optional<Response>(const Request&)>;
+
+  static constexpr std::uint64_t kNoReply = ~std::uint64_t{0};
 
   TestMembers() {
     for (std::uint8_t id = 1; id <= 3; ++id) {
@@ -73,7 +76,7 @@ class TestMembers : public ::testing::Test {
   }
 
   static Answer is_silent() {
-    return [](const Request&) { return Response{0, Written{}}; };
+    return [](const Request&) { return Response{kNoReply, Written{}}; };
   }
 
   // Closes the listening socket of member `id`.
@@ -87,7 +90,8 @@ class TestMembers : public ::testing::Test {
       std::this_thread::yield();
   }
 
-  // Returns the ids of the members that received requests, in the order of the requests.
+  // Returns the ids of the members that received requests, in the order of the requests.  Each
+  // entry of an append counts as a request.
   std::vector<int> asked() {
     const std::lock_guard lock(mutex_);
     return asked_;
@@ -105,6 +109,10 @@ class TestMembers : public ::testing::Test {
 
   ClientOptions options_;
   Verdict verdict_ = Verdict::kWelcome;
+  std::uint16_t version_ = kClientVersion;
+  // A client asks for the status before its first append.  Unless this is set, the fixture answers
+  // such requests itself, and asked() leaves them out.
+  std::atomic<bool> passes_status_on_ = false;
 
  private:
   void accept(NodeId id, const ConnectionPtr& connection) {
@@ -119,20 +127,40 @@ class TestMembers : public ::testing::Test {
   void on_frame(NodeId id, Connection& connection, const std::string& bytes) {
     if (const auto hello = decode_hello(bytes)) {
       const Welcome welcome{
-          hello->receiver == id ? verdict_ : Verdict::kWrongReceiver, 10'000, kMembersVersion};
+          hello->receiver == id ? verdict_ : Verdict::kWrongReceiver, 10'000, version_};
       connection.send(std::make_shared<const std::string>(encode(welcome)));
       return;
     }
     const auto request = decode_request(bytes);
     ASSERT_TRUE(request.has_value());
     const std::lock_guard lock(mutex_);
-    asked_.push_back(id.value);
-    if (const auto response = answers_[id.value](*request)) {
-      if (response->id == 0) return;
+    if (const auto response = response_to(id, *request)) {
+      if (response->id == kNoReply) return;
       connection.send(std::make_shared<const std::string>(encode(*response)));
     } else {
       connection.close();
     }
+  }
+
+  std::optional<Response> response_to(NodeId id, const Request& request) {
+    if (std::holds_alternative<StatusRequest>(request.body) && !passes_status_on_)
+      return Response{request.id, MemberStatus{.member = id}};
+    if (appends_in(request) <= 1) {
+      asked_.push_back(id.value);
+      return answers_[id.value](request);
+    }
+    const auto& all = std::get<AppendRequest>(request.body);
+    std::vector<AppendOutcome> outcomes;
+    std::uint64_t reply_id = request.id;
+    for (std::size_t i = 0; i < all.count(); ++i) {
+      asked_.push_back(id.value);
+      const auto one = answers_[id.value](
+          {.id = request.id, .body = AppendRequest{all.at(i).bytes, all.at(i).key, all.after}});
+      if (!one) return std::nullopt;
+      reply_id = one->id;
+      outcomes.push_back(outcomes_of(*one, 1).front());
+    }
+    return Response{reply_id, reply_of(std::move(outcomes))};
   }
 
   std::mutex mutex_;

@@ -318,6 +318,7 @@ class Daemon final : public MemberPorts {
     ClientPortOptions options;
     options.address = config_.self->listens().client_address;
     options.hello = {.party = Party::kClient,
+                     .version_min = kClientVersionMin,
                      .version_max = kClientVersion,
                      .cluster = config_.cluster,
                      .log = config_.log,

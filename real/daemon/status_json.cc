@@ -14,7 +14,6 @@ ordered_json number_or_null(const std::optional<T>& value) {
   return value ? ordered_json(value->value) : ordered_json(nullptr);
 }
 
-// Returns null for a member of release 0.1.0, which does not report its disk.
 ordered_json disk_json(const std::optional<DiskStatus>& disk) {
   if (!disk) return nullptr;
   return {{"free_bytes", disk->free_bytes},
@@ -59,7 +58,7 @@ ordered_json status_json(const MemberStatus& status) {
       {"repairing", status.is_repairing},
       {"log_time_ahead_ms", status.log_time_ahead_ms},
       {"disk", disk_json(status.disk)},
-      {"version", version_of(status)},
+      {"version", status.version},
       {"certificate_expires",
        status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
       {"clock_ms", status.clock_ms != 0 ? ordered_json(status.clock_ms) : nullptr}};

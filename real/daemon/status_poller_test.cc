@@ -19,7 +19,7 @@ TEST(RecentEvents, TellsWhatChangedAndWhenAMemberWasLastSeen) {
   RecentEvents::Moment moment{.status = {.member = NodeId{1}, .status = Status::kVoting},
                               .list = {.members = {{{1}}, {{2}}, {{3}}}},
                               .connected = {NodeId{2}}};
-  moment.status.version = "0.2.0";
+  moment.status.version = "0.5.0";
   const auto later = [&] {
     moment.status.clock_ms += 1000;
     recent_events.note(moment);
@@ -41,7 +41,7 @@ TEST(RecentEvents, TellsWhatChangedAndWhenAMemberWasLastSeen) {
                           "3000 No coordinator is known.",
                           "3000 The connection to member 2 was lost.",
                           "1000 Member 2 became the coordinator.",
-                          "1000 Member 1 started, with version 0.2.0."));
+                          "1000 Member 1 started, with version 0.5.0."));
   EXPECT_EQ(recent_events.last_seen_ms(NodeId{2}), 2000u);
   EXPECT_EQ(recent_events.last_seen_ms(NodeId{3}), std::nullopt);
 

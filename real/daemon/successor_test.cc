@@ -13,6 +13,7 @@ using ::testing::ElementsAre;
 class SuccessorTest : public TestMembers {
  protected:
   SuccessorTest() {
+    passes_status_on_ = true;
     says(1, {.status = Status::kVoting, .role = MemberRole::kCoordinator, .learned = Position{9}});
     says(2, {.status = Status::kVoting, .learned = Position{7}});
     says(3, {.status = Status::kVoting, .learned = Position{8}});

@@ -21,7 +21,8 @@ class ClientPortTest : public ::testing::Test {
 
   ClientPortTest() {
     options_.address = loopback_members(loop_, 1)[0].address;
-    options_.hello = {.party = Party::kClient, .cluster = 5, .log = 1, .sender = NodeId{1}};
+    options_.hello = hello();
+    options_.hello.sender = NodeId{1};
   }
 
   ClientPort& open() {
@@ -35,7 +36,12 @@ class ClientPortTest : public ::testing::Test {
   }
 
   Hello hello() const {
-    return {.party = Party::kClient, .cluster = 5, .log = 1, .receiver = NodeId{1}};
+    return {.party = Party::kClient,
+            .version_min = kClientVersionMin,
+            .version_max = kClientVersion,
+            .cluster = 5,
+            .log = 1,
+            .receiver = NodeId{1}};
   }
 
   // Opens a connection that sends these frames.
@@ -99,6 +105,24 @@ TEST_F(ClientPortTest, StrangersAreToldWhyAndSentAway) {
   }
   EXPECT_TRUE(requests_.empty());
   EXPECT_EQ(journal_.count("connection_refused"), 3u);
+}
+
+TEST_F(ClientPortTest, OnlyClientsOfThisReleaseAndThePreviousOneAreServed) {
+  open();
+  const auto answer_to = [&](std::uint16_t newest) {
+    Hello older = hello();
+    older.version_min = 1;
+    older.version_max = newest;
+    const auto caller = call({encode(older)});
+    EXPECT_TRUE(run([&] { return !caller->frames.empty(); }));
+    caller->connection->close();
+    return decode_welcome(caller->frames.at(0)).value();
+  };
+  const Welcome welcome = answer_to(kClientVersionMin);
+  EXPECT_EQ(welcome.verdict, Verdict::kWelcome);
+  EXPECT_EQ(welcome.version, kClientVersionMin);
+  EXPECT_EQ(answer_to(kClientVersionMin - 1).verdict, Verdict::kVersion);
+  EXPECT_EQ(journal_.count("the client is from a release before 0.4.0; upgrade it"), 1u);
 }
 
 TEST_F(ClientPortTest, ARequestThatCannotBeUnderstoodEndsTheConnection) {

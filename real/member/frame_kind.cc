@@ -8,8 +8,6 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include "protocol/link/hello.h"
-
 namespace holdfast::real {
 namespace {
 
@@ -27,10 +25,6 @@ constexpr std::array<std::pair<std::size_t, std::string_view>, 19> kNames{{
     {33, "heartbeat_reply"},  {34, "canvass_request"}, {35, "canvass_reply"}, {36, "hand_over"},
     {40, "watermark_notice"}, {41, "recall_request"},  {42, "recall_reply"},
 }};
-
-// Release 0.1.0 does not know the messages with this field number in wire.proto or a higher one, so
-// they require a later version of the protocol (kListsVersion).
-constexpr std::size_t kFirstOfListsVersion = 40;
 
 const auto* find(std::size_t kind) {
   const auto* const found = std::ranges::find(kNames, kind, &decltype(kNames)::value_type::first);
@@ -50,10 +44,6 @@ std::size_t frame_kind(std::string_view frame) {
     if (!WireFormatLite::SkipField(&in, tag)) return 0;
   }
   return 0;
-}
-
-std::uint16_t version_of_kind(std::size_t kind) {
-  return kind >= kFirstOfListsVersion ? kListsVersion : kWireVersionMin;
 }
 
 std::string_view frame_kind_name(std::size_t kind) {

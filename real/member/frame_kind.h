@@ -3,7 +3,6 @@
 // Identifies the type of message in a frame between members without decoding all of it.
 
 #include <cstddef>
-#include <cstdint>
 #include <string_view>
 
 namespace holdfast::real {
@@ -14,8 +13,5 @@ std::size_t frame_kind(std::string_view frame);
 
 // Returns the name of the kind's field in wire.proto, or "unknown" for 0.
 std::string_view frame_kind_name(std::size_t kind);
-
-// Returns the first version of the protocol between members that supports frames of this kind.
-std::uint16_t version_of_kind(std::size_t kind);
 
 }  // namespace holdfast::real

@@ -112,6 +112,38 @@ class MemberNetworkTest : public ::testing::Test {
     return connection;
   }
 
+  // Like hold(), but it first completes the handshake as member 2.
+  ConnectionPtr join(const std::vector<std::string>& frames, int& ended) {
+    const auto self = std::make_shared<Connection*>();
+    const auto greet = [this, self] {
+      const Hello hello{.cluster = 77, .log = 1, .config = 5, .sender = {2}, .receiver = {1}};
+      (*self)->send(frame(encode(hello)));
+    };
+    const auto answer = [this, self, frames](const Frame& bytes) {
+      const auto welcome = decode_welcome(*bytes);
+      ASSERT_TRUE(welcome.has_value());
+      EXPECT_EQ(welcome->version, kWireVersion);
+      (*self)->send(frame(encode_proof(welcome->challenge)));
+      for (const std::string& said : frames)
+        (*self)->send(frame(said));
+    };
+    ConnectionPtr connection = dial(
+        loop_,
+        members_[0].address,
+        {.frame_bytes_max = 1024, .queue_bytes_max = 1 << 20},
+        {.connected = greet, .frame = answer, .closed = [&ended](const std::string&) { ++ended; }});
+    *self = connection.get();
+    return connection;
+  }
+
+  // Returns the options of member `id` in a release whose newest version is `newest`.
+  NetworkOptions older(std::uint8_t id, std::uint16_t newest) const {
+    NetworkOptions options = network_options(NodeId{id}, members_);
+    options.hello.version_min = 1;
+    options.hello.version_max = newest;
+    return options;
+  }
+
   // Records the frames that member `id` sends to member 1, from its hello up to the frame `last`.
   std::vector<std::string> recorded(std::uint8_t id, const std::string& last) {
     std::vector<std::string> said;
@@ -214,31 +246,81 @@ TEST_F(MemberNetworkTest, AMemberOfTheNextVersionSpeaksThisOne) {
     EXPECT_EQ(a.received.back(), "and back");
     a.received.clear();
   };
-  auto one = of_versions(1, 1, 1);
-  auto two = of_versions(2, 1, 2);
+  auto one = of_versions(1, 6, 6);
+  auto two = of_versions(2, 6, 7);
   exchange(*one, {2}, *two, {1});
   EXPECT_EQ(
       journal_.count("member_connected member=1") + journal_.count("member_connected member=2"),
       2u);
-  EXPECT_EQ(journal_.count("version=1"), 2u);
+  EXPECT_EQ(journal_.count("version=6"), 2u);
   two.reset();
   ASSERT_TRUE(run_until(loop_, [&] { return one->network->connected() == 0; }));
-  two = of_versions(2, 1, 1);
+  two = of_versions(2, 6, 6);
   exchange(*one, {2}, *two, {1});
   // Once all members run the next release, they speak the next version, and refuse an old member.
   one.reset();
   two.reset();
-  two = of_versions(2, 2, 2);
-  one = of_versions(1, 1, 2);
+  two = of_versions(2, 7, 7);
+  one = of_versions(1, 6, 7);
   exchange(*one, {2}, *two, {1});
-  EXPECT_EQ(journal_.count("version=2"), 2u);
+  EXPECT_EQ(journal_.count("version=7"), 2u);
   one.reset();
-  one = of_versions(1, 1, 1);
+  one = of_versions(1, 6, 6);
   EXPECT_TRUE(run_until(loop_, [&] {
     return journal_.count(
                "it refused the connection: no common version of the wire protocol: upgrade") > 0;
   }));
   EXPECT_EQ(two->network->connected(), 0u);
+}
+
+TEST_F(MemberNetworkTest, AMemberBeforeThePreviousReleaseIsRefusedInBothDirections) {
+  const auto one = open(1);
+  const auto two = open(older(2, kWireVersionMin - 1));
+  const std::string why =
+      "no common version of the wire protocol: the other machine runs a release before 0.4.0; stop";
+  EXPECT_TRUE(run_until(loop_, [&] {
+    return journal_.count("port=members why=" + why) > 0 &&
+           journal_.count("it refused the connection: " + why) > 0;
+  }));
+  EXPECT_EQ(one->network->connected() + two->network->connected(), 0u);
+}
+
+TEST_F(MemberNetworkTest, ThePreviousReleaseIsConnectedAtOnceWhenTheRequirementFalls) {
+  const auto slow = [](NetworkOptions options) {
+    options.reconnect_min = options.reconnect_max = Duration::seconds(600);
+    return options;
+  };
+  NetworkOptions options = network_options(NodeId{1}, members_);
+  options.hello.version_min = kWireVersion;
+  const auto two = open(slow(older(2, kWireVersionMin)));
+  const auto one = open(slow(std::move(options)));
+  ASSERT_TRUE(run_until(loop_, [&] {
+    return journal_.count("member_unreachable member=1") == 1 &&
+           journal_.count("member_unreachable member=2") == 1;
+  }));
+  EXPECT_GT(journal_.count("if this lasts, upgrade that machine too"), 0u);
+  one->network->require_version(kWireVersionMin);
+  EXPECT_TRUE(run_until(
+      loop_, [&] { return one->network->connected() == 1 && two->network->connected() == 1; }));
+}
+
+TEST_F(MemberNetworkTest, NoFrameOfThePreviousReleasePassesOnceTheRequirementRises) {
+  const auto one = open(1);
+  const auto two = open(older(2, kWireVersionMin));
+  two->network->send({1}, frame("before"));
+  ASSERT_TRUE(
+      run_until(loop_, [&] { return !one->received.empty() && one->network->connected() == 1; }));
+  one->network->require_version(kWireVersion);
+  EXPECT_EQ(one->network->connected(), 0u);
+  one->network->send({2}, frame("after"));
+  two->network->send({1}, frame("after"));
+  EXPECT_TRUE(run_until(loop_, [&] {
+    return journal_.count(
+               "port=members why=no common version of the wire protocol: the other "
+               "machine runs release 0.4.0") > 0;
+  }));
+  EXPECT_EQ(one->received, std::vector<std::string>{"before"});
+  EXPECT_TRUE(two->received.empty());
 }
 
 TEST_F(MemberNetworkTest, OthersAreToldThatAMembersConnectionEnded) {
@@ -332,31 +414,10 @@ TEST_F(MemberNetworkTest, AHelloThatIsRepeatedIsNoMembers) {
 // vanished without closing that connection.
 TEST_F(MemberNetworkTest, AMemberThatCallsAgainTakesThePlaceOfItsOldConnection) {
   const auto one = open(1);
-  const std::string hello = encode(
-      Hello{.cluster = 77, .log = 1, .config = 5, .sender = NodeId{2}, .receiver = NodeId{1}});
   int ended = 0;
-  const auto join = [&](std::string news) {
-    auto self = std::make_shared<Connection*>();
-    const auto answer = [self, news](const Frame& bytes) {
-      const auto welcome = decode_welcome(*bytes);
-      ASSERT_TRUE(welcome.has_value());
-      EXPECT_EQ(welcome->version, kWireVersion);
-      for (const std::string& said : {encode_proof(welcome->challenge), news})
-        (*self)->send(std::make_shared<const std::string>(said));
-    };
-    ConnectionPtr connection = dial(
-        loop_,
-        members_[0].address,
-        {.frame_bytes_max = 1024, .queue_bytes_max = 1 << 20},
-        {.connected = [self, hello] { (*self)->send(std::make_shared<const std::string>(hello)); },
-         .frame = answer,
-         .closed = [&ended](const std::string&) { ++ended; }});
-    *self = connection.get();
-    return connection;
-  };
-  const ConnectionPtr first = join("first");
+  const ConnectionPtr first = join({"first"}, ended);
   ASSERT_TRUE(run_until(loop_, [&] { return one->received.size() == 1; }));
-  const ConnectionPtr second = join("second");
+  const ConnectionPtr second = join({"second"}, ended);
   ASSERT_TRUE(run_until(loop_, [&] { return one->received.size() == 2 && ended == 1; }));
   EXPECT_TRUE(one->disconnected.empty());
   second->close();
@@ -536,9 +597,9 @@ TEST_F(MemberNetworkTest, AMemberThatSendsMoreThanIsReadIsCutOff) {
   NetworkOptions small = network_options(NodeId{1}, members_);
   small.limits.frame_bytes_max = 100;
   const auto one = open(std::move(small));
-  Hello hello = {.cluster = 77, .log = 1, .config = 5, .sender = NodeId{2}, .receiver = NodeId{1}};
-  hello.version_max = kProvenVersion - 1;
-  call({encode(hello), "short", std::string(101, 'x'), "never read"});
+  int ended = 0;
+  const ConnectionPtr two = join({"short", std::string(101, 'x'), "never read"}, ended);
+  ASSERT_TRUE(run_until(loop_, [&] { return ended == 1; }));
   EXPECT_EQ(one->received, std::vector<std::string>{"short"});
 }
 
@@ -626,6 +687,29 @@ TEST_F(LinesTest, a_call_that_reaches_nobody_ends_with_a_reason) {
   one->network->lines().call({5}, members_[1].address.text());
   ASSERT_TRUE(run_until(loop_, [&] { return one->ended.size() == 3; }));
   EXPECT_THAT(one->ended.back(), ::testing::HasSubstr("the cluster id differs"));
+}
+
+TEST_F(LinesTest, the_required_version_holds_for_open_and_new_lines_in_both_directions) {
+  const auto one = start(network_options(NodeId{1}, {members_[0]}));
+  NetworkOptions options = newcomer();
+  options.hello.version_max = kWireVersionMin;
+  const auto other = start(std::move(options));
+  const auto call_each_other = [&](ConnectionId line) {
+    one->network->lines().call(line, members_[2].address.text());
+    one->network->lines().send(line, frame("question"));
+    other->network->lines().call(line, members_[0].address.text());
+    other->network->lines().send(line, frame("question"));
+  };
+  call_each_other({1});
+  ASSERT_TRUE(run_until(loop_, [&] { return !one->heard.empty() && !other->heard.empty(); }));
+  one->network->require_version(kWireVersion);
+  other->network->lines().send({1}, frame("another question"));
+  other->network->lines().send(other->heard[0].first, frame("answer"));
+  call_each_other({3});
+  ASSERT_TRUE(run_until(loop_, [&] { return one->ended.size() == 3 && other->ended.size() == 3; }));
+  EXPECT_THAT(one->ended, ::testing::Each(::testing::HasSubstr("upgrade that machine too")));
+  EXPECT_EQ(one->heard.size(), 1u);
+  EXPECT_EQ(other->heard.size(), 1u);
 }
 
 TEST_F(LinesTest, members_are_those_of_the_latest_list) {

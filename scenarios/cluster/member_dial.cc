@@ -46,7 +46,8 @@ protocol_link::Dial member_dial(sim::Streams& streams, std::function<bool(NodeId
 }
 
 protocol_link::NetworkOptions mesh_options(const NodeOptions& node) {
-  protocol_link::NetworkOptions options{.hello = {.cluster = node.cluster,
+  protocol_link::NetworkOptions options{.hello = {.version_min = protocol_link::kWireVersion,
+                                                  .cluster = node.cluster,
                                                   .log = node.log,
                                                   .config = node.membership.digest(),
                                                   .sender = node.self},

@@ -79,7 +79,7 @@ inline void print(const Branch& in, client::Response& out) {
   branch.set_member(in.member.value);
   branch.set_votes(in.votes);
   if (in.roles_digest) branch.set_roles_digest(*in.roles_digest);
-  if (in.format_max != kFormat2) branch.set_format_max(in.format_max);
+  branch.set_format_max(in.format_max);
   if (in.upstream) branch.set_upstream(*in.upstream);
   if (in.depth != 0) branch.set_depth(in.depth);
   if (in.age != Duration()) {

@@ -81,7 +81,7 @@ void print(const ChangeMembersRequest& in, client::Request& out) {
   if (in.two) change.set_two(true);
   if (in.moved) print_members({*in.moved}, [&] { return change.mutable_moved(); });
   print_members(in.also_moved, [&] { return change.add_also_moved(); });
-  if (in.format != kFormat2) change.set_format(in.format);
+  if (in.finishes()) change.set_format(in.format);
 }
 
 void print(const ListenersRequest& in, client::Request& out) {
@@ -159,8 +159,8 @@ bool parse(const client::ChangeMembersRequest& in, Request& out) {
   ChangeMembersRequest change{.add = {in.add().begin(), in.add().end()},
                               .purpose = static_cast<ChangeMembersRequest::Purpose>(in.purpose()),
                               .instead = in.instead(),
-                              .two = in.two(),
-                              .format = in.format()};
+                              .two = in.two()};
+  if (change.finishes()) change.format = in.format();
   if (in.has_version()) change.version = in.version();
   for (const std::uint32_t id : in.remove()) {
     if (!is_member(id)) return false;
@@ -307,21 +307,10 @@ void print(const Written& in, client::Response& out) {
 
 void print(const Entries& in, client::Response& out) {
   client::Entries& entries = *out.mutable_entries();
-  for (const ReadEntry& entry : in.entries) {
-    client::Entry& one = *entries.add_entries();
-    one.set_position(entry.position.value);
-    one.set_entry(*entry.bytes);
-    set_key(entry.key, one);
-    if (entry.time_ms != 0) one.set_time_ms(entry.time_ms);
-  }
-  if (in.next) entries.set_next(in.next->value);
-}
-
-void print_as_run(const Entries& in, client::Entries& out) {
-  PageRunWriter run(*out.mutable_run());
+  PageRunWriter run(*entries.mutable_run());
   for (const ReadEntry& entry : in.entries)
     run.add(entry);
-  if (in.next) out.set_next(in.next->value);
+  if (in.next) entries.set_next(in.next->value);
 }
 
 void print(const LinkStatus& in, client::LinkStatus& out) {
@@ -388,7 +377,7 @@ void print(const HandedOver& in, client::Response& out) {
 void print(const ListOfMembers& in, client::Response& out) {
   client::MemberList& list = *out.mutable_member_list();
   list.set_version(in.version);
-  if (in.format != kFormat2) list.set_format(in.format);
+  list.set_format(in.format);
   print_members(in.members, [&] { return list.add_members(); });
   print_members(in.goal, [&] { return list.add_goal(); });
   if (!in.waits_for.empty()) list.set_waits_for(in.waits_for.substr(0, kTextMax));
@@ -419,7 +408,7 @@ void print(const RetentionReport& in, client::Response& out) {
   report.set_bytes_max(in.retention.bytes);
   for (const Retention::Hold& hold : in.retention.holds)
     print_hold(hold, *report.add_holds());
-  report.set_has_times(in.has_times);
+  report.set_has_times(true);
   report.set_begin(in.begin.value);
   report.set_bytes(in.bytes);
   report.set_oldest_ms(in.oldest_ms);
@@ -432,7 +421,6 @@ void print(const RetentionReport& in, client::Response& out) {
 
 bool parse(const client::RetentionReport& in, Response& out) {
   RetentionReport report{.retention = {.age_ms = in.age_ms(), .bytes = in.bytes_max()},
-                         .has_times = in.has_times(),
                          .begin = Position{in.begin()},
                          .bytes = in.bytes(),
                          .oldest_ms = in.oldest_ms(),
@@ -494,22 +482,12 @@ bool parse(const client::Written& in, Response& out) {
   return whole(in) && is_position(in.position());
 }
 
-bool parse(client::Entries& in, Response& out) {
+bool parse(const client::Entries& in, Response& out) {
   Entries entries;
-  for (client::Entry& entry : *in.mutable_entries()) {
-    const Position position{entry.position()};
-    if (!whole(entry) || !is_position(entry.position())) return false;
-    if (!entries.entries.empty() && position <= entries.entries.back().position) return false;
-    entries.entries.push_back(
-        {position,
-         std::make_shared<const std::string>(std::move(*entry.mutable_entry())),
-         key_of(entry),
-         entry.time_ms()});
-  }
   RunReader run(in.run());
   while (const RunEntry* const entry = run.next())
     entries.entries.push_back(read_entry_of(*entry));
-  if (!run.is_complete() || (in.has_run() && in.entries_size() > 0)) return false;
+  if (!run.is_complete()) return false;
   if (in.has_next()) entries.next = Position{in.next()};
   out.body = std::move(entries);
   return in.unknown_fields().empty() && is_position(in.next());
@@ -603,7 +581,7 @@ bool parse(const client::HandedOver& in, Response& out) {
   return whole(in) && is_member(in.coordinator());
 }
 
-bool parse_body(client::Response& in, Response& out) {
+bool parse_body(const client::Response& in, Response& out) {
   static_assert(std::variant_size_v<decltype(Response::body)> == 12,
                 "count and parse the new kind of response in this function");
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
@@ -615,7 +593,7 @@ bool parse_body(client::Response& in, Response& out) {
   if (in.has_written()) return parse(in.written(), out);
   if (in.has_appended()) return parse(in.appended(), out);
   if (in.has_answered()) return parse_service(in.answered(), out);
-  if (in.has_entries()) return parse(*in.mutable_entries(), out);
+  if (in.has_entries()) return parse(in.entries(), out);
   if (in.has_status()) return parse(in.status(), out);
   if (in.has_handed_over()) return parse(in.handed_over(), out);
   if (in.has_member_list()) return parse(in.member_list(), out);
@@ -628,6 +606,7 @@ bool parse_body(client::Response& in, Response& out) {
   return parse(in.caught_up(), out);
 }
 
+// An older client refuses a response with fields that it does not know.
 void leave_out_version_7(client::Response& message) {
   if (message.has_status()) {
     message.mutable_status()->clear_gaps();
@@ -641,76 +620,13 @@ void leave_out_version_7(client::Response& message) {
   }
 }
 
-void leave_out_version_6(const Response& response, client::Response& message) {
-  if (message.has_status()) {
-    client::MemberStatus& status = *message.mutable_status();
-    status.clear_links();
-    status.clear_lost();
-    status.clear_damage_found_ms();
-    status.clear_is_repairing();
-    status.clear_log_time_ahead_ms();
-    if (status.has_service()) status.mutable_service()->clear_program();
-  } else if (message.has_branch()) {
-    message.mutable_branch()->clear_gone();
-  } else if (message.has_retention() && message.retention().has_access()) {
-    Access access = std::get<RetentionReport>(response.body).access;
-    access.revoked.clear();
-    message.mutable_retention()->set_access(encode_access(access));
-  }
-}
-
-void leave_out_version_5(client::Response& message) {
-  if (message.has_status()) {
-    client::MemberStatus& status = *message.mutable_status();
-    status.clear_age_ms();
-    status.clear_out_of_touch();
-    status.clear_unheard();
-    status.clear_scrub_age_ms();
-    status.clear_learned_above();
-    status.clear_roles_digest();
-    status.clear_service();
-    status.clear_founding();
-  } else if (message.has_member_list()) {
-    message.mutable_member_list()->clear_format();
-  } else if (message.has_branch()) {
-    message.mutable_branch()->clear_format_max();
-    message.mutable_branch()->clear_roles_digest();
-  } else if (message.has_retention()) {
-    message.mutable_retention()->clear_access();
-  }
-}
-
-// Removes the fields that release 0.1.0 does not know, because its clients refuse such responses.
-void leave_out_news(client::Response& message) {
-  if (message.has_status()) {
-    client::MemberStatus& status = *message.mutable_status();
-    status.clear_version();
-    status.clear_certificate_expires();
-    status.clear_clock_ms();
-  } else if (message.has_failed()) {
-    client::Failed& failed = *message.mutable_failed();
-    failed.clear_members();
-    if (failed.kind() == static_cast<std::uint32_t>(ErrorKind::kNotAllowed)) {
-      failed.set_kind(static_cast<std::uint32_t>(ErrorKind::kBadRequest));
-    }
-  } else if (message.has_entries()) {
-    for (client::Entry& entry : *message.mutable_entries()->mutable_entries())
-      entry.clear_time_ms();
-  }
-}
-
 }  // namespace
 
 std::optional<Failed> too_new_for(std::uint16_t version, const Request& request) {
-  const std::uint16_t since = traits_of(request).since;
-  if (version >= since) return std::nullopt;
-  const std::string release = since == kAgesVersion ? "release 0.2.0 or older" : "an older release";
-  // A request that the member is too old for fails with kBadRequest, which clients do not retry.
-  // The exception is a request that was added right after release 0.1.0 (kMembersVersion): it fails
-  // with kRefused, by which callers recognise a member of release 0.1.0.
+  if (version >= traits_of(request).since) return std::nullopt;
   return Failed{
-      .kind = since == kMembersVersion ? ErrorKind::kRefused : ErrorKind::kBadRequest,
-      .text = "this member runs " + release + ", which does not support this request: upgrade it"};
+      .kind = ErrorKind::kBadRequest,
+      .text = "this member runs an older release, which does not support this request: upgrade it"};
 }
 
 std::string encode(const Request& request, std::uint16_t version) {
@@ -719,39 +635,24 @@ std::string encode(const Request& request, std::uint16_t version) {
   client::Request& message = scratch<client::Request>();
   message.set_id(request.id);
   message.set_patience_ms(static_cast<std::uint32_t>(ms));
-  if (request.forward && version >= kMembersVersion) message.set_forward(true);
-  if (request.client && version >= kAgesVersion) message.set_client(*request.client);
+  if (request.forward) message.set_forward(true);
+  if (request.client) message.set_client(*request.client);
   const std::string& key = request.peer != nullptr ? request.peer->key : request.client_key;
-  if (!key.empty() && version >= kLinksVersion) message.set_client_key(key);
+  if (!key.empty()) message.set_client_key(key);
   std::visit([&](const auto& body) { print(body, message); }, request.body);
   if (version < kGapsVersion && message.has_append()) {
     message.mutable_append()->clear_follows_client();
     message.mutable_append()->clear_follows_sequence();
     message.mutable_append()->clear_last_sequence();
   }
-  if (version < kAgesVersion && message.has_append()) message.mutable_append()->clear_after();
-  if (version < kLinksVersion && message.has_status()) message.mutable_status()->Clear();
   return frame_of(message);
 }
 
 std::string encode(const Response& response, std::uint16_t version) {
   client::Response& message = scratch<client::Response>();
   message.set_id(response.id);
-  if (const auto* const page = std::get_if<Entries>(&response.body);
-      page != nullptr && version >= kAgesVersion) {
-    print_as_run(*page, *message.mutable_entries());
-  } else {
-    std::visit([&](const auto& body) { print(body, message); }, response.body);
-  }
-  // An older client refuses a response with fields that it does not know.
-  if (version < kDiskStatusVersion && message.has_status()) {
-    message.mutable_status()->clear_disk();
-    message.mutable_status()->clear_refuses_appends();
-  }
+  std::visit([&](const auto& body) { print(body, message); }, response.body);
   if (version < kGapsVersion) leave_out_version_7(message);
-  if (version < kLinksVersion) leave_out_version_6(response, message);
-  if (version < kAgesVersion) leave_out_version_5(message);
-  if (version < kMembersVersion) leave_out_news(message);
   return frame_of(message);
 }
 

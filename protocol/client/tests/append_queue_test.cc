@@ -69,13 +69,6 @@ TEST_F(AppendQueueTest, AnAppendThatMayBeWrittenKeepsItsAfter) {
   EXPECT_EQ(result_->error().after, Position{7});
 }
 
-TEST_F(AppendQueueTest, AnAppendThatAnOlderReleaseMayHaveWrittenGetsNoAfter) {
-  queue_.on_connected(1 << 20, kMembersVersion);
-  EXPECT_EQ(next_after(), std::nullopt);
-  queue_.disconnect({.kind = ErrorKind::kBroken}, Instant());
-  EXPECT_EQ(connect(800), std::nullopt);
-}
-
 TEST_F(AppendQueueTest, QueuedAppendsShareARequestAndHaveTheirOwnOutcomes) {
   std::vector<Position> written;
   for (const std::uint64_t sequence : {2u, 3u})
@@ -115,13 +108,6 @@ TEST_F(AppendQueueTest, AKeyInUseIsARefusalAlsoAfterAnUnknownOutcome) {
   connect(7);
   answer({1, Failed{.kind = ErrorKind::kBadRequest, .position = Position{3}}});
   EXPECT_EQ(result_.value().error().kind, ErrorKind::kBadRequest);
-}
-
-TEST_F(AppendQueueTest, AnOlderReleaseGetsOneAppendInEachRequest) {
-  queue_.append("more", {1, 2}, [](const auto&) {}, {});
-  queue_.on_connected(1 << 20, kMembersVersion);
-  EXPECT_EQ(appends_in(next()), 1u);
-  EXPECT_EQ(appends_in(next()), 1u);
 }
 
 TEST_F(AppendQueueTest, EachCommandHasItsOwnRequestAndAnswer) {
@@ -171,7 +157,7 @@ TEST(AppendRequests, OnlyAMemberThatKnowsTheOrderGetsIt) {
     return std::get<AppendRequest>(decode_request(encode(request, version))->body).order;
   };
   EXPECT_EQ(sent(kClientVersion), order);
-  EXPECT_EQ(sent(kLinksVersion), StreamOrder{});
+  EXPECT_EQ(sent(kClientVersionMin), StreamOrder{});
 }
 
 TEST(AppendRequests, TooManyEntriesAreRefused) {

@@ -133,27 +133,22 @@ TEST(ClientCodec, times_and_retention_are_read_as_they_are_written) {
   const auto got = std::get<RetentionRequest>(read_back({.id = 1, .body = wanted}).body);
   EXPECT_EQ(std::tie(got.purpose, got.age_ms, got.bytes, got.hold, got.now_ms),
             std::tie(wanted.purpose, wanted.age_ms, wanted.bytes, wanted.hold, wanted.now_ms));
-  const RetentionReport report{{1, 2, {{"r", {3}}}}, true, {4}, 5, 6, {7}, 8, true, "r"};
+  const RetentionReport report{{1, 2, {{"r", {3}}}}, {4}, 5, 6, {7}, 8, true, "r"};
   EXPECT_EQ(std::get<RetentionReport>(read_back(Response{1, report}).body), report);
   EXPECT_EQ(std::get<Found>(read_back(Response{1, Found{{4}}}).body), Found{{4}});
 }
 
-TEST(ClientCodec, release_0_1_gets_nothing_that_it_would_refuse) {
-  const auto for_old = [](const Response& response) {
-    return decode_response(encode(response, kMembersVersion - 1))->body;
-  };
+TEST(ClientCodec, the_times_of_entries_and_machines_are_read_as_they_are_written) {
   const Response page{1, Entries{{{Position{1}, payload("a"), {}, 99}}, {}}};
   EXPECT_EQ(std::get<Entries>(read_back(page).body).entries[0].time_ms, 99u);
-  EXPECT_EQ(std::get<Entries>(for_old(page)).entries[0].time_ms, 0u);
-  const MemberStatus status{
-      .member = {1}, .version = "0.2", .certificate_expires = 5, .clock_ms = 6};
+  const MemberStatus status{.member = {1},
+                            .version = "0.5.0",
+                            .certificate_expires = 5,
+                            .clock_ms = 6,
+                            .age = Duration::seconds(6),
+                            .out_of_touch = true,
+                            .unheard = {{2}, {3}}};
   EXPECT_EQ(std::get<MemberStatus>(read_back(Response{1, status}).body), status);
-  EXPECT_EQ(std::get<MemberStatus>(for_old({1, status})), MemberStatus{.member = {1}});
-  EXPECT_EQ(std::get<Failed>(for_old({1, Failed{ErrorKind::kNotAllowed, "why"}})),
-            (Failed{ErrorKind::kBadRequest, "why"}));
-  const Request truncate{.body = TruncateRequest{}, .forward = true};
-  EXPECT_FALSE(decode_request(encode(truncate, kMembersVersion - 1))->forward);
-  EXPECT_TRUE(too_new_for(kMembersVersion - 1, {.body = FindRequest{}}));
 }
 
 TEST(ClientCodec, what_is_said_of_members_is_read_as_it_is_written) {
@@ -184,12 +179,9 @@ TEST(ClientCodec, what_is_said_of_members_is_read_as_it_is_written) {
                            .founders = {{1}, {2}}};
   EXPECT_EQ(std::get<ListOfMembers>(read_back(Response{1, list}).body), list);
 
-  // A client of release 0.1.0 gets no member list, because it refuses unknown fields.
   const Failed failed{
       .kind = ErrorKind::kNotCoordinator, .text = "no", .members = {{{1}, "a:1", "a:2"}}};
   EXPECT_EQ(std::get<Failed>(read_back(Response{1, failed}).body), failed);
-  const auto old = decode_response(encode({1, failed}, kMembersVersion - 1));
-  EXPECT_TRUE(std::get<Failed>(old->body).members.empty());
 }
 
 TEST(ClientCodec, EveryChangedByteIsNoticed) {
@@ -287,12 +279,8 @@ TEST(ClientCodecRefusal, Responses) {
   expect_refused(redirect, "256 is no member");
 
   client::Response entries = response_head();
-  for (int i = 0; i < 2; ++i) {
-    client::Entry& entry = *entries.mutable_entries()->add_entries();
-    entry.set_position(5);
-    entry.set_entry("x");
-  }
-  expect_refused(entries, "one position twice");
+  entries.mutable_entries()->set_run("\xff");
+  expect_refused(entries, "a run that is cut short");
 }
 
 TEST(ClientCodecRefusal, StatusOutOfBounds) {
@@ -335,28 +323,22 @@ RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
   RC_ASSERT(response.has_value() || !response.error().empty());
 }
 
-TEST(ClientVersions, OnlyVersionSixCarriesLinksAndBeforeWrite) {
+TEST(ClientCodec, LinksAndBeforeWriteAreReadAsTheyAreWritten) {
   const MemberStatus status{
       .member = {1},
       .links = {{{2}, Duration::microseconds(350)},
                 {{3}, Duration::milliseconds(80), 5000, Duration::seconds(2)}}};
   EXPECT_EQ(std::get<MemberStatus>(read_back(Response{1, status}).body), status);
-  EXPECT_EQ(encode(Response{1, status}, kAgesVersion),
-            encode(Response{1, MemberStatus{.member = {1}}}));
   const Request asks{.body = StatusRequest{.before_write = true}};
   EXPECT_TRUE(std::get<StatusRequest>(read_back(asks).body).before_write);
-  EXPECT_EQ(encode(asks, kAgesVersion), encode(Request{.body = StatusRequest{}}));
   EXPECT_FALSE(decode_response(kProgressFrame).has_value());
 }
 
-TEST(ClientVersions, OnlyVersionSixCarriesRevocationsReadersAndFiles) {
+TEST(ClientCodec, RevocationsReadersAndFilesAreReadAsTheyAreWritten) {
   const RoleTable roles{{"read", {"audit"}}};
   const RetentionReport report{.access = {.roles = roles, .revoked = {{"key", "shop"}}}};
   EXPECT_EQ(std::get<RetentionReport>(read_back(Response{1, report}).body), report);
-  EXPECT_EQ(encode(Response{1, report}, kAgesVersion),
-            encode(Response{1, RetentionReport{.access = {.roles = roles}}}));
   Branch branch{.gone = {{"db4:7001", Duration::seconds(5)}}};
-  EXPECT_EQ(encode(Response{1, branch}, kAgesVersion), encode(Response{1, Branch{}}));
   branch.readers = {{"audit", "app:4000", Position{7}, Duration::seconds(1)}};
   branch.reader_count = 1;
   branch.files = {{{"log.level", 3}}, {"log.level"}, "key", 4, 5};
@@ -364,29 +346,40 @@ TEST(ClientVersions, OnlyVersionSixCarriesRevocationsReadersAndFiles) {
   const Request forwarded{.body = StatusRequest{},
                           .peer = std::make_shared<const Peer>(Peer{.key = "key"})};
   EXPECT_EQ(read_back(forwarded).client_key, "key");
-  EXPECT_EQ(encode(forwarded, kAgesVersion), encode(Request{.body = StatusRequest{}}));
-  for (const Request& request :
-       {Request{.body = RetentionRequest{.purpose = RetentionRequest::Purpose::kRevoke}},
-        Request{.body = ListenersRequest{ListenersRequest::Detail::kFiles}}})
-    EXPECT_TRUE(too_new_for(kAgesVersion, request).has_value());
 }
 
-TEST(ClientVersions, OnlyVersionFiveCarriesAgesAndAfter) {
-  const MemberStatus status{
-      .member = {1}, .age = Duration::seconds(6), .out_of_touch = true, .unheard = {{2}, {3}}};
-  EXPECT_EQ(std::get<MemberStatus>(decode_response(encode(Response{1, status}))->body), status);
-  EXPECT_EQ(encode(Response{1, status}, kMembersVersion),
-            encode(Response{1, MemberStatus{.member = {1}}}));
-  const Payload entry = std::make_shared<const std::string>("x");
-  EXPECT_EQ(encode(Request{.body = AppendRequest{entry, {1, 1}, Position{7}}}, kMembersVersion),
-            encode(Request{.body = AppendRequest{entry, {1, 1}}}));
-  for (const Request& request :
-       {Request{.body = RetentionRequest{.purpose = RetentionRequest::Purpose::kPin}},
-        Request{.body =
-                    ChangeMembersRequest{.purpose = ChangeMembersRequest::Purpose::kCheckMove}}}) {
-    EXPECT_TRUE(too_new_for(kMembersVersion, request).has_value());
-    EXPECT_FALSE(too_new_for(kAgesVersion, request).has_value());
+TEST(ClientVersions, OnlyAFinishCarriesAFormat) {
+  using Purpose = ChangeMembersRequest::Purpose;
+  const auto sent = [](Purpose purpose, std::uint32_t format) {
+    const Request request{.body = ChangeMembersRequest{.purpose = purpose, .format = format}};
+    client::Request message;
+    EXPECT_TRUE(message.ParseFromString(encode(request).substr(sizeof(std::uint64_t))));
+    return message.change_members();
+  };
+  EXPECT_EQ(sent(Purpose::kFinishUpgrade, kFormat4).format(), kFormat4);
+  EXPECT_EQ(sent(Purpose::kFinishUpgrade, kFormat5).format(), kFormat5);
+  EXPECT_FALSE(sent(Purpose::kChange, kFormat5).has_format());
+}
+
+TEST(ClientVersions, AListSaysItsFormatAlsoBeforeTheMigration) {
+  for (const std::uint32_t format : {kUnstatedFormat, kFormat4, kFormat5}) {
+    const ListOfMembers list{.format = format};
+    EXPECT_EQ(std::get<ListOfMembers>(read_back(Response{1, list}).body), list);
   }
+  client::Response unstated = response_head();
+  unstated.mutable_member_list()->set_version(1);
+  EXPECT_EQ(std::get<ListOfMembers>(decode_response(framed(unstated))->body).format,
+            kUnstatedFormat);
+}
+
+TEST(ClientVersions, ThePreviousReleaseGetsNoFieldThatItWouldRefuse) {
+  const auto for_previous = [](const Response& response) {
+    return decode_response(encode(response, kClientVersionMin))->body;
+  };
+  const MemberStatus status{.member = {1}, .refuses_clients = "why"};
+  EXPECT_EQ(std::get<MemberStatus>(for_previous({1, status})), MemberStatus{.member = {1}});
+  const Failed lost{.kind = ErrorKind::kTruncated, .gap = Interval{Position{3}, Position{5}}};
+  EXPECT_EQ(std::get<Failed>(for_previous({1, lost})), Failed{.kind = ErrorKind::kBadRange});
 }
 
 }  // namespace

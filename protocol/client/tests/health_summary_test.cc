@@ -206,7 +206,7 @@ class NoticesTest : public ::testing::Test {
 
   NoticesTest() {
     for (SeenMember& member : cluster("CVV")) {
-      member.status->version = "0.2.0";
+      member.status->version = "0.5.0";
       member.status->certificate_expires = kNow + 31 * kDay;
       member.status->clock_ms = kNow * 1000;
       found_.rows.push_back({{member.id, {}}, *member.status, 0, ClockReading{5000, 1}});
@@ -239,8 +239,8 @@ TEST_F(NoticesTest, AMemberThatAnswersButLearnsNothing) {
 }
 
 TEST_F(NoticesTest, VersionsThatDiffer) {
-  found_.rows[1].status->version = "";
-  EXPECT_EQ(said(), "The members run different versions: 0.1.0 on 2; 0.2.0 on 1, 3.");
+  found_.rows[1].status->version = "0.4.0";
+  EXPECT_EQ(said(), "The members run different versions: 0.4.0 on 2; 0.5.0 on 1, 3.");
 }
 
 TEST_F(NoticesTest, TheClockThatIsOffIsNamedUnlessASlowAnswerExplainsIt) {

@@ -38,7 +38,7 @@ struct TraitsRow {
   const char* traits;
 };
 
-// Returns each released kind of request with its expected traits.  Programs of earlier releases
+// Returns each released kind of request with its expected traits.  Programs of release 0.4.0
 // rely on these traits, so a row must not change.
 std::vector<TraitsRow> released_requests() {
   using Change = ChangeMembersRequest::Purpose;
@@ -50,45 +50,45 @@ std::vector<TraitsRow> released_requests() {
     return ChangeMembersRequest{.moved = moved, .purpose = purpose};
   };
   return {
-      {AppendRequest{entry}, "append append 0 1 write forward awaited writer - -"},
-      {AppendRequest{entry, key}, "append append 0 1 write forward awaited writer - always"},
+      {AppendRequest{entry}, "append append 6 1 write forward awaited writer - -"},
+      {AppendRequest{entry, key}, "append append 6 1 write forward awaited writer - always"},
       {AppendRequest{entry, key, {}, {{entry, key}}},
-       "append append 5 2 write forward awaited writer - always"},
-      {ReadRequest{}, "read read 0 0 - - - reader recheck -"},
-      {TruncateRequest{}, "truncate truncate 0 0 write forward awaited - - -"},
-      {StatusRequest{}, "status - 0 0 - - - - - -"},
-      {CatchupRequest{}, "catchup read 0 0 - - - reader - -"},
-      {HandOverRequest{{1}}, "hand_over administer 0 0 admin - - - - -"},
-      {MembersRequest{}, "members - 4 0 - - - - - -"},
-      {change(Change::kChange), "change_members administer 4 0 admin redirect awaited - - -"},
-      {change(Change::kCancel), "change_members administer 4 0 admin redirect awaited - - -"},
+       "append append 6 2 write forward awaited writer - always"},
+      {ReadRequest{}, "read read 6 0 - - - reader recheck -"},
+      {TruncateRequest{}, "truncate truncate 6 0 write forward awaited - - -"},
+      {StatusRequest{}, "status - 6 0 - - - - - -"},
+      {CatchupRequest{}, "catchup read 6 0 - - - reader - -"},
+      {HandOverRequest{{1}}, "hand_over administer 6 0 admin - - - - -"},
+      {MembersRequest{}, "members - 6 0 - - - - - -"},
+      {change(Change::kChange), "change_members administer 6 0 admin redirect awaited - - -"},
+      {change(Change::kCancel), "change_members administer 6 0 admin redirect awaited - - -"},
       {change(Change::kFinishUpgrade),
-       "change_members administer 4 0 admin redirect awaited - - -"},
-      {change(Change::kCheckMove), "change_members administer 5 0 admin redirect awaited - - -"},
-      {change(Change::kCallMoved), "change_members administer 5 0 admin redirect awaited - - -"},
-      {change(Change::kMarkMoved), "change_members administer 5 0 admin redirect awaited - - -"},
-      {ChangeMembersRequest{.format = kFormat3},
-       "change_members administer 5 0 admin redirect awaited - - -"},
+       "change_members administer 6 0 admin redirect awaited - - -"},
+      {change(Change::kCheckMove), "change_members administer 6 0 admin redirect awaited - - -"},
+      {change(Change::kCallMoved), "change_members administer 6 0 admin redirect awaited - - -"},
+      {change(Change::kMarkMoved), "change_members administer 6 0 admin redirect awaited - - -"},
+      {ChangeMembersRequest{.purpose = Change::kFinishUpgrade, .format = kFormat5},
+       "change_members administer 7 0 admin redirect awaited - - -"},
       {ChangeMembersRequest{.moved = moved, .also_moved = {moved}},
-       "change_members administer 5 0 admin redirect awaited - - -"},
-      {ListenersRequest{}, "listeners - 4 0 - - - - - -"},
-      {KickListenerRequest{}, "kick_listener administer 4 0 admin - - - - -"},
-      {ResetUpstreamsRequest{}, "reset_upstreams administer 4 0 admin - - - - -"},
-      {FindRequest{}, "find read 4 0 - - - - - -"},
-      {RetentionRequest{Purpose::kShow}, "retention read 4 0 - forward awaited - - answered"},
+       "change_members administer 6 0 admin redirect awaited - - -"},
+      {ListenersRequest{}, "listeners - 6 0 - - - - - -"},
+      {KickListenerRequest{}, "kick_listener administer 6 0 admin - - - - -"},
+      {ResetUpstreamsRequest{}, "reset_upstreams administer 6 0 admin - - - - -"},
+      {FindRequest{}, "find read 6 0 - - - - - -"},
+      {RetentionRequest{Purpose::kShow}, "retention read 6 0 - forward awaited - - answered"},
       {RetentionRequest{Purpose::kSet},
-       "retention administer 4 0 admin forward awaited - - answered"},
-      {RetentionRequest{Purpose::kHold}, "retention read 4 0 admin forward awaited - - answered"},
+       "retention administer 6 0 admin forward awaited - - answered"},
+      {RetentionRequest{Purpose::kHold}, "retention read 6 0 admin forward awaited - - answered"},
       {RetentionRequest{Purpose::kRelease},
-       "retention read 4 0 admin forward awaited - - answered"},
+       "retention read 6 0 admin forward awaited - - answered"},
       {RetentionRequest{Purpose::kCarryOut},
-       "retention administer 4 0 admin forward awaited - - answered"},
-      {RetentionRequest{Purpose::kPin}, "retention read 5 0 admin forward awaited - - answered"},
+       "retention administer 6 0 admin forward awaited - - answered"},
+      {RetentionRequest{Purpose::kPin}, "retention read 6 0 admin forward awaited - - answered"},
       {RetentionRequest{Purpose::kSetRoles},
-       "retention administer 5 0 admin forward awaited - - answered"},
-      {SubmitRequest{entry}, "submit append 5 1 write forward awaited writer - -"},
-      {SubmitRequest{entry, key}, "submit append 5 1 write forward awaited writer - always"},
-      {QueryRequest{}, "query read 5 0 - - - reader recheck query"},
+       "retention administer 6 0 admin forward awaited - - answered"},
+      {SubmitRequest{entry}, "submit append 6 1 write forward awaited writer - -"},
+      {SubmitRequest{entry, key}, "submit append 6 1 write forward awaited writer - always"},
+      {QueryRequest{}, "query read 6 0 - - - reader recheck query"},
   };
 }
 
@@ -102,13 +102,12 @@ TEST(RequestTraits, AnOlderMemberGetsNoRequestThatItDoesNotKnow) {
     SCOPED_TRACE(row.traits);
     const Request request{.body = row.body};
     const std::uint16_t since = traits_of(request).since;
-    for (std::uint16_t version = 0; version <= kClientVersion; ++version) {
+    for (std::uint16_t version = kClientVersionMin; version <= kClientVersion; ++version) {
       const auto refusal = too_new_for(version, request);
       ASSERT_EQ(refusal.has_value(), version < since) << version;
       if (!refusal) continue;
-      EXPECT_EQ(refusal->kind,
-                since == kMembersVersion ? ErrorKind::kRefused : ErrorKind::kBadRequest);
-      EXPECT_EQ(refusal->text.find("0.2.0") != std::string::npos, since == kAgesVersion);
+      EXPECT_EQ(refusal->kind, ErrorKind::kBadRequest);
+      EXPECT_TRUE(refusal->text.ends_with("upgrade it"));
     }
   }
 }

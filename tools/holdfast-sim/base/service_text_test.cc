@@ -71,10 +71,10 @@ class ServiceText : public testing::Test, private Network {
 TEST_F(ServiceText, NamesHandshakes) {
   using protocol_link::Hello;
   using protocol_link::Welcome;
-  EXPECT_EQ(text_of(encode(Hello{.version_max = 3, .sender = {1}, .receiver = {2}})),
-            "hello: from member 1 to member 2, versions 1 to 3 (connection 1)");
-  EXPECT_EQ(text_of(encode(Hello{.party = protocol_link::Party::kClient, .version_max = 4})),
-            "hello: from a client to any machine, versions 1 to 4 (connection 2)");
+  EXPECT_EQ(text_of(encode(Hello{.version_max = 6, .sender = {1}, .receiver = {2}})),
+            "hello: from member 1 to member 2, versions 5 to 6 (connection 1)");
+  EXPECT_EQ(text_of(encode(Hello{.party = protocol_link::Party::kClient, .version_max = 7})),
+            "hello: from a client to any machine, versions 5 to 7 (connection 2)");
   EXPECT_EQ(text_of(encode(Welcome{.version = 3, .challenge = 0x5d0e0c1a00000000})),
             "welcome: version 3, challenge 5d0e0c1a (connection 3)");
   EXPECT_EQ(text_of(protocol_link::encode_proof(0x5d0e0c1a00000000)),

@@ -120,7 +120,7 @@ class Machines:
             if not self._follows_members or listed.version < self._list_version:
                 return
             self._list_version = listed.version
-            # An older release lists no gRPC addresses, and a machine that is to join has no id.
+            # The list may lack a gRPC address, and a machine that is to join has no id.
             members = {member.id or member.grpc_address:
                        member.grpc_address or self._listed.get(member.id, "")
                        for member in (*listed.members, *listed.goal)}
