@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Measures costs that depend little on the machine, and compares each with its limit.
 
-Each step has a new cluster with a finished upgrade, and keeps 256 appends in flight by one
-AppendStream.
+Each step has a new cluster, and keeps 256 appends in flight by one AppendStream.
 
   instructions  of three members together for an entry of 100 bytes, without their start; needs
                 valgrind

@@ -1,4 +1,4 @@
-"""What the benchmarks share: a cluster whose upgrade is finished, loads on it, and counters."""
+"""What the benchmarks share: a cluster, loads on it, and counters."""
 
 import argparse
 import contextlib
@@ -64,16 +64,6 @@ def size_of(folder: pathlib.Path, suffix: str = "") -> int:
     return size
 
 
-def finish_upgrade(cluster: Cluster) -> None:
-    """Switches members that have just been started to the newest format."""
-    end = time.monotonic() + 120
-    while (done := cluster.call("upgrade", "--finish")).returncode != DONE:
-        require_running(cluster)
-        if time.monotonic() > end:
-            raise Failed(f"the upgrade cannot be finished:\n{done.stdout}{done.stderr}")
-        time.sleep(0.2)
-
-
 def require_running(cluster: Cluster) -> None:
     if ended := cluster.ended():
         raise Failed(f"member {ended[0]} ended:\n{cluster.last_lines(ended[0])}")
@@ -126,13 +116,14 @@ class BenchCluster(Cluster):
                     file.write('\n[tunables]\nscrub_interval = "0s"\n')
 
     def found(self, programs: pathlib.Path | None = None) -> None:
-        """Initialises and starts the configured members, and finishes the upgrade.
+        """Initialises and starts the configured members, and waits for a coordinator.
 
         `programs` is a folder with another holdfastd."""
         for member in self.members:
             run(self.programs / "holdfast", "init", "--config", self.config(member))
             self.start(member, programs=programs)
-        finish_upgrade(self)
+        self.wait_for("all members vote", lambda: all(map(self.votes, self.members)))
+        self.wait_for("a member coordinates", self.coordinator)
 
     def require_space(self, size: float) -> None:
         if shutil.disk_usage(self.folder).free < size:

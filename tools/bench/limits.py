@@ -69,7 +69,6 @@ def entries(cluster: BenchCluster, count: int) -> Figures:
     )
     backup.unlink()
     first = timed(lambda: start_alone(cluster))
-    harness.finish_upgrade(cluster)
     cluster.stop_all()
     return {"restore s": restored, "first start s": first} | long_log(cluster)
 

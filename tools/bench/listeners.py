@@ -22,7 +22,7 @@ import time
 import urllib.request
 from typing import Any
 
-from harness import ROOT, Failed, finish_upgrade, processor_seconds, reporting_failures
+from harness import ROOT, Failed, processor_seconds, reporting_failures
 
 sys.path.insert(0, str(ROOT / "tools/tests"))
 
@@ -149,7 +149,6 @@ def run(arguments: argparse.Namespace) -> None:
         try:
             cluster.start_all()
             wait_until(lambda: votes(cluster), "all members vote", cluster)
-            finish_upgrade(cluster)
             measure(cluster, [], arguments.rate, arguments.seconds)
             for listener in listeners:
                 cluster.start(listener)

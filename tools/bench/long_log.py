@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures the work that grows with the log, beside copying one member's files with a sync.
 
-Three members run on loopback, with a finished upgrade and without the scrub.  First the log is
-appended, which shows the bytes written.  The steps follow in this order:
+Three members run on loopback, without the scrub.  First the log is appended, which shows the bytes
+written.  The steps follow in this order:
 
   replay       `holdfast read` prints the whole log, and the output is dropped
   backup       `holdfast backup` writes a file

@@ -182,7 +182,6 @@ class Holdfast(Machines):
             lambda: coordinates in self.call("status", "--json", check=False),
             "holdfast coordinates",
         )
-        self.call("upgrade", "--finish")
 
     def config(self, machine: int) -> pathlib.Path:
         return self.folder / f"{machine}.toml"

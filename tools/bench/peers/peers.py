@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Appends to holdfast, over its own protocol, over that with TLS, and over gRPC, next to puts to etcd, with and without
 TLS, ZooKeeper, C-raft and NATS JetStream, in one run on one machine: three members each, on loopback.
-holdfast has finished its upgrade.  All but NATS sync before they acknowledge; the output says what
-NATS was seen to do.
+All but NATS sync before they acknowledge; the output says what NATS was seen to do.
 
 peers.py --bin DIR [--dir DIR] [--seconds S] [--repetitions N] [--sizes 100,1024] [--points 64/1,..] [--systems etcd,..]
          [--round-trip MS] [--replay ENTRIES] [--json FILE] [--markdown FILE]
