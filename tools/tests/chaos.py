@@ -15,14 +15,11 @@ The seed decides which faults happen; their exact timing depends on the machine.
 --with COMMIT runs an older release beside this one, with clients of both.  Its programs are built in
 build/releases/ once.  All members start with the older release.  Before any fault they are upgraded
 one after the other and taken back under load, and no append may fail; the same goes on while there
-are faults, but members from before format 3 get none of those in chaos_surroundings.py.  The
-programs of this build judge all of them; each release replays the runs of its own members.  In the
-end, if the older release cannot change its members, they change for the first time: that is refused
-while one of them is old.
+are faults.  The programs of this build judge all of them; each release replays the runs of its own
+members.
 
---finish finishes the upgrade before the first fault, so that the members store runs of entries.
-They then call each other at the addresses in their log, so faults of links and names are left out.
-With --with, that takes a release that reads format 3.
+--finish runs `upgrade --finish` before the first fault, which stores the members' addresses in the
+log.  They then call each other at these, so faults of links and names are left out.
 """
 
 import argparse
@@ -45,7 +42,7 @@ import client_notes
 import releases
 
 from chaos_fault import ALL, DISK_FULL, PATIENCE, STORAGE_FAILED, ChaosError, Fault
-from cluster import DONE, MEMBERS, REFUSED, Cluster, ClusterError, free_ports
+from cluster import DONE, MEMBERS, Cluster, ClusterError, free_ports
 from links import Links
 
 # Has a disk of its own, of so many bytes.
@@ -84,7 +81,6 @@ class World:
         """`older`: the build of the release that runs beside this one."""
         self.build, self.folder = pathlib.Path(build), pathlib.Path(folder)
         self.older = older and pathlib.Path(older)
-        self.older_reads_format3 = bool(older) and releases.reads_format3(self.older)
         self.rollout = releases.Rollout(ALL, self.older or self.build, self.build)
         ports = free_ports(3 * MEMBERS + MEMBERS * (MEMBERS - 1))
         own, between = ports[:3 * MEMBERS], ports[3 * MEMBERS:]
@@ -103,6 +99,9 @@ class World:
         for member in ALL:
             config, port = self.cluster.config(member), pairs[member, chaos_surroundings.named_by(member)]
             config.write_text(config.read_text().replace(f'"127.0.0.1:{port}"', f'"localhost:{port}"'))
+            if older:
+                # As that release's new-cluster writes it.
+                config.write_text(config.read_text().replace("[member]\n", "[member]\nformat = 4\n"))
         try:
             self.cluster.initialise()
         except ClusterError:
@@ -596,36 +595,6 @@ def upgrade_and_take_back(world):
     return clients.notes
 
 
-def knows_members(build):
-    """Whether the members can change in that release: then there is a command for it."""
-    done = subprocess.run([build / "bin" / "holdfast", "--help"], capture_output=True, text=True, check=False)
-    return re.search(r"^  member +", done.stdout, re.M) is not None
-
-
-def change_members(world):
-    """The first change is refused as long as one member is of the older release, and works when all are new."""
-    old = ALL[-1]
-    for member in ALL:
-        run_release(world, member, world.older if member == old else world.build)
-
-    def call(*arguments):
-        line = [world.build / "bin" / "holdfast", *arguments, "--config", world.cluster.client_config, "--deadline", "30s"]
-        return subprocess.run([str(part) for part in line], capture_output=True, text=True, timeout=PATIENCE, check=False)
-
-    wait_until_all_vote(world)
-    if world.cluster.coordinator() == old:
-        call("hand-over", "--to", str(ALL[0]))
-    refused = call("upgrade", "--finish")
-    if refused.returncode != REFUSED or f"member {old} runs an older release" not in refused.stderr:
-        raise ChaosError(f"with an old member a change is refused by its name, and not so:\n{refused.stdout}{refused.stderr}")
-    run_release(world, old, world.build)
-    wait_until_all_vote(world)
-    for change in (("upgrade", "--finish"), ("member", "remove", str(old), "--two")):
-        done = call(*change)
-        if done.returncode != DONE:
-            raise ChaosError(f"{' '.join(change)}: exit {done.returncode}\n{done.stdout}{done.stderr}")
-
-
 def finish_upgrade(world):
     wait_until_all_vote(world)
     done = world.cluster.call("upgrade", "--finish", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE)
@@ -675,8 +644,6 @@ def storm(world, arguments, report, first=()):
         wait_until_whole(world, clients)
         clients.end()
         clients.read_all()
-        if world.older and not knows_members(world.older):
-            change_members(world)
         world.forget_unborn()
         return rolled + clients.notes, faults.counts
     finally:
@@ -711,6 +678,8 @@ def main():
     parser.add_argument("--with", metavar="COMMIT", dest="older", help="an older release that runs beside this one")
     parser.add_argument("--finish", action="store_true", help="finish the upgrade first")
     arguments = parser.parse_args()
+    if arguments.older and arguments.finish:
+        parser.error("after --finish no older release can run; leave out --finish or --with")
     if not kinds_of(arguments):
         parser.error("--finish leaves out all faults that --only names")
     if arguments.seconds < 1 or arguments.gap <= 0:
@@ -730,8 +699,6 @@ def main():
         sys.exit(f"chaos: {error}")
     except KeyboardInterrupt:
         sys.exit(f"chaos: ended while {arguments.older} was built; the next run goes on with that")
-    if older and arguments.finish and not releases.reads_format3(older):
-        parser.error(f"{arguments.older} cannot read format 3; leave out --finish, or name release 0.3.0 or a later one")
     folder = pathlib.Path(arguments.keep or tempfile.mkdtemp(prefix="holdfast-chaos-"))
     folder.mkdir(parents=True, exist_ok=True)
     print(f"chaos: seed {arguments.seed}, {arguments.seconds} s, in {folder}"

@@ -1,8 +1,7 @@
 """Faults of chaos.py in what surrounds a member: its disk, its name server, the reader of its log
 lines, its clients, its operator.  None needs privileges.
 
-Each one fails the run if it has no effect, or if the member stops answering under it.  Members of
-a release before 0.3.0 get none of them: 0.1.0 does not survive them.
+Each one fails the run if it has no effect, or if the member stops answering under it.
 """
 
 from __future__ import annotations
@@ -115,12 +114,8 @@ class Surrounding(Fault):
     def around(self) -> Surroundings:
         return self.world.surroundings[self.member]
 
-    def is_recent(self, member: int) -> bool:
-        world = self.world
-        return world.older_reads_format3 or world.rollout.builds[member] == world.build
-
     def possible(self) -> bool:
-        return self.is_recent(self.member) and self.status().get("status") == "VOTING"
+        return self.status().get("status") == "VOTING"
 
     def page(self, path: str, member: int = 0) -> str:
         """Empty: the member does not answer."""
@@ -245,9 +240,6 @@ class ManyReaders(Surrounding):
     """Readers follow the log at one member, which is then asked to coordinate."""
     lasts = (2.0, 6.0)
 
-    def possible(self) -> bool:
-        return super().possible() and all(self.is_recent(member) for member in ALL)
-
     def begin(self) -> None:
         self.output = self.around.folder / "readers"
         with open(self.output, "wb") as output:
@@ -291,7 +283,7 @@ class OlderCopy(Surrounding):
                    for row in rows)
 
     def possible(self) -> bool:
-        return all(self.is_recent(member) for member in ALL) and self.is_whole()
+        return self.is_whole()
 
     def begin(self) -> None:
         self.copy = self.around.folder / "copy"

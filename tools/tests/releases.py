@@ -86,14 +86,6 @@ def build(commit: str, root: pathlib.Path = ROOT, *, preset: str = "release",
     return folder
 
 
-def reads_format3(build: pathlib.Path) -> bool:
-    """Whether the programs of a build read format 3.  The version does not tell, because the code
-    between two releases has the version of the first."""
-    done = subprocess.run([build / "bin" / "holdfast", "upgrade", "--help"], capture_output=True,
-                          text=True, stdin=subprocess.DEVNULL)
-    return "--format" in done.stdout
-
-
 class Rollout:
     """Who runs which release: all members begin with the older one, are upgraded one after the
     other, then downgraded, and so on."""

@@ -176,7 +176,7 @@ def all_well(cluster, operator):
     operator.open(min(set(ALL) - {await_members(cluster)}))
     operator.finds("Appends work.", "well", notice="^$|Appends work. member status")
     check(operator.driver.title == f"{NAME} - holdfast", f"the title: {operator.driver.title}")
-    check(operator.get("/readyz") == "ready\n", "probes get what release 0.1.0 answered", cluster)
+    check(operator.get("/readyz") == "ready\n", "probes get one word", cluster)
 
     def is_plotted():
         cluster.call("bench", "--yes", "--rate", 200, "--time", "1s", "--warm-up", "0s")

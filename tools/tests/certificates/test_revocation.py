@@ -126,7 +126,6 @@ def test_mistakes(local):
 def test_a_restore_keeps_revocations_that_its_backup_lacks(local):
     local.must("holdfast new-client t one:read && holdfast new-client t two:read")
     local.must("holdfast revoke t/client-one && holdfast backup --output b")
-    local.fails("holdfast backup --format 1 --output c", 2, "cannot hold revocations")
     local.must("holdfast revoke t/client-two")
     local.must("holdfast new-listener t 127.0.0.1 && holdfast revoke t/listener1")
     prepare = "holdfast prepare-restore t --input b --output r"

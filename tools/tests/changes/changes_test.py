@@ -269,7 +269,7 @@ def cancelled(cluster):
         wait_until(lambda: the_list(cluster)["goal"], "the change begins", cluster)
         late = cluster.member(*remove, deadline="4s")
         check(late.returncode == UNKNOWN, "a changed list is not exit 7", cluster, late)
-        again = cluster.call("upgrade", "--finish", "--format", "2")
+        again = cluster.call("upgrade", "--finish")
         check(again.returncode == DONE, "a finish may be typed again meanwhile", cluster, again)
         with waiting_command() as stopped:
             stopped.send_signal(signal.SIGINT)

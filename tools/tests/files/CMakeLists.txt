@@ -1,13 +1,14 @@
 holdfast_schedule_tests()
 
-set(files_cases pasted unusual_founders all_replaced stale_founders grown renewed restored refusals scheduled)
+set(files_cases pasted unusual_founders all_replaced other_founders grown renewed restored refusals scheduled)
 set(advice_cases forgotten_hold lost_id oversized_repeat short_file tail_without_quorum slow_read listener_outage members_port)
 set(seeds_cases outlived file_kept mistakes)
 set(mistakes_cases leftover_listener leftover_member leftover_newcomer restored_twice
   dropped_write missing_file damaged_identity sound_identities no_coordinator
   other_spelling moved_member unknown_member)
+set(safeguards_cases roles roles_without_tls swapped running_copy older_copy_moved damage backups)
 set(lifetime_cases story)
-foreach(topic files advice seeds mistakes lifetime)
+foreach(topic files advice seeds mistakes safeguards lifetime)
   foreach(case IN LISTS ${topic}_cases)
     add_test(NAME ${topic}_${case}
       COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${case})

@@ -156,10 +156,6 @@ def pasted(site):
     for flags in ("--config", "--check --config"):
         for file in ("wrong.toml", "elsewhere.toml"):
             site.fails(f"holdfastd {flags} {file}", 4, "belongs to another member")
-    # As release 0.2.0 leaves a directory.
-    site.must("rm t-1/listed")
-    advice = site.fails("holdfastd --config t/member1", 4, "under [cluster]")
-    site.must(f"sed -i '1a {re.search('`(founders.*?)`', advice)[1]}' {site.file(1)}")
     site.up(1, 2, 4)
     site.works(1, 2, 4)
     site.lose_disk(4)
@@ -220,7 +216,6 @@ def all_replaced(site):
     site.works(4, 5, 6)
     site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
     site.must("holdfast member config --write t/*/*.toml")
-    site.must(f"! grep founders {site.file(5)}")
     site.must("export HOLDFAST_CONFIG=t/client")
     site.down(5)
     site.up(1, 5)
@@ -228,7 +223,7 @@ def all_replaced(site):
     site.must(f"holdfast member remove 5 6 --yes {WAIT}", "...only member 4 is left...")
 
 
-def stale_founders(site):
+def other_founders(site):
     site.begin()
     site.replace(3, 4)
     site.works(1, 2, 4)
@@ -245,15 +240,14 @@ def stale_founders(site):
     site.must("! grep -F '127.0.0.1:1\"' outdated.toml")
     site.down(1, 2, 3, 4)
     new_id = site.must("rm -r t-?; cat b | holdfast check-backup -").split()[-1]
-    site.must(rf"sed -i '2cid = {new_id}\nfounders = [1, 2, 3]' t/*/*.toml unlisted.toml")
+    site.must(f"sed -i '2cid = {new_id}' t/*/*.toml unlisted.toml")
     for command in ("init", "restore --input b", "import-mesos nowhere"):
         site.fails(f"holdfast {command} --config unlisted.toml", 2, "does not list this machine")
     site.fails("head -c 40 b | holdfast check-backup -", 3, "incomplete")
     for command in ("restore --config t/member1", "prepare-restore t --output r"):
         site.fails(f"cat b | holdfast {command} --input -", 2, "save it in a file")
     for n in (1, 2, 4):
-        site.must(f"holdfast restore --config t/member{n} --input b --never-started",
-                  "...founders is ignored...")
+        site.must(f"holdfast restore --config t/member{n} --input b --never-started")
     site.must("tail -qn 1 t-[124]/identity | uniq", "members 1 2 4")
     site.up(1, 2, 4)
     site.works(1, 2, 4)

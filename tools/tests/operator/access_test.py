@@ -307,7 +307,7 @@ def behind_nat(folder):
         check(
             failure.coordinator_address == clients.addresses[leader - 1]
             and "cannot call" in failure.text,
-            f"a client is sent on, as by 0.1.0: {failure}",
+            f"a client is sent on: {failure}",
         )
         clients.close()
         nat.close()

@@ -100,7 +100,7 @@ def test_protoc_generates_go(tmp_path):
 def test_protoc_generates_java(tmp_path):
     run(*PROTOC, f"--java_out={tmp_path}", f"--grpc-java_out={tmp_path}",
         f"--plugin=protoc-gen-grpc-java={shutil.which('grpc_java_plugin')}")
-    # Code that was generated from the file of release 0.3.0 has these names.
+    # Users' programs have these names.
     files = {str(file.relative_to(tmp_path)): file for file in tmp_path.rglob("*.java")}
     assert set(files) == {"holdfast/v1/Holdfast.java", "holdfast/v1/LogGrpc.java"}
     assert "class WatchRequest " in files["holdfast/v1/Holdfast.java"].read_text()

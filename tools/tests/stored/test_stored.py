@@ -8,6 +8,7 @@ import contextlib
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import tarfile
 import time
@@ -165,24 +166,50 @@ def check_everywhere(cluster, members, entries):
         assert read(cluster, "--member", member) == entries
 
 
-def live_on(cluster, members, entries, undecided=None):
-    """The first two members serve the log alone.  Then the third joins, and the upgrade ends."""
-    with running(cluster, members[:2]):
-        # An election decides the open vote, in either way.
+def formats_of(cluster, members):
+    """The formats that the lists of these stopped members name."""
+    reports = (json.loads(offline(cluster.programs, "check", cluster.data(member), "--json"))
+               for member in members)
+    return {report["metadata"]["list"]["format"] for report in reports}
+
+
+def await_migration(cluster):
+    """A change of the settings waits until the log has migrated itself."""
+    call(cluster, "retention hold", "waiting", "--from", read(cluster)[-1][0])
+    call(cluster, "retention release", "waiting")
+
+
+def serve_by_quorum(cluster, quorum, entries, undecided=None):
+    """These members alone have all entries, and bring the log to format 4.  Returns the log."""
+    with running(cluster, quorum):
+        await_migration(cluster)
         call(cluster, "append", "by a quorum")
         found = read(cluster)
         assert found[:len(entries)] == entries
+        # An election decides the open vote, in either way.
         assert [row[2] for row in found[len(entries):]] in (["by a quorum"],
                                                             [undecided, "by a quorum"])
-        check_everywhere(cluster, members[:2], found)
-        start(cluster, members[2:])
-        check_everywhere(cluster, members, found)
+        check_everywhere(cluster, quorum, found)
+        assert cluster.call("upgrade", "--finish").returncode == REFUSED
+    assert formats_of(cluster, quorum) == {4}
+    return found
+
+
+def finish_with_all(cluster, members, entries):
+    with running(cluster, members):
+        check_everywhere(cluster, members, entries)
         wait_until(lambda: cluster.call("upgrade", "--finish").returncode == DONE,
                    "the upgrade is finished", cluster)
-        found = append(cluster, found, *(f"in a stream {number}" for number in range(200)))
+        found = append(cluster, entries, *(f"in a stream {number}" for number in range(200)))
         cluster.kill_all()
         start(cluster, members)
         check_everywhere(cluster, members, found)
+    assert formats_of(cluster, members) == {5}
+
+
+def live_on(cluster, members, entries, undecided=None):
+    """The first two members serve the log alone.  Then the third joins, and the upgrade ends."""
+    finish_with_all(cluster, members, serve_by_quorum(cluster, members[:2], entries, undecided))
 
 
 def check_access(cluster, root):
@@ -217,11 +244,14 @@ def test_directories_of_the_first_release(programs, tmp_path, end):
 @pytest.mark.parametrize("release", ["0.2.0", "0.3.0"])
 def test_directories_with_changed_members(programs, tmp_path, release):
     root = unpack(release, tmp_path)
-    entries = stored_entries(root)
     take_stored_ports(root / "clean")
     for end in ("clean", "crashed"):
         cluster = stored_cluster(programs, root / end)
         listener = re.findall(r'client_address = "(.*)"', cluster.config(LISTENER).read_text())[0]
+        entries = serve_by_quorum(cluster, VOTERS[1:], stored_entries(root))
+        # No file names the founders, so a member with an empty directory asks the others.
+        if end == "crashed":
+            shutil.rmtree(cluster.data(2))
         with running(cluster, VOTERS):
             cluster.start(LISTENER)
             wait_until(lambda: cluster.call("catchup", "--at", listener).returncode == DONE,
@@ -235,7 +265,7 @@ def test_directories_with_changed_members(programs, tmp_path, release):
             listed = json.loads(call(cluster, "member list", "--json"))["members"]
             assert tuple(row["member"] for row in listed) == VOTERS
             check_access(cluster, root)
-        live_on(cluster, VOTERS, entries)
+        finish_with_all(cluster, VOTERS, entries)
 
 
 def check_damage(cluster):
@@ -265,11 +295,12 @@ def test_directories_of_format_4(programs, tmp_path):
     check_damage(damaged)
     for cluster in (damaged, *(stored_cluster(programs, root / end)
                                for end in ("clean", "crashed"))):
+        entries = serve_by_quorum(cluster, (2, 3), stored_entries(root))
         with running(cluster, ALL):
             check_access(cluster, root)
             wait_until(lambda: [row["lost"] for row in cluster.statuses().values()] == [0, 0, 0],
                        "nothing is lost", cluster)
-        live_on(cluster, ALL, stored_entries(root))
+        finish_with_all(cluster, ALL, entries)
 
 
 @pytest.mark.parametrize("log", OLDER_LOGS)
@@ -279,6 +310,25 @@ def test_directories_with_an_open_vote(programs, tmp_path, log):
         folder = unpack(OLDER_FORMATS, tmp_path / f"first{members[0]}") / log
         take_stored_ports(folder)
         live_on(stored_cluster(programs, folder), members, stored_entries(folder), "unchosen")
+    # A finish that is typed at once waits for the migration.
+    cluster = Cluster(programs, unpack(OLDER_FORMATS, tmp_path / "at_once") / log)
+    with running(cluster, ALL):
+        assert "the members use format 5" in call(cluster, "upgrade", "--finish")
+
+
+@pytest.mark.parametrize("archive, inner, is_older", [
+    ("0.1.0", "clean", True), (OLDER_FORMATS, "format3", True),
+    ("0.4.0", "service/cluster", False)])
+def test_a_check_announces_the_migration(programs, tmp_path, archive, inner, is_older):
+    cluster = Cluster(programs, unpack(archive, tmp_path) / inner)
+    identity = cluster.data(1) / "identity"
+    before = identity.read_text()
+    program = programs / "holdfastd" if is_older else programs.parent / "test/stored_service"
+    done = subprocess.run([program, "--check", "--config", cluster.config(1)],
+                          capture_output=True, text=True, timeout=PATIENCE)
+    check(done.returncode == DONE, "the member can start", result=done)
+    assert ("until a quorum is upgraded" in done.stdout) == is_older
+    assert identity.read_text() == before
 
 
 @pytest.mark.parametrize("archive, inner", [
@@ -306,17 +356,25 @@ def test_state_of_a_service(programs, tmp_path, release):
     (move_to_free_ports if release == "0.3.0" else take_stored_ports)(folder / "cluster")
     (folder / "holdfastd").symlink_to(programs.parent / "test/stored_service")
     backups = sorted(folder.glob("*.holdfast"))
-    for cluster in (stored_cluster(programs, folder / "cluster"),
-                    *(restored_cluster(programs, backup) for backup in backups)):
+    stored = stored_cluster(programs, folder / "cluster")
+    setting = ("--", f"release={release}")
+    with running(stored, ALL[:2], *setting, programs=folder):
+        await_migration(stored)
+        assert call(stored, "query", "--raw", "all") == (folder / "all.txt").read_text()
+    assert 4 in formats_of(stored, ALL[:2])
+    for cluster in (stored, *(restored_cluster(programs, backup) for backup in backups)):
         plain = subprocess.run([programs / "holdfastd", "--check", "--config", cluster.config(1)],
                                capture_output=True, text=True, timeout=PATIENCE)
         check(plain.returncode == FOREIGN, "holdfastd refuses a service's directory", result=plain)
-        with running(cluster, ALL, "--", f"release={release}", programs=folder):
+        with running(cluster, ALL, *setting, programs=folder):
             # The snapshot has this session, so the seat is not taken again.
             assert call(cluster, "submit", "--key", "9:1", "take K1") == (
                 folder / "keyed.txt").read_text()
             assert call(cluster, "query", "--raw", "all") == (folder / "all.txt").read_text()
             assert call(cluster, "submit", "take K2").startswith("ticket ")
+            wait_until(lambda: cluster.call("upgrade", "--finish").returncode == DONE,
+                       "the upgrade is finished", cluster)
+        assert 5 in formats_of(cluster, ALL)
 
 
 def test_plans_and_schedules(programs, tmp_path):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What format 3 brings, as an operator types: format3_test.py BIN CASE"""
+"""Roles, moves, copies and damage, as an operator types: safeguards_test.py BIN CASE"""
 
 import json
 import re
@@ -160,11 +160,8 @@ def backups(site):
     site.begin()
     site.must(f"seq 30000 | holdfast append --lines - --in-flight 256 {WAIT} >out")
     site.must(f"holdfast read --json {WAIT} >old")
-    for number in (1, 2):
-        site.must(f"holdfast backup --format {number} --output b{number} {WAIT}",
-                  "30000 entries...")
-        site.must(f"head -n 1 b{number}", f"holdfast backup {number}")
-    site.follow("holdfast prepare-restore t --input b2 --output u")
+    site.must(f"holdfast backup --output b {WAIT}", "30000 entries...")
+    site.follow("holdfast prepare-restore t --input b --output u")
     site.must(f"holdfast read --config u/client --json {WAIT} | cmp - old")
 
 
