@@ -1,33 +1,91 @@
+// Rollout, and the part of Cluster that plays the operator of an upgrade.
+
 #include "scenarios/cluster/rollout.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "protocol/server/follow_members.h"
+
+#include "scenarios/cluster/cluster.h"
 
 namespace holdfast::scenarios {
 
-class Rollout::Life final : public Process {
+// The process of either release, behind the handshake of its connections.
+class Rollout::Life final : public Process, private Network {
  public:
-  Life(Machine& machine, std::unique_ptr<EarlierMember> member)
-      : machine_(machine),
-        member_(std::move(member)) {
-    machine_.member = member_.get();
-  }
+  Life(Rollout& rollout, Cluster& cluster, NodeId id, const Ports& ports, const MakeProcess& make)
+      : rollout_(rollout),
+        cluster_(cluster),
+        id_(id),
+        machine_(rollout.machines_[sim::index_of(id)]),
+        network_(ports.network),
+        ports_{ports.clock, *this, ports.disk, ports.random, ports.tracer, ports.lines},
+        process_(make(ports_)) {}
 
   ~Life() override {
-    if (member_->needs_upgrade()) machine_.has_earlier = false;
+    note_format();
     machine_.member = nullptr;
   }
 
-  void start() override { member_->start(); }
+  void start() override { process_->start(); }
 
-  void on_frame(const Frame& frame) override { member_->on_frame(frame); }
+  void on_frame(const Frame& frame) override {
+    // A frame that the network has damaged is a copy, and a connection would not deliver it.
+    const auto found = rollout_.senders_.find(frame);
+    if (found == rollout_.senders_.end()) return;
+    const Peer sender = found->second;
+    if (!rollout_.connects(sender, self())) return;
+    const std::uint64_t unreadable = unreadable_frames();
+    process_->on_frame(frame);
+    // A finish asks all members to confirm the newer format, which the earlier release refuses.
+    const bool may_be_finish = rollout_.has_newer_format_ && !sender.has_newer_list;
+    if (unreadable_frames() == unreadable || may_be_finish) return;
+    cluster_.judge_set().object(
+        properties::kProgress, id_, "the earlier release is sent a frame that it cannot decode");
+  }
 
-  void on_alarm() override { member_->on_alarm(); }
+  void on_alarm() override { process_->on_alarm(); }
 
-  void on_disconnect(NodeId member) override { member_->on_disconnect(member); }
+  void on_disconnect(NodeId member) override { process_->on_disconnect(member); }
 
  private:
+  void send(NodeId to, Frame frame) override {
+    note_format();
+    rollout_.note_sender(frame, self());
+    network_.send(to, std::move(frame));
+  }
+
+  std::uint64_t unreadable_frames() const {
+    return machine_.member == nullptr ? 0 : machine_.member->unreadable_frames();
+  }
+
+  Peer self() const {
+    const Node* const node = cluster_.node(id_);
+    if (node == nullptr) return {.is_earlier = true};
+    const EarlierRelease& release = rollout_.release_;
+    const MemberListPtr& list = node->members().list();
+    return {
+        .accepts_earlier = protocol_server::oldest_peer_version(*node) <= release.wire_version(),
+        .has_newer_list = list && list->format > release.newest_format()};
+  }
+
+  // A format is in the memory of some member before it is in a frame or on a disk.
+  void note_format() {
+    const Node* const node = cluster_.node(id_);
+    if (node == nullptr || !node->is_open()) return;
+    if (node->image().metadata().stored_format() > rollout_.release_.newest_format())
+      rollout_.expect_newer_format();
+    machine_.may_hold_newer_format = rollout_.has_newer_format_;
+  }
+
+  Rollout& rollout_;
+  Cluster& cluster_;
+  const NodeId id_;
   Machine& machine_;
-  const std::unique_ptr<EarlierMember> member_;
+  Network& network_;
+  const Ports ports_;
+  const std::unique_ptr<Process> process_;
 };
 
 Rollout::Rollout(const EarlierRelease& release, const RunPlan& plan)
@@ -35,21 +93,125 @@ Rollout::Rollout(const EarlierRelease& release, const RunPlan& plan)
       machines_(static_cast<std::size_t>(plan.world.nodes)) {
   for (const Operation& operation : plan.operations) {
     const bool exists = operation.node.value >= 1 && operation.node.value <= plan.world.nodes;
-    if (exists && changes_release(operation) && operation.at == Duration()) install(operation);
+    if (exists && operation.kind == OperationKind::kUpgrade && operation.at == Duration())
+      install(operation.node, operation.kind);
   }
 }
 
-void Rollout::install(const Operation& operation) {
-  HOLDFAST_REQUIRE(changes_release(operation), operation.kind);
-  machines_[sim::index_of(operation.node)].has_earlier =
-      operation.kind == OperationKind::kDowngrade;
+void Rollout::install(NodeId id, OperationKind kind) {
+  HOLDFAST_REQUIRE(kind == OperationKind::kUpgrade || kind == OperationKind::kDowngrade, kind);
+  machines_[sim::index_of(id)].wants_earlier = kind == OperationKind::kDowngrade;
 }
 
-std::unique_ptr<Process> Rollout::boot(const EarlierRelease::MachineContext& seat,
-                                       const Ports& ports,
-                                       std::function<void()> stopped) {
-  return std::make_unique<Life>(machines_[sim::index_of(seat.id)],
-                                release_.boot(seat, ports, std::move(stopped)));
+std::unique_ptr<Process> Rollout::boot_earlier(Cluster& cluster,
+                                               const EarlierRelease::MachineContext& seat,
+                                               const Ports& ports) {
+  const NodeId id = seat.id;
+  const auto make = [&](const Ports& own) {
+    auto member = release_.boot(seat, own, [&cluster, id] { cluster.world().end_process(id); });
+    machines_[sim::index_of(id)].member = member.get();
+    return member;
+  };
+  return std::make_unique<Life>(*this, cluster, id, ports, make);
+}
+
+std::unique_ptr<Process> Rollout::boot_current(Cluster& cluster,
+                                               NodeId id,
+                                               const Ports& ports,
+                                               const MakeProcess& make) {
+  return std::make_unique<Life>(*this, cluster, id, ports, make);
+}
+
+void Rollout::note_sender(const Frame& frame, Peer sender) {
+  if (senders_.size() >= senders_max_) {
+    std::erase_if(senders_, [](const auto& each) { return each.first.expired(); });
+    senders_max_ = 2 * senders_.size() + 64;
+  }
+  senders_.insert_or_assign(frame, sender);
+}
+
+bool Rollout::connects(Peer a, Peer b) {
+  if (a.is_earlier == b.is_earlier) return true;
+  const Peer current = a.is_earlier ? b : a;
+  if (current.accepts_earlier) {
+    ++frames_.delivered;
+  } else {
+    ++(current.has_newer_list ? frames_.refused_for_newer_list : frames_.refused_for_older_list);
+  }
+  return current.accepts_earlier;
+}
+
+// --- The operator.
+
+std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
+  machine(id).durable.forget();
+  if (copies_.is_suspect(id))
+    beyond_promise_ = "a member restarted from an old disk copy, running an earlier release";
+  return rollout_->boot_earlier(*this,
+                                {options_,
+                                 nodes_,
+                                 id,
+                                 life(id),
+                                 world_->disk(id).log_padding(),
+                                 files,
+                                 notebook_,
+                                 application_settings_},
+                                ports);
+}
+
+void Cluster::roll(const Operation& operation) {
+  HOLDFAST_REQUIRE(rollout_ != nullptr, to_string(operation));
+  if (operation.kind == OperationKind::kFinish)
+    return finish_upgrade(redirect(operation), operation.arg);
+  const NodeId id = operation.node;
+  rollout_->install(id, operation.kind);
+  if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
+  world_->step(id, [&] { world_->end_process(id); });
+}
+
+void Cluster::finish_upgrade(NodeId id, std::uint32_t format) {
+  if (!coordinates(id) || world_->paused(id)) return;
+  if (EarlierMember* const earlier = rollout_->member(id))
+    return world_->step(id, [&] { earlier->finish_upgrade(format); });
+  if (format <= rollout_->release().newest_format()) return;
+  rollout_->expect_newer_format();
+  with_application(id, [patience = options_.election_deadline](Application& application) {
+    Node& member = application.node();
+    member.scheduler().spawn([&member, patience] {
+      const auto raise = [](MemberList& list) {
+        list.format = kNewestFormat;
+        return std::string();
+      };
+      maybe(member.change_settings(raise, member.scheduler().now() + patience).ok());
+    });
+  });
+}
+
+// Once their faults have ended, the operator upgrades all of the machines `healed` if one of them
+// refuses the earlier release.  A log that began in that release's newest format gets no such help,
+// because the two releases must make progress together until the upgrade is finished.
+void Cluster::complete_roll(sim::NodeSet healed) {
+  constexpr Duration kLookEvery = Duration::milliseconds(200);
+  const EarlierRelease& release = rollout_->release();
+  const std::vector<NodeId> ids = ids_of(healed);
+  const auto is_earlier = [&](NodeId id) {
+    return rollout_->has_earlier(id) || rollout_->member(id) != nullptr;
+  };
+  const auto refuses = [&](NodeId id) {
+    return node(id) != nullptr && node(id)->is_open() &&
+           protocol_server::oldest_peer_version(*node(id)) > release.wire_version();
+  };
+  if (std::ranges::none_of(ids, is_earlier)) return;
+  const bool must_mix = options_.first_format == release.newest_format() &&
+                        options_.odd_format == 0 &&
+                        options_.auto_initialise == AutoInitialise::kOff;
+  if (rollout_->has_newer_format() || (!must_mix && std::ranges::any_of(ids, refuses))) {
+    for (const NodeId id : ids) {
+      const std::uint32_t restarts = rollout_->member(id) != nullptr ? 1 : 0;
+      roll({.at = {}, .node = id, .kind = OperationKind::kUpgrade, .arg = restarts});
+    }
+  }
+  world_->at(world_->now() + kLookEvery, [this, healed] { complete_roll(healed); });
 }
 
 }  // namespace holdfast::scenarios

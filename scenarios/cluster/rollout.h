@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,8 @@
 
 namespace holdfast::scenarios {
 
+class Cluster;
+
 // The process of a member that runs the earlier release, from one boot to its end.  It includes
 // that release's test application.
 class EarlierMember : public Process {
@@ -32,18 +35,22 @@ class EarlierMember : public Process {
     bool is_newcomer = false;
     // The member that this node believes to be the coordinator (the leader).
     std::optional<NodeId> coordinator;
+    // The format of its member list, or 0 if it has none; and Metadata::stored_format().
+    std::uint32_t list_format = 0;
+    std::uint32_t stored_format = 0;
   };
 
   virtual NodeStatus standing() const = 0;
 
-  // Returns true if the member refused to open its data directory because of a known bug in its
-  // release that the current code has fixed.  The simulator then treats the refusal as a crash and
-  // upgrades the machine.  The current code must be able to open the directory.
-  virtual bool needs_upgrade() const = 0;
+  // Returns how many frames this process could not decode.
+  virtual std::uint64_t unreadable_frames() const = 0;
 
-  // Tells the member whether its disk is nearly full, if the release has
-  // Node::set_short_of_space().  The call runs as one step (one event handler) of the member.
+  // Tells the member whether its disk is nearly full.  The call runs as one step (one event
+  // handler) of the member.
   virtual void set_short_of_space(bool is_short) = 0;
+
+  // Starts what the release's `holdfast upgrade --finish` does on a coordinator, as one step.
+  virtual void finish_upgrade(std::uint32_t format) = 0;
 
   // Each of these functions runs one step of the member, and behaves like the function of the same
   // name in the class Application (application.h).
@@ -75,10 +82,9 @@ class EarlierRelease {
 
   virtual ~EarlierRelease() = default;
 
-  // Returns true if the release supports changes of the member list.  In such a release, each entry
-  // that is appended after the first such change also stores a timestamp and the total bytes
-  // appended so far.
-  virtual bool has_member_lists() const = 0;
+  // These two return the newest wire version and the newest format that the release supports.
+  virtual std::uint16_t wire_version() const = 0;
+  virtual std::uint32_t newest_format() const = 0;
 
   // Initialises the member's data directory, as an operator does once before the first start.
   virtual void initialise(const MachineContext& seat) const = 0;
@@ -89,25 +95,45 @@ class EarlierRelease {
                                               std::function<void()> stopped) const = 0;
 };
 
-inline bool changes_release(const Operation& operation) {
-  return operation.kind == OperationKind::kUpgrade || operation.kind == OperationKind::kDowngrade;
-}
-
 // Tracks, for each machine of one run, which release is installed and which release is running.
+//
+// It also stands in for the handshake of connections: a frame arrives only if its sender, when it
+// sent the frame, had a wire version in common with its receiver.  For the current code,
+// protocol_server::oldest_peer_version() decides that.
 class Rollout {
  public:
+  // The frames between machines of different releases.
+  struct Frames {
+    std::uint64_t delivered = 0;
+    // Dropped because of the member list of the machine with the current code.
+    std::uint64_t refused_for_older_list = 0;
+    std::uint64_t refused_for_newer_list = 0;
+  };
+
   // Each machine starts with the earlier release, unless an operation in `plan` upgrades the
   // machine at time 0.  `release` must outlive this object.
   Rollout(const EarlierRelease& release, const RunPlan& plan);
 
   const EarlierRelease& release() const { return release_; }
 
-  // Returns true if the node will run the earlier release at its next boot.
-  bool has_earlier(NodeId id) const { return machines_[sim::index_of(id)].has_earlier; }
+  const Frames& frames() const { return frames_; }
 
-  // Installs the release that an upgrade or downgrade operation asks for.  Requires:
-  // changes_release(operation).
-  void install(const Operation& operation);
+  // Returns true if the node will run the earlier release at its next boot.  A downgrade has no
+  // effect while the directory may hold a format that the earlier release lacks.
+  bool has_earlier(NodeId id) const {
+    const Machine& machine = machines_[sim::index_of(id)];
+    return machine.wants_earlier && !machine.may_hold_newer_format;
+  }
+
+  // Installs the release that `kind`, which is kUpgrade or kDowngrade, asks for.
+  void install(NodeId id, OperationKind kind);
+
+  void on_disk_lost(NodeId id) { machines_[sim::index_of(id)].may_hold_newer_format = false; }
+
+  // True once the log has a format that the earlier release lacks, or may be about to get one.
+  bool has_newer_format() const { return has_newer_format_; }
+
+  void expect_newer_format() { has_newer_format_ = true; }
 
   // Returns the node's process of the earlier release, or null while the node is down or runs the
   // current code.
@@ -115,20 +141,45 @@ class Rollout {
 
   // Starts a process of the earlier release.  member() returns that process for as long as it
   // exists.
-  std::unique_ptr<Process> boot(const EarlierRelease::MachineContext& seat,
-                                const Ports& ports,
-                                std::function<void()> stopped);
+  std::unique_ptr<Process> boot_earlier(Cluster& cluster,
+                                        const EarlierRelease::MachineContext& seat,
+                                        const Ports& ports);
+
+  // Starts the process with the current code that `make` creates on the ports that it is given.
+  using MakeProcess = std::function<std::unique_ptr<Process>(const Ports&)>;
+  std::unique_ptr<Process> boot_current(Cluster& cluster,
+                                        NodeId id,
+                                        const Ports& ports,
+                                        const MakeProcess& make);
 
  private:
   class Life;
 
   struct Machine {
-    bool has_earlier = true;
+    bool wants_earlier = true;
+    bool may_hold_newer_format = false;
     EarlierMember* member = nullptr;
   };
 
+  // One end of a connection, at one moment.
+  struct Peer {
+    bool is_earlier = false;
+    // These two describe an end with the current code.
+    bool accepts_earlier = false;
+    bool has_newer_list = false;
+  };
+
+  void note_sender(const Frame& frame, Peer sender);
+  bool connects(Peer a, Peer b);
+
   const EarlierRelease& release_;
   std::vector<Machine> machines_;
+  bool has_newer_format_ = false;
+  Frames frames_;
+  // The senders of the frames in flight.  The receiver has to decide, because a frame may reach a
+  // later boot of its receiver, which may run another release.
+  std::map<std::weak_ptr<const std::string>, Peer, std::owner_less<>> senders_;
+  std::size_t senders_max_ = 0;
 };
 
 }  // namespace holdfast::scenarios

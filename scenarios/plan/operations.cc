@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 57> kKindNames{{
+constexpr std::array<KindName, 58> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -76,6 +76,7 @@ constexpr std::array<KindName, 57> kKindNames{{
     {OperationKind::kAppendLarge, "append_large"},
     {OperationKind::kBurst, "burst"},
     {OperationKind::kMute, "mute"},
+    {OperationKind::kFinish, "finish"},
 }};
 
 std::string_view name_of(OperationKind kind) {

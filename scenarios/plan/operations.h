@@ -113,6 +113,10 @@ enum class OperationKind : std::uint8_t {
   // Needs clients.  For `arg` ms, `node` accepts new connections from other machines of the log and
   // never reads them, as a proxy without its server does.  Connections that exist go on working.
   kMute = 57,
+
+  // Needs a run with an earlier release.  The coordinator, whichever release it runs, finishes an
+  // upgrade: it raises the log to the format `arg`, or to the newest one that it has.
+  kFinish = 58,
 };
 
 // True for the kinds that a run with clients performs on the clients' machine or on a server.
@@ -120,6 +124,12 @@ constexpr bool is_for_clients(OperationKind kind) {
   if (kind == OperationKind::kMute) return true;
   return kind >= OperationKind::kCall && kind < OperationKind::kAppendLarge &&
          (kind < OperationKind::kAppendKeyless || kind > OperationKind::kRescue);
+}
+
+// True for the kinds that need a run with an earlier release.
+constexpr bool is_for_rollout(OperationKind kind) {
+  return kind == OperationKind::kUpgrade || kind == OperationKind::kDowngrade ||
+         kind == OperationKind::kFinish;
 }
 
 struct Operation {

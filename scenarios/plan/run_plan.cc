@@ -22,7 +22,7 @@ std::string validate_switch(const RunPlan& plan, const std::string& name) {
 
 std::string validate_for_log(const RunPlan& plan) {
   for (const Operation& operation : plan.operations) {
-    if (operation.kind == OperationKind::kUpgrade || operation.kind == OperationKind::kDowngrade) {
+    if (is_for_rollout(operation.kind)) {
       return "this program has no earlier release for scenario '" + plan.scenario +
              "'; use holdfast-upgrades, which wrote the file";
     }

@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/model/member_list.h"
-
 #include "scenarios/releases/plugged_ports.h"
 
 namespace holdfast::scenarios {
@@ -23,16 +21,12 @@ constexpr char kToday = 't';
 class EarlierActor final : public explore::Actor {
  public:
   template <typename Boot>
-  EarlierActor(const Release& release, const Ports& ports, const Boot& boot)
-      : release_(release),
-        ports_(ports),
-        actor_(boot(ports_)) {}
+  EarlierActor(const Ports& ports, const Boot& boot) : ports_(ports),
+                                                       actor_(boot(ports_)) {}
 
   void start() override { actor_->start(); }
 
-  void on_frame(const Frame& frame) override {
-    if (release_.is_sent(frame)) actor_->on_frame(frame);
-  }
+  void on_frame(const Frame& frame) override { actor_->on_frame(frame); }
 
   void on_alarm() override { actor_->on_alarm(); }
 
@@ -46,7 +40,7 @@ class EarlierActor final : public explore::Actor {
   }
 
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
-    return release_.is_sent(frame) && actor_->deaf_to(frame, static_cast<std::uint8_t>(losses));
+    return actor_->deaf_to(frame, static_cast<std::uint8_t>(losses));
   }
 
   void perform(explore::Operation operation) override {
@@ -64,7 +58,6 @@ class EarlierActor final : public explore::Actor {
   std::vector<Image> survivors() const override { return actor_->survivors(); }
 
  private:
-  const Release& release_;
   PluggedPorts ports_;
   const std::unique_ptr<plug::Actor> actor_;
 };
@@ -139,16 +132,13 @@ class ReplaceableActor final : public explore::Actor {
 MixedNodeFactory::MixedNodeFactory(const Release& earlier,
                                    std::uint32_t upgraded,
                                    explore::Links links)
-    : release_(earlier),
-      upgraded_(upgraded),
+    : upgraded_(upgraded),
       links_(links),
-      today_({.members = kMembers, .format = earlier.has_format3() ? kFormat3 : kFormat2}),
+      today_({.members = kMembers}),
       earlier_(earlier.core().node_factory(kMembers)) {}
 
 Image MixedNodeFactory::first_image(explore::Node node) const {
-  const bool is_today = explore::is_at(upgraded_, node);
-  return image_after_wipe(node) +
-         (is_today ? today_.first_image(node) : earlier_->first_image(node));
+  return image_after_wipe(node) + earlier_->first_image(node);
 }
 
 Image MixedNodeFactory::image_after_wipe(explore::Node node) const {
@@ -164,9 +154,8 @@ std::unique_ptr<explore::Actor> MixedNodeFactory::boot(explore::Node node,
   if (image.front() == kToday) {
     actor = today_.boot(node, life, ports, records);
   } else {
-    actor = std::make_unique<EarlierActor>(release_, ports, [&](plug::Ports& plugged) {
-      return earlier_->boot(node, life, plugged, records);
-    });
+    actor = std::make_unique<EarlierActor>(
+        ports, [&](plug::Ports& plugged) { return earlier_->boot(node, life, plugged, records); });
   }
   return std::make_unique<ReplaceableActor>(image.front(), links_, std::move(actor));
 }

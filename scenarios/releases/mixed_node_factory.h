@@ -3,7 +3,8 @@
 // Creates members of two releases, an earlier one and the current code, for the model checker.
 // Upgrades and downgrades are operations that the search may perform a limited number of times.  In
 // both, the member's process ends between two of its event handlers, and the other release boots
-// from the stored records.
+// from the stored records.  The earlier release has founded the log in its newest format, in which
+// the two releases talk to each other.
 
 #include <cstdint>
 #include <memory>
@@ -19,7 +20,7 @@ namespace holdfast::scenarios {
 class MixedNodeFactory final : public explore::NodeFactory {
  public:
   static constexpr std::uint8_t kMembers = 3;
-  // Two additional kinds of operation.  The numbers below 8 are for the client operations that all
+  // Two additional kinds of operation.  The numbers below 8 are for the client operations that both
   // releases support (LogOperation in scenarios/explore/log_node_factory.h).
   static constexpr std::uint8_t kUpgrade = 8;
   static constexpr std::uint8_t kDowngrade = 9;
@@ -39,7 +40,6 @@ class MixedNodeFactory final : public explore::NodeFactory {
   std::string name_of(std::uint8_t kind) const override;
 
  private:
-  const Release& release_;
   const std::uint32_t upgraded_;
   const explore::Links links_;
   const LogNodeFactory today_;

@@ -37,9 +37,6 @@ class Ports {
   virtual void record(std::uint16_t kind,
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes) = 0;
-  // Adds a remark to the trace for human readers.  The code that checks properties ignores the
-  // remark.
-  virtual void note(std::string_view text) = 0;
 };
 
 enum class WriteBack : std::uint8_t { kBegin, kFinish };
@@ -127,21 +124,30 @@ struct Operation {
   std::vector<std::uint8_t> members;
 };
 
+// Mirrors EarlierMember::NodeStatus.
+struct Standing {
+  bool ready = false;
+  bool votes = false;
+  bool coordinates = false;
+  bool is_newcomer = false;
+  // 0 if this member knows of no coordinator (leader).
+  std::uint8_t coordinator = 0;
+  std::uint32_t list_format = 0;
+  std::uint32_t stored_format = 0;
+};
+
 // The process of a member in the simulator, from one boot until it ends.
 class Member : public Process {
  public:
   virtual void on_disconnect(std::uint8_t member) = 0;
 
-  virtual bool is_ready() const = 0;
-  virtual bool votes() const = 0;
-  virtual bool coordinates() const = 0;
-  // Returns the id of the coordinator (the leader), or 0 if this member knows of none.
-  virtual std::uint8_t coordinator() const = 0;
-  virtual bool is_newcomer() const = 0;
-  virtual bool needs_upgrade() const = 0;
+  virtual Standing standing() const = 0;
+  virtual std::uint64_t unreadable_frames() const = 0;
 
   virtual void set_short_of_space(bool is_short) = 0;
   virtual void perform(const Operation& operation) = 0;
+  // Does what the release's `holdfast upgrade --finish --format` does on a coordinator.
+  virtual void finish_upgrade(std::uint32_t format) = 0;
   virtual void catch_up_then(std::function<void()> done) = 0;
   virtual void persist_until_appended(std::function<void()> done) = 0;
 };
@@ -190,12 +196,13 @@ class Core {
  public:
   virtual ~Core() = default;
 
-  // Returns the lowest and the highest wire protocol version that the release supports.
-  virtual std::array<std::uint16_t, 2> wire_versions() const = 0;
+  // These two return the newest wire version and the newest format that the release supports.
+  virtual std::uint16_t wire_version() const = 0;
+  virtual std::uint32_t newest_format() const = 0;
 
   virtual void initialise(const Settings& settings, std::shared_ptr<Files> files) = 0;
   virtual std::unique_ptr<Member> boot(const Settings& settings, Machine machine) = 0;
-  // The members' log is founded in the newest format in which the release can found one.
+  // The members' log is founded in the release's newest format.
   virtual std::unique_ptr<NodeFactory> node_factory(std::uint8_t members) = 0;
 };
 

@@ -4,8 +4,6 @@
 
 #include "protocol/env/process.h"
 
-#include "protocol/model/events.h"
-
 #include "scenarios/releases/plug.h"
 
 namespace holdfast::scenarios {
@@ -37,10 +35,6 @@ class PluggedPorts final : public plug::Ports {
               std::initializer_list<std::uint64_t> words,
               std::string_view bytes) override {
     ports_.tracer.record(static_cast<EventKind>(kind), words, bytes);
-  }
-
-  void note(std::string_view text) override {
-    ports_.tracer.record(EventKind::kNoted, {kNoPosition}, text);
   }
 
  private:

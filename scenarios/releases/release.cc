@@ -8,8 +8,6 @@
 #include "protocol/model/events.h"
 #include "protocol/replica/options.h"
 
-#include "sim/network/sim_non_voter_network.h"
-
 #include "scenarios/cluster/application.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/releases/plugged_ports.h"
@@ -141,7 +139,7 @@ plug::Settings settings_of(const EarlierRelease::MachineContext& seat) {
       {"newcomer", options.newcomer ? 1 : 0},
       {"life", static_cast<std::int64_t>(seat.life)},
       {"first_position", static_cast<std::int64_t>(seat.cluster.first_position)},
-      {"first_format", options.first_format},
+      {"first_format", seat.cluster.first_format_of(seat.id)},
       {"run_bytes", seat.cluster.run_bytes},
       {"summary_bytes", seat.cluster.summary_bytes},
       {"write_buffer_bytes", seat.cluster.write_buffer_bytes},
@@ -164,6 +162,7 @@ class PluggedMember final : public EarlierMember {
                 const Ports& ports,
                 std::function<void()> stopped)
       : release_(release),
+        tracer_(ports.tracer),
         ports_(ports),
         notebook_(seat.notebook),
         member_(
@@ -178,29 +177,30 @@ class PluggedMember final : public EarlierMember {
 
   void start() override {
     member_->start();
-    ports_.note("runs release " + release_.version());
+    tracer_.record(EventKind::kNoted, {kNoPosition}, "runs release " + release_.version());
   }
 
-  // The receiver filters the frames, not the sender, because a simulated frame may reach a later
-  // boot of its receiver, which may run another release.
-  void on_frame(const Frame& frame) override {
-    if (release_.is_sent(frame)) member_->on_frame(frame);
-  }
+  void on_frame(const Frame& frame) override { member_->on_frame(frame); }
 
   void on_alarm() override { member_->on_alarm(); }
 
   void on_disconnect(NodeId member) override { member_->on_disconnect(member.value); }
 
   NodeStatus standing() const override {
-    const NodeId coordinator{member_->coordinator()};
-    return {.ready = member_->is_ready(),
-            .votes = member_->votes(),
-            .coordinates = member_->coordinates(),
-            .is_newcomer = member_->is_newcomer(),
-            .coordinator = coordinator == NodeId{} ? std::nullopt : std::optional(coordinator)};
+    const plug::Standing own = member_->standing();
+    const NodeId coordinator{own.coordinator};
+    return {.ready = own.ready,
+            .votes = own.votes,
+            .coordinates = own.coordinates,
+            .is_newcomer = own.is_newcomer,
+            .coordinator = coordinator == NodeId{} ? std::nullopt : std::optional(coordinator),
+            .list_format = own.list_format,
+            .stored_format = own.stored_format};
   }
 
-  bool needs_upgrade() const override { return member_->needs_upgrade(); }
+  std::uint64_t unreadable_frames() const override { return member_->unreadable_frames(); }
+
+  void finish_upgrade(std::uint32_t format) override { member_->finish_upgrade(format); }
 
   void set_short_of_space(bool is_short) override { member_->set_short_of_space(is_short); }
 
@@ -221,6 +221,7 @@ class PluggedMember final : public EarlierMember {
 
  private:
   const Release& release_;
+  Tracer& tracer_;
   PluggedPorts ports_;
   PluggedNotebook notebook_;
   const std::unique_ptr<plug::Member> member_;
@@ -229,37 +230,18 @@ class PluggedMember final : public EarlierMember {
 }  // namespace
 
 tl::expected<std::unique_ptr<Release>, std::string> Release::load(std::string version,
-                                                                  const std::string& plug_in,
-                                                                  VersionOf version_of) {
+                                                                  const std::string& plug_in) {
   void* const library = dlopen(plug_in.c_str(), RTLD_NOW | RTLD_LOCAL);
   void* const entry = library == nullptr ? nullptr : dlsym(library, plug::kEntry);
   if (entry == nullptr) return tl::unexpected(std::string(dlerror()));
   std::unique_ptr<Release> release(new Release);
   release->version_ = std::move(version);
   release->core_.reset(reinterpret_cast<plug::Entry>(entry)());
-  release->version_of_ = version_of;
-  const auto [least, most] = release->core_->wire_versions();
-  const auto common = protocol_link::common_version(
-      protocol_link::Hello{}, protocol_link::Hello{.version_min = least, .version_max = most});
-  if (!common) {
-    return tl::unexpected("it speaks wire versions " + std::to_string(least) + " to " +
-                          std::to_string(most) + ", and today's members speak none of them");
+  if (release->wire_version() < protocol_link::kWireVersionMin) {
+    return tl::unexpected("its newest wire version is " + std::to_string(release->wire_version()) +
+                          ", which today's members refuse");
   }
-  release->wire_version_ = *common;
   return release;
-}
-
-bool Release::is_sent(const Frame& frame) const {
-  if (sim::SimNonVoterNetwork::is_on_a_line(*frame)) return has_member_lists();
-  return version_of_(*frame) <= wire_version_;
-}
-
-bool Release::has_member_lists() const {
-  return wire_version_ >= protocol_link::kListsVersion;
-}
-
-bool Release::has_format3() const {
-  return wire_version_ >= protocol_link::kFormat3Version;
 }
 
 void Release::initialise(const MachineContext& seat) const {

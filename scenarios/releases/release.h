@@ -7,7 +7,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include <tl/expected.hpp>
 
@@ -18,32 +17,21 @@ namespace holdfast::scenarios {
 
 class Release final : public EarlierRelease {
  public:
-  // A function that returns the lowest version of the wire protocol that can carry `frame`, an
-  // encoded message.  It must give the same results as the function with which real connections
-  // between members decide this (protocol/link/mesh.cc).
-  using VersionOf = std::uint16_t (*)(std::string_view frame);
-
   // Loads the plug-in at the path `plug_in`, which then stays loaded until the process ends.  An
   // error message says why the release could not be loaded, or why current members would refuse to
   // talk to it.
   static tl::expected<std::unique_ptr<Release>, std::string> load(std::string version,
-                                                                  const std::string& plug_in,
-                                                                  VersionOf version_of);
+                                                                  const std::string& plug_in);
 
-  // Returns the release's version, such as "0.1.0".
+  // Returns the release's version, such as "0.4.0".
   const std::string& version() const { return version_; }
 
   plug::Core& core() const { return *core_; }
 
-  // Returns true if a connection to a member of this release would carry the frame.  A connection
-  // silently drops frames that need a newer wire version than the peer announced when it connected
-  // (protocol/link/mesh.cc).
-  bool is_sent(const Frame& frame) const;
+  std::uint16_t wire_version() const override { return core_->wire_version(); }
 
-  // Returns true if the release reads and writes format 3.
-  bool has_format3() const;
+  std::uint32_t newest_format() const override { return core_->newest_format(); }
 
-  bool has_member_lists() const override;
   void initialise(const MachineContext& seat) const override;
   std::unique_ptr<EarlierMember> boot(const MachineContext& seat,
                                       const Ports& ports,
@@ -54,8 +42,6 @@ class Release final : public EarlierRelease {
 
   std::string version_;
   std::unique_ptr<plug::Core> core_;
-  VersionOf version_of_ = nullptr;
-  std::uint16_t wire_version_ = 0;
 };
 
 }  // namespace holdfast::scenarios

@@ -16,14 +16,15 @@ namespace holdfast::scenarios {
 // The system under test for runs that mix one earlier release with the current code.  It has two
 // scenarios:
 //
-//   VERSION           a fully random run on LevelDB, in which a simulated operator upgrades
-//                     or downgrades one member at a time
+//   VERSION           a fully random run on LevelDB, which begins in any format of the earlier
+//                     release; a simulated operator upgrades and downgrades members, one at a time
+//                     or all at once, and finishes upgrades
 //   without-VERSION   the same run with the current code on every member; if this run fails too,
 //                     the cause is not an incompatibility between the releases
 class ReleaseSubject final : public LogSubject {
  public:
   // `release` must outlive this object.
-  ReleaseSubject(std::string version, const Release& release);
+  explicit ReleaseSubject(const Release& release);
   ReleaseSubject(const ReleaseSubject&) = delete;
   ReleaseSubject& operator=(const ReleaseSubject&) = delete;
 
@@ -36,7 +37,6 @@ class ReleaseSubject final : public LogSubject {
   RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const override;
 
  private:
-  const std::string version_;
   const std::string control_name_;
   const Release& release_;
   const std::array<Scenario, 2> scenarios_;

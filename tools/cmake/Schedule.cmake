@@ -30,7 +30,7 @@ function(holdfast_leave_to_night job)
   set_property(TEST ${ARGN} PROPERTY PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
 endfunction()
 
-# The target `everyday` is what ./dev test builds: `all` without the code of earlier releases.
+# The target `everyday` is what ./dev test builds: `all` without the code of the previous release.
 function(holdfast_add_everyday_target)
   add_custom_target(everyday)
   set(folders ${PROJECT_SOURCE_DIR})

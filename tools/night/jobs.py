@@ -40,12 +40,11 @@ def other_scenarios() -> Iterator[str]:
             yield from seeds(scenario["name"], 1000, 1000)
 
 
-def earlier_releases() -> Iterator[str]:
+def previous_release() -> Iterator[str]:
     program = "build/release/bin/holdfast-upgrades"
-    listed = (ROOT / "scenarios/releases/CMakeLists.txt").read_text()
-    for release in re.findall(r"^ +([\d.]+)=", listed, re.M):
-        yield f"{program} explore {release}"
-        yield from seeds(release, 20_000, 5000, program)
+    release = subprocess.check_output([program, "list", "--names"], cwd=ROOT, text=True).split()[0]
+    yield f"{program} explore {release}"
+    yield from seeds(release, 20_000, 5000, program)
 
 
 def fuzzers() -> Iterator[str]:
@@ -76,9 +75,10 @@ JOBS = (
         triggers=("protocol/fiber/*", "protocol/codec/*", "protocol/text/*", "protocol/link/*",
                   "protocol/client/encoding/*", "storage/files/*", "storage/key_format.*",
                   "real/wire/*", "real/ports/*", "real/trace/*")),
-    Job("upgrades", "a few seeds and schedules beside the code of each earlier release",
+    Job("upgrades", "a few seeds and schedules beside the code of the previous release",
         ("./dev test --night upgrades",),
         triggers=("*.proto", "protocol/codec/*", "storage/key_format.*", "scenarios/releases/*",
+                  "scenarios/cluster/rollout.*", "protocol/server/follow_members.*",
                   "tools/holdfast-sim/upgrades/*")),
     Job("rolling", "a real cluster of the previous release is upgraded under load",
         ("./dev test --night rolling",),
@@ -132,8 +132,8 @@ JOBS = (
     Job("wipes", "200,000 seeds of the scenario wipes", seeds("wipes", 200_000, 50_000), BUILD_SIM),
     Job("scenarios", "1,000 seeds of each other scenario without a planted bug",
         other_scenarios, BUILD_SIM),
-    Job("releases", "20,000 seeds and one search beside the code of each earlier release",
-        earlier_releases, ("./dev build release holdfast-upgrades",)),
+    Job("releases", "20,000 seeds and one search beside the code of the previous release",
+        previous_release, ("./dev build release holdfast-upgrades",)),
     Job("chaos", "three real members under faults, for 30 minutes",
         ("./dev chaos --seconds 1800 --seed 1",)),
     Job("fuzzers", "each fuzzer for 5 minutes", fuzzers),

@@ -1,7 +1,7 @@
 #pragma once
 
-// Implements the file interfaces of an earlier release (0.2.0 or later) on the files of a simulated
-// machine, for the plug-in that runs that release in the current simulator.
+// Implements the file interfaces of the earlier release on the files of a simulated machine, for
+// the plug-in that runs that release in the current simulator.
 
 #include <memory>
 #include <string>

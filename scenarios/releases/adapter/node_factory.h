@@ -1,29 +1,49 @@
 #pragma once
 
-// Lets the current model checker run the members of an earlier release.  It wraps that release's
+// Lets the current model checker run the members of the earlier release.  It wraps that release's
 // own model-checker nodes in the release-independent interfaces of plug.h.  Names in namespace
-// `holdfast` and headers in angle brackets refer to the release whose plug-in includes this file.
+// `holdfast` and headers in angle brackets refer to that release.  Include this header in exactly
+// one translation unit, because it includes a source file.
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#if __has_include(<scenarios/explore/log_company.h>)  // Up to release 0.2.0.
-#include <scenarios/explore/log_company.h>
-
-namespace holdfast::scenarios {
-using LogNodeFactory = LogCompany;
-using LogNodeFactoryOptions = LogCompanyOptions;
-}  // namespace holdfast::scenarios
-#else
 #include <scenarios/explore/log_node_factory.h>
-#endif
 
 #include "scenarios/releases/adapter/world_ports.h"
 
+namespace holdfast::scenarios {
+
+// Replaces the release's FileStore, which replayed counterexamples on LevelDB.  FileStore depends
+// on the release's simulator, and the plug-in never uses it.
+class NoFileStore final : public ExploredStore {
+ public:
+  NoFileStore(const explore::Image&, KeptFiles&) { HOLDFAST_UNREACHABLE("no files are kept"); }
+
+  void refuse_next(bool) override {}
+
+  std::vector<explore::Image> survivors() const override { return {}; }
+
+  void add_state(StateHash&) const override {}
+
+  StoreResult<Restored> open() override { return {}; }
+
+  StoreResult<void> write(const WriteBatch&) override { return {}; }
+
+  StoreResult<std::vector<Action>> read(Position, Position, std::size_t) override { return {}; }
+
+  StoreResult<std::size_t> erase_below(Position, std::size_t) override { return {}; }
+};
+
+}  // namespace holdfast::scenarios
+
+#define FileStore NoFileStore  // NOLINT(readability-identifier-naming): replaces a class
+#include <scenarios/explore/log_node_factory.cc>  // NOLINT(bugprone-suspicious-include): see above
+#undef FileStore
+
 namespace holdfast::plugged {
 
-template <typename OwnPorts>
 class Actor final : public plug::Actor {
  public:
   Actor(const scenarios::LogNodeFactory& node_factory,
@@ -68,13 +88,10 @@ class Actor final : public plug::Actor {
   std::vector<std::string> survivors() const override { return actor_->survivors(); }
 
  private:
-  OwnPorts ports_;
+  WorldPorts ports_;
   const std::unique_ptr<explore::Actor> actor_;
 };
 
-// `OwnPorts` gives a node of the release its clock, network and disk.  It is the class WorldPorts
-// (world_ports.h), extended with any further functions that the release's interfaces require.
-template <typename OwnPorts>
 class NodeFactory final : public plug::NodeFactory {
  public:
   explicit NodeFactory(const scenarios::LogNodeFactoryOptions& options) : node_factory_(options) {}
@@ -87,7 +104,7 @@ class NodeFactory final : public plug::NodeFactory {
                                     std::uint32_t life,
                                     plug::Ports& ports,
                                     const std::string& image) const override {
-    return std::make_unique<Actor<OwnPorts>>(node_factory_, node, life, ports, image);
+    return std::make_unique<Actor>(node_factory_, node, life, ports, image);
   }
 
  private:

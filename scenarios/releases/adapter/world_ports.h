@@ -20,7 +20,8 @@ class WorldPorts : public Clock, public Network, public Disk, public Random, pub
 
   Ports all() { return {*this, *this, *this, *this, *this}; }
 
-  plug::Ports& world() { return world_; }
+  // Returns how many frames the release could not decode.
+  std::uint64_t unreadable_frames() const { return unreadable_frames_; }
 
   Instant now() const override { return Instant::at(world_.now()); }
 
@@ -42,12 +43,13 @@ class WorldPorts : public Clock, public Network, public Disk, public Random, pub
     world_.record(static_cast<std::uint16_t>(kind), words, bytes);
   }
 
-  // Ignores the release's coverage points (markers on rarely run code paths), because coverage is
-  // measured for the current code only.
-  void reach(Point) override {}
+  // The release's coverage points (markers on rarely run code paths) are not passed on, because
+  // coverage is measured for the current code only.
+  void reach(Point point) override { unreadable_frames_ += point == Point::kFrameCorrupt ? 1 : 0; }
 
  private:
   plug::Ports& world_;
+  std::uint64_t unreadable_frames_ = 0;
 };
 
 }  // namespace holdfast::plugged

@@ -55,18 +55,17 @@ class ExplorableRelease final : public Explorable {
   explicit ExplorableRelease(const Release& release) : release_(release) {}
 
   ExplorableInfo info() const override {
-    return {
-        .noun = "release",
-        .unnamed = ExplorableInfo::Default::kLast,
-        .names = {{std::string(release_.version()),
-                   "three members, of which member 1 coordinates at first"}},
-        .settings = {{"upgraded",
-                      "MEMBERS",
-                      "the members that begin with today's code, such as 1,3, or none "
-                      "(default: one search for each mixture)"}},
-        .help = fmt::format("--budget comes on top of {}; the other names are those\nof "
-                            "holdfast-sim explore.  The release is the latest one by default.\n",
-                            kDefaultBudget)};
+    return {.noun = "release",
+            .unnamed = ExplorableInfo::Default::kLast,
+            .names = {{std::string(release_.version()),
+                       "three members, of which member 1 coordinates at first"}},
+            .settings = {{"upgraded",
+                          "MEMBERS",
+                          "the members that begin with today's code, such as 1,3, or none "
+                          "(default: one search for each mixture)"}},
+            .help = fmt::format("--budget comes on top of {}; the other names are those\nof "
+                                "holdfast-sim explore.\n",
+                                kDefaultBudget)};
   }
 
   // Returns one search for each subset of members that is upgraded.  Symmetric subsets, such as {2}

@@ -1,4 +1,4 @@
-"""holdfast-upgrades with one earlier release: upgrades_test.py PROGRAM VERSION."""
+"""holdfast-upgrades with the previous release: upgrades_test.py PROGRAM VERSION."""
 
 import json
 import pathlib
@@ -11,19 +11,17 @@ import tempfile
 import unittest
 
 PROGRAM, VERSION = sys.argv[1:3]
-SEEDS = 200
+SEEDS = 300
 
 
 def deeds_in(trace):
-    """Pairs of a release, and an event or a note of a member that ran it."""
+    """Pairs of a release, and an event of a member that ran it."""
     runs, deeds = {}, set()
     for node, event, rest in re.findall(r"(?m)^ *\S+s +(\d+)  (\w+) +#\d+ ?(.*)", trace):
         if event == "booted":
             runs[node] = "today"
         elif event == "noted" and "runs release" in rest:
             runs[node] = VERSION
-        elif "has an entry with a time" in rest:
-            deeds.add((runs[node], "has an entry with a time"))
         else:
             deeds.add((runs[node], event))
     return deeds
@@ -40,52 +38,20 @@ class Upgrades(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
-    def test_mixed_clusters_keep_every_promise(self):
+    def test_mixed_clusters_keep_every_promise_in_every_situation(self):
         self.play("run", VERSION, "--seed", 1, "--seeds", SEEDS, "--json", "run.json")
         totals = json.loads((self.folder / "run.json").read_text())["totals"]
         self.assertEqual(totals["seeds"], SEEDS)
         self.assertLess(totals["undecided"], SEEDS // 10)
+        seeds = {row["name"]: row["seeds"] for row in totals["observations"]}
+        self.assertIn("takeover with a finish half done", seeds)
+        self.assertEqual([name for name, count in seeds.items() if count == 0], [])
 
-    def test_each_release_votes_on_a_directory_that_the_other_voted_on(self):
-        changes = set()
-        for seed in range(1, 20):
-            trace = self.play("replay", seed, "--scenario", VERSION, "--trace")
-            runs, voted = {}, {}
-            for node, event in re.findall(
-                r"(?m)^ *\S+s +(\d+)  (booted|accepted|noted|wiped)", trace
-            ):
-                if event == "accepted":
-                    changes.add((voted.get(node), runs[node]))
-                    voted[node] = runs[node]
-                elif event == "wiped":
-                    voted.pop(node, None)
-                else:
-                    runs[node] = VERSION if event == "noted" else "today"
-            if changes >= {(VERSION, "today"), ("today", VERSION)}:
-                return
-        self.fail(f"only {changes}")
-
-    @unittest.skipIf(VERSION == "0.1.0", "its members cannot change")
-    def test_both_releases_change_the_members_and_stamp_entries(self):
-        deeds = ("members_changed", "members_stored", "listening", "feeding")
+    def test_both_releases_change_the_members(self):
+        deeds = ("elected", "members_changed", "members_stored", "listening", "feeding")
         wanted = {(release, deed) for release in (VERSION, "today") for deed in deeds}
-        wanted.add((VERSION, "has an entry with a time"))
         for seed in range(1, 200):
             if " log.newcomers = 0 " in self.play("describe", VERSION, "--seed", seed):
-                continue
-            wanted -= deeds_in(self.play("replay", seed, "--scenario", VERSION, "--trace"))
-            if not wanted:
-                return
-        self.fail(f"never: {wanted}")
-
-    def test_format_3_is_used_if_the_release_has_it(self):
-        if VERSION in ("0.1.0", "0.2.0"):
-            told = self.play("run", VERSION, "--seed", 1, "--set", "log.first_format=3", code=2)
-            return self.assertIn("cannot read format 3", told)
-        deeds = ("accepted", "elected", "members_changed", "listening", "feeding")
-        wanted = {(release, deed) for release in (VERSION, "today") for deed in deeds}
-        for seed in range(1, 200):
-            if " log.first_format = 3 " not in self.play("describe", VERSION, "--seed", seed):
                 continue
             wanted -= deeds_in(self.play("replay", seed, "--scenario", VERSION, "--trace"))
             if not wanted:
@@ -125,6 +91,7 @@ class Upgrades(unittest.TestCase):
             (("explore", "--budget", "change=1"), "cannot change"),
             (("explore", "--links"), "--links"),
             (("run", VERSION, "--seed", 1, "--set", "store=memory"), "set store to leveldb"),
+            (("run", VERSION, "--seed", 1, "--set", "log.first_format=5"), "cannot found a log"),
         ):
             with self.subTest(arguments):
                 self.assertIn(text, self.play(*arguments, code=2))

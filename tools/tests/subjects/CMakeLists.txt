@@ -6,8 +6,7 @@ add_test(NAME subjects COMMAND ${table} log=$<TARGET_FILE:holdfast-sim> state_ma
   protocol=$<TARGET_FILE:users_program>)
 add_test(NAME small_program
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/small_program_test.py $<TARGET_FILE:holdfast-run> commands)
-get_property(releases GLOBAL PROPERTY HOLDFAST_RELEASES_BUILT)
-if(releases)
+if(TARGET holdfast_release_plug_in)
   add_test(NAME subjects_release COMMAND ${table} release=$<TARGET_FILE:holdfast-upgrades>)
   holdfast_leave_to_night(upgrades subjects_release)
 endif()
