@@ -80,6 +80,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kTimely, make<ReportedJudge<kTimely>>},
     {&kRestoredState, make<ReportedJudge<kRestoredState>>},
     {&kFirstAttempt, make<ReportedJudge<kFirstAttempt>>},
+    {&kMigrated, make<ReportedJudge<kMigrated>>},
 });
 
 }  // namespace

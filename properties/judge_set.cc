@@ -21,6 +21,7 @@ void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   if (&judge->info() == &kSteady) steady_ = static_cast<Steady*>(judge.get());
   if (&judge->info() == &kDurability) durability_ = static_cast<Durability*>(judge.get());
   if (&judge->info() == &kFeeds) feeds_ = static_cast<Feeds*>(judge.get());
+  if (&judge->info() == &kLists) lists_ = static_cast<Lists*>(judge.get());
   if (&judge->info() == &kBounded) bounded_ = static_cast<Bounded*>(judge.get());
   if (&judge->info() == &kAvailable) available_ = static_cast<Available*>(judge.get());
   if (&judge->info() == &kTruthful) truthful_ = static_cast<Truthful*>(judge.get());

@@ -28,6 +28,7 @@
 #include "properties/safety/conflict.h"
 #include "properties/safety/durability.h"
 #include "properties/safety/feeds.h"
+#include "properties/safety/lists.h"
 #include "properties/safety/watermark.h"
 
 namespace holdfast::properties {
@@ -85,6 +86,8 @@ class JudgeSet {
   // voting.  The judge limits how long listeners may copy from each other in a cycle.
   Feeds* feeds() { return feeds_; }
 
+  Lists* lists() { return lists_; }
+
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
@@ -136,6 +139,7 @@ class JudgeSet {
   OncePerKey* once_per_key_ = nullptr;
   Durability* durability_ = nullptr;
   Feeds* feeds_ = nullptr;
+  Lists* lists_ = nullptr;
   Bounded* bounded_ = nullptr;
   Available* available_ = nullptr;
   Truthful* truthful_ = nullptr;

@@ -80,6 +80,7 @@ class Run {
     if (plan_.cluster.steady_load != Duration()) keep_appending(plan_.cluster.steady_load);
     if (run_with_faults() && plan_.world.profile == sim::Profile::kDefault && find_damage() &&
         recover()) {
+      check_migration();
       state_machines_ ? make_last_calls() : settle();
       end_repairs();
     }
@@ -111,6 +112,15 @@ class Run {
     check_listeners_disks();
     check_room();
     run_last_commands();
+  }
+
+  // The migration of the member list needs only the quorum that is healed now.
+  void check_migration() {
+    const auto late = [&] { return cluster_.coordinator_with_older_list(core_); };
+    if (run_until([&] { return !late(); }, plan_.liveness_events_max) || !late()) return;
+    excuse_if_disks_were_lost();
+    if (!is_cut_short())
+      cluster_.judge_set().object(properties::kMigrated, *late(), "its list keeps an old format");
   }
 
   // The later phases expect that no member stops, so all damage must be found before them.
@@ -157,15 +167,15 @@ class Run {
       keep_appending(interval);
       std::optional<NodeId> writer;
       for_each_node(cluster_.lists_in_use().front().members & cluster_.voting(), [&](NodeId id) {
-        if (!is_ready(id) || is_earlier(id)) return;
         // Only a coordinator appends until the first append after the faults has succeeded.  An
         // append on another member may start an election, which would compete with that append's.
-        if ((!writer && appended_) || cluster_.node(id)->coordinating()) writer = id;
+        if ((!writer && appended_ && is_ready(id)) || cluster_.coordinates(id)) writer = id;
       });
       if (!writer) return;
       cluster_.with_application(*writer, [](Application& application) {
         if (application.running() < kLoadInFlight) application.perform({.at = {}, .node = {}});
       });
+      with_earlier(*writer, [](EarlierMember& member) { member.perform({.at = {}, .node = {}}); });
     });
   }
 
@@ -174,14 +184,14 @@ class Run {
   // that remember nothing would escape that fault.  The check appends, because a member repeats a
   // lost report of its log's end only after a new vote.
   void check_witnesses() {
-    if (plan_.cluster.witness_deadline == Duration() || rollout_ || is_cut_short()) return;
+    if (plan_.cluster.witness_deadline == Duration() || is_cut_short()) return;
     const Position end = cluster_.judge_set().whole_log()->end();
     std::optional<std::pair<NodeId, NodeId>> missing;
     const auto all_remember = [&] {
       missing.reset();
       const NodeSet voters = cluster_.lists_in_use().front().members & cluster_.voting();
       for_each_node(voters, [&](NodeId witness) {
-        if (!is_ready(witness)) return;
+        if (!is_ready(witness) || cluster_.node(witness) == nullptr) return;
         const Watermarks& known = cluster_.node(witness)->watermarks();
         for_each_node(voters - NodeSet::of(witness), [&](NodeId other) {
           if (!known.contains(other) || known.at(other).end < end) missing = {witness, other};
@@ -385,10 +395,7 @@ class Run {
     const bool needs_all = was_renumbered || !core_.empty() || !cluster_.damaged().empty();
     const NodeSet core = needs_all ? all_members() : draw_core(plan_, cluster_);
     std::vector<NodeId> ids;
-    for (int i = 0; i < plan_.world.nodes; ++i) {
-      const NodeId id = sim::node_at(static_cast<unsigned>(i));
-      if (core.contains(id)) ids.push_back(id);
-    }
+    for_each_node(core, [&](NodeId id) { ids.push_back(id); });
     must_vote_ = core & cluster_.lists_in_use().front().members;
     const NodeSet lost = must_vote_ - cluster_.voting();
     heal(core);
@@ -415,8 +422,7 @@ class Run {
 
   std::vector<NodeId> member_ids() const {
     std::vector<NodeId> ids;
-    for (int i = 0; i < cluster_.members(); ++i)
-      ids.push_back(sim::node_at(static_cast<unsigned>(i)));
+    for_each_node(all_members(), [&](NodeId id) { ids.push_back(id); });
     return ids;
   }
 
@@ -613,11 +619,6 @@ class Run {
   // send more for a while, so the check passes as soon as one interval stays within that number.
   void check_idle_frames() {
     const ClusterOptions& options = plan_.cluster;
-    // The check is skipped beside an earlier release, which never finishes a comparison of entries
-    // that do not fit into one answer.
-    const auto earlier = [&](NodeId id) { return is_earlier(id); };
-    if (options.comparisons == Comparisons::kOn && std::ranges::any_of(member_ids(), earlier))
-      return;
     Duration period = options.chosen_interval;
     if (options.elections == Elections::kByElector)
       period = std::min(period, options.heartbeat_interval);

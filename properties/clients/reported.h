@@ -60,6 +60,14 @@ inline constexpr PropertyInfo kRestoredState{
     .reference = "docs/internals/storage.md",
 };
 
+inline constexpr PropertyInfo kMigrated{
+    .name = "migrated",
+    .statement =
+        "the first write of a boot migrates an older directory, and the coordinator of a healthy "
+        "quorum migrates an older member list",
+    .reference = "docs/internals/upgrades.md",
+};
+
 // Applies once no fault has begun or ended for a while (scenarios/cluster/conditions.h).
 inline constexpr PropertyInfo kFresh{
     .name = "fresh",

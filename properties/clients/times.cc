@@ -90,8 +90,7 @@ void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {
   if (entry.is_unsure) unsure_ns_[entry.position] = called->second;
   if (!entry.is_unsure && entry.time_ns < called->second - kErrorMaxNs)
     object_that(called->second - entry.time_ns, "before its append");
-  if (entry.time_ns > now_ns + kErrorMaxNs + lateness_ns_)
-    object_that(entry.time_ns - now_ns, "in the future");
+  if (entry.time_ns > now_ns + kErrorMaxNs) object_that(entry.time_ns - now_ns, "in the future");
   if (at != read_ns_.begin() && std::prev(at)->second > entry.time_ns)
     object_that(std::prev(at)->second - entry.time_ns, "before that of an earlier position");
   if (std::next(at) != read_ns_.end() && std::next(at)->second < entry.time_ns)

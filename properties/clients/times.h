@@ -31,8 +31,8 @@ inline constexpr PropertyInfo kTimes{
 // have wrong clocks.
 //
 // The leader takes an entry's timestamp from the clocks of several members.  If a fault keeps it
-// from reading enough correct clocks, it calls the time unsure; in format 2 it may use a clock
-// that is ahead.  The simulation allows either only just after such a fault.
+// from reading enough correct clocks, it calls the time unsure.  The simulation allows that only
+// just after such a fault.
 class Times : public Judge {
  public:
   // The largest error allowed in the timestamp of an entry.
@@ -48,9 +48,6 @@ class Times : public Judge {
 
   // Deactivates the judge for the rest of the run.
   void stop_watching();
-
-  // From now on, timestamps may be too late by `ns` in addition to kErrorMaxNs.
-  void allow_lateness(std::int64_t ns) { lateness_ns_ = ns; }
 
   // The time of the entry at `p` may be unsure.
   void allow_doubt(Position p) { doubtful_.insert(p); }
@@ -93,7 +90,6 @@ class Times : public Judge {
   void check_age(const Event& e, Position begin);
 
   bool watches_ = false;
-  std::int64_t lateness_ns_ = 0;
   // The lowest age limit and the highest truncation position that any client has requested.
   std::optional<std::int64_t> age_ns_;
   Position truncated_;

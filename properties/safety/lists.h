@@ -32,6 +32,10 @@ class Lists : public Judge {
  public:
   explicit Lists(const JudgeContext& context);
 
+  // Call if the founders begin in different formats.  Each then has its own first list, or takes
+  // part in writing one.  These lists all name the founders, so their quorums agree.
+  void allow_first_lists_to_differ() { may_first_lists_differ_ = true; }
+
   void on_event(const Event& e) override;
 
  private:
@@ -56,6 +60,7 @@ class Lists : public Judge {
   std::vector<Confirmation> confirmations_;
   // For each version of the list, the sequence number of the first event that reported it in force.
   std::map<std::uint64_t, std::uint64_t> in_force_;
+  bool may_first_lists_differ_ = false;
 };
 
 }  // namespace holdfast::properties

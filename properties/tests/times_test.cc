@@ -67,11 +67,10 @@ TEST_F(TimesTest, ATimeIsNeitherEarlyNorLate) {
   EXPECT_THAT(run.describe(), testing::HasSubstr("2000 ms in the future"));
 }
 
-TEST_F(TimesTest, AllowedLatenessDoesNotLetTimesFall) {
-  judge.allow_lateness(5 * kSecond);
-  read(1, 5 * kSecond);
+TEST_F(TimesTest, TimesDoNotFall) {
+  read(1, kSecond);
   EXPECT_EQ(run.count("times"), 0u);
-  read(2, 4 * kSecond);
+  read(2, 0);
   EXPECT_THAT(run.describe(), testing::HasSubstr("1000 ms before that of an earlier position"));
 }
 

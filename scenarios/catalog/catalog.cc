@@ -357,7 +357,7 @@ constexpr std::array kOfChanges{Point::kListLearned,
                                 Point::kSummaryIncomplete,
                                 Point::kChangeGivenUp};
 constexpr std::array kOfDamage{Point::kLostFetched};
-constexpr std::array kOfOldCopies{Point::kStaleDirectory};
+constexpr std::array kOfOldCopies{Point::kOlderCopy};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
 constexpr std::array<Scenario, 59> kScenarios{{
@@ -368,7 +368,7 @@ constexpr std::array<Scenario, 59> kScenarios{{
      false,
      kOfLostDisks},
     {"members_only",
-     "the swarm's ordinary runs in format 2: no clients, steady load, rescues or scrubs",
+     "the swarm's ordinary runs: no clients, steady load, rescues or scrubs",
      draw_members_only_scenario},
     {"change_members",
      "the member list changes arbitrarily, while disks are lost and the log is truncated",

@@ -53,9 +53,6 @@ bool meets(const sim::KeyedRandom& run, Aim aim, std::int64_t percent) {
 
 void adapt_to_aim(ClusterOptions& options, Aim aim) {
   if (aim == Aim::kRivalCopies) options.copies_run = 1;
-  if (aim == Aim::kRivalCopies || aim == Aim::kSlowReads || aim == Aim::kOldRoles ||
-      aim == Aim::kSilentMove)
-    options.first_format = kFormat3;
   if (aim != Aim::kForgottenKeys) return;
   options.clients.forgets_keys = 0;
   options.clients.even_key_positions = 1;

@@ -140,7 +140,6 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
     clients.forgets_keys = 1;
     o.key_positions = number("key_positions", 8, 128);
   }
-  if (sim::chance(key.at("format").draw(), 300'000)) o.first_format = kFormat3;
   if (sim::chance(key.at("copies_run").draw(), 500'000)) o.copies_run = 1;
   if (sim::chance(key.at("restored").draw(), 250'000)) {
     clients.restored_entries = number("restored_entries", 1, 200);
@@ -155,10 +154,7 @@ void draw_clocks(RunPlan& plan, const KeyedRandom& run) {
   ClientSettings& clients = plan.cluster.clients;
   if (hides_clocks(run)) {
     clients.wrong_clocks = 1;
-    // Only format 3 can mark a time that may be early, and a restored log may begin in format 2.
-    clients.clocks_ahead =
-        clients.restored_entries != 0 || sim::chance(key.draw(2), 500'000) ? 1 : 0;
-    if (clients.clocks_ahead == 0) plan.cluster.first_format = kFormat3;
+    clients.clocks_ahead = sim::chance(key.draw(2), 500'000) ? 1 : 0;
     clients.clock_error = Duration::seconds(3600);
     clients.clocks_wrong_from = sim::uniform(key.draw(5), ms(1), plan.world.length / 2);
     return;
@@ -534,8 +530,8 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
     add_low_disks(faults, plan, run.at("low disks"));
   if (const auto at = draw_deposition(plan, run)) add_deposition(faults, plan, *at);
   if (has_minority(plan, run)) add_minority(faults, plan, run.at("minority"));
-  if (plan.cluster.copies_run != 0 && plan.cluster.first_format >= kFormat3 &&
-      plan.world.length > ms(4500) && meets(run, Aim::kRivalCopies, 30))
+  if (plan.cluster.copies_run != 0 && plan.world.length > ms(4500) &&
+      meets(run, Aim::kRivalCopies, 30))
     add_rival_copies(faults, plan);
   add_faults_of_aim(faults, plan, aim_of(run));
   return faults;

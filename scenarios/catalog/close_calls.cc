@@ -238,6 +238,8 @@ RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   ClusterOptions& cluster = s.plan().cluster;
   cluster.fetch_positions_max = static_cast<std::size_t>(s.number("fetch", 1, 2));
   cluster.fetches_in_flight = 1;
+  // The members check each other's boots at the start, which the cuts would prevent later.
+  cluster.witness_deadline = s.hops(4);
   const NodeId first = s.cast_one();
   const NodeId filler = s.cast_one();
   const NodeId victim = s.cast_one();
@@ -247,11 +249,11 @@ RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
 
   const Duration written = s.hops(16);
   const Duration hears = s.hops(64);
-  const Duration deaf = hears + s.hops(2) + s.some_hops("deaf", 8);
+  const Duration deaf = hears + s.hops(4) + s.some_hops("deaf", 8);
   const Duration released = deaf + s.some_hops("released", 2);
   const Duration crash = released + s.hops(3) + s.some_hops("crash", 3);
   const Duration end = crash + s.hops(8);
-  s.act(s.hops(2), first, OperationKind::kElect);
+  s.act(s.hops(4), first, OperationKind::kElect);
   s.act(s.hops(10), first, OperationKind::kAppend, s.number("earlier", 1, 3));
   s.links(FaultKind::kCut, {written, hears}, victim, others, Direction::kBoth);
   s.links(FaultKind::kCut, {written, end}, victim, NodeSet::of(filler), Direction::kOut);

@@ -88,8 +88,6 @@ void add_damage(RunPlan& plan) {
   cluster.repairs = 1;
   cluster.scrub_interval = sim::log_uniform(key.draw(0), ms(100), ms(1000));
   cluster.scrub_bytes = static_cast<std::size_t>(sim::log_uniform(key.draw(1), 1 << 20, 32 << 20));
-  if (cluster.clients.has_class == 0 && sim::chance(key.draw(2), 750'000))
-    cluster.first_format = kFormat4;
   const Duration length = plan.world.length;
   for (std::int64_t n = sim::log_uniform(key.draw(3), 1, 8); n > 0; --n) {
     const sim::KeyedRandom own = key.at("one").at(static_cast<std::uint64_t>(n));
@@ -101,11 +99,7 @@ void add_damage(RunPlan& plan) {
     if (again < length && sim::chance(own.draw(7), 500'000))
       plan.faults.push_back(draw_damage_at(again, target, own.at("again")));
   }
-  // A simulated restore keeps the format of its backup, whatever `first_format` says.
-  const bool keeps_votes =
-      cluster.first_format >= kFormat4 && cluster.clients.restored_entries == 0;
-  if (keeps_votes && sim::chance(key.draw(4), 400'000))
-    add_damage_at_several(plan, key.at("several"));
+  if (sim::chance(key.draw(4), 400'000)) add_damage_at_several(plan, key.at("several"));
   std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
 }
 

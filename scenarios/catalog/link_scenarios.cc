@@ -33,8 +33,6 @@ class LinkPlan {
         NodeOptions::Setting::defaults(NodeOptions::Setting::Place::kConfiguration).as_deployed();
     cluster.elections = Elections::kByElector;
     cluster.comparisons = Comparisons::kOn;
-    const std::uint32_t finished = has("newest_format", 60) ? kNewestFormat : kFormat3;
-    cluster.first_format = has("format", 70) ? finished : kFormat2;
     cluster.store = has("store", 50) ? StoreKind::kMemory : StoreKind::kLevelDb;
     cluster.usual_entry_bytes = 64;
     cluster.judges_links = 1;

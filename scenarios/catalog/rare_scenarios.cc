@@ -121,7 +121,6 @@ RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = rare_plan("recent_copy", seed, profile, 3);
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   plan.world.length = Duration::seconds(6);
-  plan.cluster.first_format = kFormat3;
   plan.cluster.witness_deadline = ms(200);
   plan.cluster.resend_min = ms(500);
   plan.cluster.fetch_delay = Duration::seconds(2);
@@ -156,7 +155,6 @@ RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile) {
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at(plan.scenario);
   plan.world.length = Duration::seconds(9);
   plan.cluster.stand_in_at = ms(3000);
-  if (sim::chance(key.draw(0), 300'000)) plan.cluster.first_format = kFormat3;
   // A second machine will replace n1 for a while, although n1 keeps running.  In most runs n1 has
   // lost its disk and recovered before that, and has not restarted since.
   if (sim::chance(key.draw(1), 700'000)) suffer(plan, ms(600), ms(700), FaultKind::kWipe, 1);
@@ -175,7 +173,6 @@ RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile) {
     return static_cast<std::uint32_t>(sim::uniform(key.draw(i), 1, 3));
   };
   plan.world.length = Duration::seconds(3);
-  if (sim::chance(key.draw(0), 700'000)) plan.cluster.first_format = kFormat3;
   plan.cluster.window = 8;
   plan.cluster.write_deadline = Duration::seconds(10);
   plan.cluster.resend_min = plan.cluster.chosen_interval = Duration::seconds(1);
@@ -209,7 +206,6 @@ RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile) {
   const auto kept = static_cast<std::uint32_t>(sim::uniform(key.draw(0), 1, 14));
   plan.world.length = Duration::seconds(3);
   plan.cluster.store = StoreKind::kLevelDb;
-  plan.cluster.first_format = kFormat3;
   plan.cluster.entry_bytes_max = 32;
   plan.cluster.fetch_delay = Duration::seconds(2);
   suffer(plan, ms(300), ms(600), FaultKind::kIsolate, 3);
@@ -234,7 +230,6 @@ RunPlan draw_run_over_votes(std::uint64_t seed, sim::Profile profile) {
   };
   plan.world.length = Duration::seconds(2);
   plan.cluster.store = StoreKind::kLevelDb;
-  plan.cluster.first_format = kFormat3;
   plan.cluster.entry_bytes_max = 32;
   plan.cluster.window = 40;
   plan.cluster.resend_min = plan.cluster.resend_max = ms(700);
@@ -271,7 +266,6 @@ RunPlan draw_interrupted_starts(std::uint64_t seed, sim::Profile profile) {
   plan.world.disk.commit.base = plan.world.disk.bulk.base = ms(2);
   plan.world.restart_min = plan.world.restart_max = ms(1);
   plan.cluster.store = StoreKind::kLevelDb;
-  if (sim::chance(key.draw(), 700'000)) plan.cluster.first_format = kFormat3;
   for (std::uint64_t i = 0; i < kTurns; ++i) {
     const Duration begin = turn * static_cast<std::int64_t>(i);
     add_rare_operation(plan, begin + ms(10), 1, OperationKind::kAppend, 2);
@@ -300,7 +294,6 @@ RunPlan draw_repeat_after_failover(std::uint64_t seed, sim::Profile profile) {
     return static_cast<std::uint8_t>(sim::uniform(key.draw(i), from, to));
   };
   plan.world.length = Duration::seconds(3);
-  if (sim::chance(key.draw(0), 500'000)) plan.cluster.first_format = kFormat3;
   plan.cluster.window = 8;
   plan.cluster.write_deadline = ms(700);
   suffer(plan, ms(400), ms(1500), FaultKind::kIsolate, 1);
@@ -324,7 +317,6 @@ RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile) {
   constexpr std::int64_t kTurns = 5;
   const Duration turn = ms(700);
   plan.world.length = turn * kTurns;
-  if (sim::chance(key.draw(1), 600'000)) plan.cluster.first_format = kFormat3;
   plan.cluster.write_deadline = ms(200);
   // Voters then hear late, or never, that their votes were chosen.
   plan.cluster.chosen_interval = plan.cluster.fetch_delay = Duration::seconds(1);
@@ -366,8 +358,6 @@ RunPlan draw_members_replaced(std::uint64_t seed, sim::Profile profile) {
   plan.world.down_max = plan.world.nodes;
   plan.cluster.newcomers = 3;
   plan.cluster.recovery_pause = ms(50);
-  if (sim::chance(sim::KeyedRandom(seed).at(plan.scenario).draw(), 500'000))
-    plan.cluster.first_format = kFormat3;
   const auto replace = [&](Duration at, std::uint8_t member, std::uint8_t by) {
     plan.operations.push_back(
         {.at = at, .node = NodeId{member}, .kind = OperationKind::kChange, .members = node(by)});

@@ -26,7 +26,7 @@ RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 // sim::Profile::kBeyond (no limits on faults), regardless of `profile`.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 
-// In format 3, a disk is replaced by a copy that lacks only a few votes.  The copy may be cut off
+// A disk is replaced by a copy that lacks only a few votes.  The copy may be cut off
 // at its start, and restart several times.
 RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile);
 

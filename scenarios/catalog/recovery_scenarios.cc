@@ -211,10 +211,13 @@ void tell_outnumbered(RecoveryPlanBuilder& t) {
   t.appends(20, 380, 1, 20);
   for (const std::int64_t at : {400, 850}) {
     t.wipe(at, at + 60, victim);
-    // The recovering victim asks `others` for its earlier incarnation numbers.  Their answers are
-    // held until it can no longer send to them, so it cannot register its new number there.
-    t.links(at, at + 300, FaultKind::kFreeze, victim, {others, Direction::kIn});
-    t.links(at + 250, at + 500, FaultKind::kCut, victim, {others, Direction::kOut});
+    // The recovering victim asks `others` for its earlier incarnation numbers, and then checks
+    // their boots.  The last answers are held until it can no longer send to them, so it cannot
+    // register its new number there.
+    t.links(at, at + 150, FaultKind::kFreeze, victim, {others, Direction::kIn});
+    t.links(at + 140, at + 220, FaultKind::kFreeze, victim, {others, Direction::kOut});
+    t.links(at + 200, at + 350, FaultKind::kFreeze, victim, {others, Direction::kIn});
+    t.links(at + 300, at + 500, FaultKind::kCut, victim, {others, Direction::kOut});
   }
   t.wipe(1300, 1380, victim);
   t.links(1300, 2600, FaultKind::kCut, victim, {t.parts(1, 1), Direction::kBoth});

@@ -80,22 +80,9 @@ constexpr Share kSwarmShares[] = {{OperationKind::kAppendKeyless, 30, 8, 1},
 void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   const Duration length = plan.world.length;
   plan.cluster.steady_load = std::max(ms(2), length / sim::uniform(key.draw(1), 100, 500));
-  // A machine that catches up gets one batch of entries per round trip, which includes a read and a
-  // write of a disk.  It must itself raise the batch size until it keeps up with the load.  A
-  // non-voting machine can do that only once the cluster uses version 3 of the storage and message
-  // format.  If the run may begin with an older version, the batches are therefore enlarged here.
-  ClusterOptions& cluster = plan.cluster;
-  const sim::NetworkOptions& network = plan.world.network;
-  const auto& disk = plan.world.disk;
-  const Duration round_trip =
-      (network.delay_base + network.delay_spread + network.link_bias_max) * 2 + disk.bulk.base +
-      disk.bulk.spread + disk.commit.base + disk.commit.spread;
-  const Duration carried =
-      cluster.newcomers != 0 && cluster.first_format < kFormat3 ? round_trip * 2 : Duration();
-  cluster.catch_up_bytes = 4 << 20;
-  const auto entries = static_cast<std::size_t>(carried.ns() / cluster.steady_load.ns());
-  cluster.fetch_positions_max = std::max(cluster.fetch_positions_max, entries + 1);
-  cluster.fetch_bytes_max = std::max(cluster.fetch_bytes_max, entries * cluster.entry_bytes_max);
+  // A machine that catches up gets one batch of entries per round trip.  It must itself raise the
+  // batch size until it keeps up with the load.
+  plan.cluster.catch_up_bytes = 4 << 20;
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
   plan.faults.push_back(
       {.kind = FaultKind::kIsolate,
@@ -149,10 +136,7 @@ RunPlan draw_swarm_without_clients(std::uint64_t seed,
   RunPlan plan = loses_disks ? draw_wipes(seed, profile) : RunPlan();
   loses_disks = loses_disks && overrides.suit(plan);
   if (!loses_disks) plan = draw_ordinary(seed, profile, overrides, length_factor(seed));
-  if (const auto key = swarm_key(seed, "format"); sim::chance(key.draw(0), 500'000)) {
-    plan.cluster.first_format = kFormat3;
-    plan.cluster.copies_run = sim::chance(key.draw(1), 500'000) ? 1 : 0;
-  }
+  if (sim::chance(swarm_key(seed, "copies_run").draw(), 250'000)) plan.cluster.copies_run = 1;
   add_shares(plan.operations, kSwarmShares, plan, swarm_key(seed, "shares"));
   std::ranges::stable_sort(plan.operations, {}, &Operation::at);
   const auto key = swarm_key(seed, "load");
@@ -221,12 +205,14 @@ bool suits_every_run(std::string_view name, std::string_view value) {
 
 RunPlan draw_swarm_with(std::uint64_t seed, sim::Profile profile, const Overrides& overrides) {
   RunPlan plan = draw_with_sound_files(seed, profile, overrides);
+  draw_first_formats(seed, plan.cluster);
   if (swarm_has_damage(seed, profile)) add_damage(plan);
   return plan;
 }
 
 RunPlan draw_damaged_disks(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = draw_with_sound_files(seed, profile, {});
+  draw_first_formats(seed, plan.cluster);
   plan.cluster.store = StoreKind::kLevelDb;
   add_damage(plan);
   plan.scenario = "damaged_disks";

@@ -411,19 +411,21 @@ Duration Wipes::draw_lost_lives(KeyedRandom key, Duration at, NodeId victim, Nod
   const std::int64_t lives = sim::uniform(key.draw(0), 1, 2);
   for (std::int64_t life = 0; life < lives; ++life) {
     const KeyedRandom one = key.at(static_cast<std::uint64_t>(life));
-    const Duration heard = at + turn_ * 2 + moment(one, 1) * 2;
+    const Duration answered = at + turn_ * 2 + moment(one, 1) * 2;
+    const Duration checks = answered + turn_;
+    const Duration heard = checks + turn_ * 2;
     const Duration end = heard + turn_ * 2 + moment(one, 2) * 2;
     add(FaultKind::kWipe, at, moment(one, 3) / 2, {.target = victim});
-    // The recovering victim asks `rest` for its earlier incarnation numbers.  The answers are held
-    // until it can no longer send to `rest`, so it cannot register its new number there.
-    add(FaultKind::kFreeze,
-        at,
-        heard - at,
-        {.target = victim, .group = {.nodes = rest}, .arg = kIn});
-    add(FaultKind::kCut,
-        heard - turn_ / 16,
-        end - heard + turn_,
-        {.target = victim, .group = {.nodes = rest}, .arg = kOut});
+    // The recovering victim asks `rest` for its earlier incarnation numbers, and then checks their
+    // boots.  The last answers are held until it can no longer send to `rest`, so it cannot
+    // register its new number there.
+    const Fault in{.target = victim, .group = {.nodes = rest}, .arg = kIn};
+    const Fault out{.target = victim, .group = {.nodes = rest}, .arg = kOut};
+    const Duration lead = turn_ / 16;
+    add(FaultKind::kFreeze, at, answered - at, in);
+    add(FaultKind::kFreeze, answered - lead, checks - answered + lead, out);
+    add(FaultKind::kFreeze, checks - lead, heard - checks + lead, in);
+    add(FaultKind::kCut, heard - lead, end - heard + turn_, out);
     at = end;
   }
   return at;

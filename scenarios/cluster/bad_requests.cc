@@ -195,12 +195,8 @@ bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
   // only an error in `is_lost` may come instead, or that of a machine that lacks the roles.
   if (is_lost || bad.error == ErrorKind::kNotAllowed)
     return is_lost || kind == ErrorKind::kNotReady;
-  // A member refuses all requests about retention until the operator has finished the upgrade of
-  // the log's format.
-  const bool is_retention = std::holds_alternative<protocol_client::RetentionRequest>(bad.body);
   return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||
-         kind == ErrorKind::kNotCaughtUp || kind == ErrorKind::kDiskLow ||
-         (is_retention && kind == ErrorKind::kChangeRefused);
+         kind == ErrorKind::kNotCaughtUp || kind == ErrorKind::kDiskLow;
 }
 
 // A client of another log must not get past the handshake.

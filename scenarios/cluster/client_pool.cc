@@ -315,7 +315,7 @@ void ClientPool::truncate(NodeId first, std::uint32_t keep) {
 }
 
 void ClientPool::retain(std::uint32_t keep) {
-  if (!operator_.finish_upgrade()) return;
+  operator_.consider_finish();
   const Position from = calls_.first_of_last(keep);
   calls_.allow_retention(from);
   if (operator_.hold("writers", from)) operator_.set_limits();

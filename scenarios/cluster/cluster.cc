@@ -16,6 +16,7 @@
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/sim_server.h"
 #include "scenarios/cluster/state_machines.h"
+#include "scenarios/plan/older_directories.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -448,8 +449,12 @@ void Cluster::initialise(NodeId id) {
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
   if (restored_) return restore(*restored_, options_of(id), *store);
   const auto random = static_cast<std::uint32_t>(mix(seed_, id.value));
-  const auto written =
-      store->write(initial_batch(options_of(id), Position{options_.first_position}, random));
+  WriteBatch initial = initial_batch(options_of(id), Position{options_.first_position}, random);
+  const std::uint32_t format = options_.first_format_of(id);
+  if (format != kNewestFormat) make_older(initial, format);
+  if (format != options_.first_format && judge_set_.lists() != nullptr)
+    judge_set_.lists()->allow_first_lists_to_differ();
+  const auto written = store->write(initial);
   HOLDFAST_CHECK(written.has_value(), written ? std::string() : written.error().text);
 }
 
@@ -463,25 +468,12 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
   machine(id).disk_errors_at_boot = disk_errors(id);
   if (machine(id).damage) machine(id).damage->on_boot(mix(seed_, life(id)) % 2 == 0);
   if (clients_ && id == clients_->machine()) return clients_->boot(ports, life(id));
-  if (rollout_ != nullptr && rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
-  return std::make_unique<Member>(*this, id, ports, files);
-}
-
-std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
-  machine(id).durable.forget();
-  if (copies_.is_suspect(id)) {
-    beyond_promise_ = "a member restarted from an old disk copy, running an earlier release";
-  }
-  return rollout_->boot({options_,
-                         nodes_,
-                         id,
-                         life(id),
-                         world_->disk(id).log_padding(),
-                         files,
-                         notebook_,
-                         application_settings_},
-                        ports,
-                        [this, id] { world_->end_process(id); });
+  const auto make = [&](const Ports& own) {
+    return std::make_unique<Member>(*this, id, own, files);
+  };
+  if (rollout_ == nullptr) return make(ports);
+  if (rollout_->has_earlier(id)) return boot_earlier(id, ports, files);
+  return rollout_->boot_current(*this, id, ports, make);
 }
 
 void Cluster::power_failed(NodeId id) {
@@ -501,6 +493,7 @@ void Cluster::lose_disk(NodeId id) {
   ++machine(id).disks_lost;
   copies_.heard_votes().forget(id);
   membership_.on_disk_lost(id);
+  if (rollout_ != nullptr) rollout_->on_disk_lost(id);
 }
 
 std::vector<NodeId> Cluster::with_role(sim::Role role) {
@@ -544,7 +537,7 @@ void Cluster::copied(NodeId id, std::uint64_t copy) {
   world_->at(world_->now(), [this, id, copy] {
     if (node(id) == nullptr || !world_->up(id) || world_->paused(id)) return;
     // The copy of the disk runs as a second process only if it votes and has a count of synced
-    // batches (format 3).  Without that count, members cannot tell it from the original.
+    // batches.  Without that count, members cannot tell it from the original.
     const auto& stored = machine(id).image.metadata();
     const bool sends = stored && stored->status == Status::kVoting && stored->count != 0;
     const SentFrames frames =
@@ -563,6 +556,11 @@ void Cluster::run_stand_in(NodeId id, bool begins) {
   bool goes_on = false;
   world_->step(id, [&] { goes_on = member->step_stand_in(begins); });
   if (goes_on) world_->at(world_->now() + kStandInTick, [this, id] { run_stand_in(id, false); });
+}
+
+bool Cluster::coordinates(NodeId id) {
+  const auto member = standing_of(node(id), earlier_member(rollout_, id));
+  return member.ready && member.coordinates;
 }
 
 bool Cluster::is_newcomer(NodeId id) {
@@ -607,7 +605,7 @@ NodeId Cluster::redirect(const Operation& operation) {
 
 void Cluster::perform(const Operation& operation) {
   if (state_machines_ != nullptr) return state_machines_->perform(operation);
-  if (changes_release(operation)) return install(operation);
+  if (is_for_rollout(operation.kind)) return roll(operation);
   if (LinkWatch* const watch = link_watch()) watch->on_operation(operation);
   if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
   if (operation.kind == OperationKind::kRescue) return judge_rescue(operation);
@@ -623,14 +621,6 @@ void Cluster::perform(const Operation& operation) {
   // delayed, the receiver might lose its disk first, and then adopt the other log's identity.
   if (const Frame frame = frame_of_earlier_log(*node(id), operation.arg))
     world_->step(id, [&] { machine(id).member->node().on_frame(frame); });
-}
-
-void Cluster::install(const Operation& operation) {
-  HOLDFAST_REQUIRE(rollout_ != nullptr, to_string(operation));
-  rollout_->install(operation);
-  const NodeId id = operation.node;
-  if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
-  world_->step(id, [&] { world_->end_process(id); });
 }
 
 void Cluster::with_application(NodeId id, const std::function<void(Application&)>& action) {
@@ -754,6 +744,7 @@ void Cluster::on_heal(Instant at, sim::NodeSet core) {
   if (watcher_ != nullptr) watcher_->on_heal(at, core);
   if (state_machines_ != nullptr) state_machines_->on_heal(at, core);
   if (clients_) clients_->on_heal(core);
+  if (rollout_ != nullptr) world_->at(at, [this, core] { complete_roll(core); });
   faults_.on_heal(at, core);
   judge_set_.on_heal(ids_of(core));
 }

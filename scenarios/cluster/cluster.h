@@ -81,6 +81,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // release.
   Node* node(NodeId id);
 
+  // Returns true if machine `id` is ready and coordinates, whichever release it runs.
+  bool coordinates(NodeId id);
+
   // Returns the disk contents of machine `id`, in runs that use the in-memory store.
   const storage::MemoryImage& image(NodeId id) { return machine(id).image; }
 
@@ -100,6 +103,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
 
   // Null in runs without clients.
   ClusterClients* clients() { return clients_ ? &*clients_ : nullptr; }
+
+  // Null in runs without an earlier release.
+  const Rollout* rollout() const { return rollout_; }
 
   // The number of machines that are members or may become members.  They have the lowest ids.
   int members() const { return nodes_; }
@@ -148,9 +154,12 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // can decide again.
   bool has_lost_for_good();
 
+  // Returns a coordinator among `machines` that has yet to migrate the member list.
+  std::optional<NodeId> coordinator_with_older_list(sim::NodeSet machines);
+
   const DurableState& durable(NodeId id) { return machine(id).durable; }
 
-  // Has the judge `stored` check a copy of the machine's directory, if that may hold runs.
+  // Has the judge `stored` check a copy of the machine's directory.
   void audit(NodeId id);
 
   std::uint64_t operations() { return notebook_.ids().last(); }
@@ -210,7 +219,9 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files);
   void initialise(NodeId id);
   std::unique_ptr<Process> boot_earlier(NodeId id, const Ports& ports, Files& files);
-  void install(const Operation& operation);
+  void roll(const Operation& operation);
+  void finish_upgrade(NodeId id, std::uint32_t format);
+  void complete_roll(sim::NodeSet healed);
   void judge_rescue(const Operation& operation);
   void lose_disk(NodeId id);
   void after_damage(NodeId id, std::uint64_t key);

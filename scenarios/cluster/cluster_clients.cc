@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "protocol/client/codec.h"
+#include "protocol/server/follow_members.h"
 
 #include "scenarios/cluster/client_pool.h"
 #include "scenarios/cluster/sim_server.h"
@@ -155,14 +156,8 @@ void ClusterClients::on_heal(sim::NodeSet healed) const {
 
 void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   properties::Times* const times = judge_set_.times();
-  if (event.kind == EventKind::kProposed && times != nullptr && may_lack_right_clocks(node)) {
+  if (event.kind == EventKind::kProposed && times != nullptr && may_lack_right_clocks(node))
     times->allow_doubt(Position{*event.words.begin()});
-    // In format 2, an entry that is proposed without a quorum of correct clocks may get its time
-    // from a clock that is ahead.  So the check of times allows for that clock's error.
-    const ClientSettings& settings = host_.options.clients;
-    if (node.members().format() == kFormat2 && settings.clocks_ahead != 0)
-      times->allow_lateness(settings.clock_error.ns());
-  }
   if (event.kind == EventKind::kLearned && times != nullptr && node.coordinating()) {
     const Position to{event.words.begin()[3]};
     const MemberListPtr& list = node.members().list();
@@ -188,12 +183,11 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   check_clocks_of(host_.membership.lists_in_use().front().members);
 }
 
-// Fills in the configured addresses where `list` has none.  The first member list, which a restore
-// or `holdfast init` writes, has no addresses.
+// Fills in the configured addresses where `list` has none.  The first member list, which a restore,
+// `holdfast init` or the migration writes, has no addresses.
 MemberList ClusterClients::with_addresses(MemberList list) const {
   for (ListedMember& member : list.members) {
-    const bool began_with_list = host_.restored != nullptr || host_.options.first_format > kFormat2;
-    if (!began_with_list || !member.address.empty()) continue;
+    if (!member.address.empty()) continue;
     member.address = member_address_of(member.id).text();
     member.client_address = client_address_of(member.id).text();
   }
@@ -211,6 +205,18 @@ void ClusterClients::check_clocks_of(sim::NodeSet members) {
 // The restart counts as a lasting fault, because the addresses in the member list are now wrong.
 void ClusterClients::restart_all() {
   host_.faults.add(NodeId{}, Instant::never());
+  // A list without addresses leaves them to the files, and any later change may store those.  The
+  // edit of the files then acts like a command that may take effect at any time.
+  bool do_files_decide = true;
+  properties::SettingsJudge::Values in_files;
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    const Node* const node = host_.node(id);
+    if (node != nullptr && !protocol_server::listed_members(*node).empty()) do_files_decide = false;
+    in_files.insert(properties::SettingsJudge::member(
+        id, addresses_.member_address(id).text(), addresses_.client_address(id).text()));
+  });
+  if (do_files_decide && judge_set_.settings() != nullptr)
+    judge_set_.settings()->began(host_.notebook.ids().next(), std::move(in_files));
   world_.at(world_.now(), [this] {
     for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
       perform({.at = {}, .node = id, .kind = OperationKind::kStop});

@@ -53,8 +53,7 @@ void Cluster::on_ready(NodeId id) {
 }
 
 void Cluster::watch_copies(const sim::TraceEvent& event) {
-  if (const Node* const member = node(event.node);
-      member != nullptr && member->members().format() >= kFormat3)
+  if (const Node* const member = node(event.node))
     copies_.heard_votes().on_event(event, life(event.node), member->members().count() / 2 + 1);
   if (event.kind == EventKind::kStatus &&
       static_cast<Status>(*event.words.begin()) != Status::kVoting)

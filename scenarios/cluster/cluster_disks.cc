@@ -28,9 +28,8 @@ bool may_be_damaged(const sim::DiskFaultCounts& faults) {
 void Cluster::audit(NodeId id) {
   const sim::SimDisk& disk = world_->disk(id);
   if (options_.store != StoreKind::kLevelDb || options_.directory_sync == 0 ||
-      node(id) == nullptr || !node(id)->is_ready() || node(id)->members().format() < kFormat3 ||
-      !beyond_promise_.empty() || world_->options().profile != sim::Profile::kDefault ||
-      is_damaged(id)) {
+      node(id) == nullptr || !node(id)->is_ready() || !beyond_promise_.empty() ||
+      world_->options().profile != sim::Profile::kDefault || is_damaged(id)) {
     return;
   }
   const sim::FileSystemImage files = disk.snapshot();
@@ -60,6 +59,17 @@ void Cluster::check_restored(const sim::TraceEvent& event) {
   }
   if (const std::string difference = machine(id).durable.take_difference(); !difference.empty())
     judge_set_.object(properties::kRestoredState, id, "after its start, " + difference);
+  if (machine(id).durable.take_early_write())
+    judge_set_.object(properties::kMigrated, id, "this member writes before it has migrated");
+}
+
+std::optional<NodeId> Cluster::coordinator_with_older_list(sim::NodeSet machines) {
+  for (const NodeId id : ids_of(machines)) {
+    const Node* const member = node(id);
+    if (member != nullptr && member->coordinating() && !member->members().has_current_list())
+      return id;
+  }
+  return std::nullopt;
 }
 
 std::uint64_t Cluster::disk_errors(NodeId id) {

@@ -94,7 +94,9 @@ class DurableState::Store final : public ReplicaStore {
     const IntervalSet lost = state_.contents_->metadata.lost;
     auto written = store_->write(batch);
     written ? state_.contents_->apply(batch) : state_.unsure_.push_back(batch);
-    if (written) state_.check_found(lost);
+    if (!written) return written;
+    state_.check_found(lost);
+    if (state_.contents_->metadata.stored_format() < kFormat4) state_.has_early_write_ = true;
     return written;
   }
 

@@ -36,6 +36,9 @@ class DurableState {
   // Returns what the member has lost of its durable state at its last start, or "".
   std::string take_difference();
 
+  // Returns true, once, if a write has left the directory in a format that members do not run.
+  bool take_early_write() { return std::exchange(has_early_write_, false); }
+
   // Returns null unless the metadata on the disk is known for sure.
   const Metadata* metadata() const {
     return contents_ && unsure_.empty() ? &contents_->metadata : nullptr;
@@ -82,6 +85,7 @@ class DurableState {
   std::string difference_;
   Deletions deletions_;
   bool has_lost_state_ = false;
+  bool has_early_write_ = false;
 };
 
 }  // namespace holdfast::scenarios

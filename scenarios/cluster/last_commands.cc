@@ -380,7 +380,7 @@ LastFailure LastCommands::compare_retention() {
     if (entry.time_ms != 0) bytes += entry.bytes->size();
     if (oldest_ms == 0) oldest_ms = entry.time_ms;
   }
-  if (report->has_times && report->begin == backup->range.begin && report->bytes == bytes &&
+  if (report->begin == backup->range.begin && report->bytes == bytes &&
       report->oldest_ms == oldest_ms) {
     return {};
   }

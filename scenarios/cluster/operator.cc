@@ -51,7 +51,7 @@ void Operator::perform(const Operation& operation) {
   if (operation.kind == K::kSteerListeners) return steer_listeners(node);
   if (operation.kind == K::kBackup) return maybe(back_up().has_value());
   if (operation.kind == K::kShowRetention) return maybe(show_retention(node).has_value());
-  if (!finish_upgrade()) return;
+  consider_finish();
   if (operation.kind == K::kMemberAdd) add(node, operation.arg, NodeId{});
   if (operation.kind == K::kMemberReplace)
     add(node,
@@ -155,18 +155,14 @@ bool Operator::change_limits(const std::string& text,
 }
 
 bool Operator::finish_upgrade() {
-  // The operator sometimes upgrades only to storage format 2 and stays there for a while, as
-  // clusters of release 0.2.0 do.
-  if (format_ == kNewestFormat || (format_ && calls_.below(4) != 0)) return true;
-  const std::uint32_t format = !format_ && calls_.below(3) == 0 ? kFormat2 : kNewestFormat;
-  return upgrade_to(format) || format_.has_value();
+  if (has_finished_ || calls_.host().options.first_format == kNewestFormat) return true;
+  const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = kNewestFormat};
+  if (!change("upgrade --finish", request, {})) return false;
+  return has_finished_ = true;
 }
 
-bool Operator::upgrade_to(std::uint32_t format) {
-  const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = format};
-  if (!change("upgrade --finish --format " + std::to_string(format), request, {})) return false;
-  format_ = std::max(format_, std::optional(format));
-  return true;
+void Operator::consider_finish() {
+  if (calls_.below(3) == 0) maybe(finish_upgrade());
 }
 
 bool Operator::revoke_in_log() {
@@ -174,8 +170,7 @@ bool Operator::revoke_in_log() {
   const auto call = [&](ClusterClient& client, std::uint64_t) {
     return client.set_roles(roles, calls_.timeout());
   };
-  return finish_upgrade() &&
-         command("roles import", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
+  return command("roles import", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
 }
 
 bool Operator::set_revoked(Certificate who, bool is_revoked) {
@@ -186,8 +181,7 @@ bool Operator::set_revoked(Certificate who, bool is_revoked) {
                              .keys = {{peer.key, peer.name}}},
                             calls_.timeout());
   };
-  return (format_ >= kFormat4 || upgrade_to(kFormat4)) &&
-         command((is_revoked ? "revoke " : "revoke --undo ") + peer.name,
+  return command((is_revoked ? "revoke " : "revoke --undo ") + peer.name,
                  calls_.any_machine(),
                  {SettingsJudge::revocation(peer.key, is_revoked)},
                  call);
@@ -281,7 +275,6 @@ std::optional<Backup> Operator::back_up(const BackupTrouble& trouble) {
         {.timeout = is_production ? Duration::seconds(10) : calls_.timeout(),
          .can_begin_again = !trouble.stall,
          .catch_up = [&](const auto& at) { return client.catchup(chosen = at, calls_.timeout()); },
-         .lacks_retention = [](const auto&) {},
          .begin =
              [&](const auto& range) {
                backup = {range, {}};
@@ -391,13 +384,8 @@ bool Operator::move_all(sim::NodeSet moved) {
       wanted,
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
-        // The first member list, which a restore or `init` writes, has no addresses, and any later
-        // change may store the configured ones.  So the check of settings must expect the new
-        // addresses from a separate operation that never ends, instead of from this command.
-        if (list && list->version == 1 && judge() != nullptr) {
-          judge()->began(calls_.host().notebook.ids().next(), wanted);
-          judge()->began(op, {});
-        }
+        // A list without addresses leaves them to the files, so the command need not change it.
+        if (list && list->version == 1 && judge() != nullptr) judge()->began(op, {});
         // The command leaves out members that do not answer, so an incomplete list counts as a
         // failure.
         const auto is_listed = [&](const auto& one) {

@@ -42,8 +42,11 @@ class Operator {
   // nullopt means that it has failed.
   void perform(const Operation& operation);
 
-  // Runs `holdfast upgrade --finish` unless it has succeeded before.
+  // Runs `holdfast upgrade --finish`, unless the run began in the newest format or the command has
+  // succeeded before.
   bool finish_upgrade();
+  // Sometimes calls finish_upgrade(), so that other commands come both before and after it.
+  void consider_finish();
 
   // Stores roles in the log that leave the contractor out.
   bool revoke_in_log();
@@ -88,7 +91,6 @@ class Operator {
   std::optional<Backup> back_up(const BackupTrouble& trouble = {});
 
  private:
-  bool upgrade_to(std::uint32_t format);
   using Request = protocol_client::ChangeMembersRequest;
   using Values = properties::SettingsJudge::Values;
 
@@ -117,8 +119,7 @@ class Operator {
   ClientCalls& calls_;
   RpcClient& rpc_;
   const std::function<bool()> is_closed_;
-  // The newest format for which `upgrade --finish` has succeeded.
-  std::optional<std::uint32_t> format_;
+  bool has_finished_ = false;
   bool is_careful_ = false;
   std::string last_failure_;
 };

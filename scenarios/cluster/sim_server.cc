@@ -258,6 +258,7 @@ protocol_server::ClientConnectionsOptions SimServer::connection_options() const 
   const NodeOptions& node = node_.options();
   protocol_server::ClientConnectionsOptions options{
       .hello = {.party = protocol_link::Party::kClient,
+                .version_min = protocol_link::kClientVersionMin,
                 .version_max = protocol_link::kClientVersion,
                 .cluster = node.cluster,
                 .log = node.log,

@@ -48,6 +48,18 @@ void visit_compat(Options& o, Visit& visit) {
 }
 
 template <typename Options, typename Visit>
+void visit_formats(Options& o, Visit& visit) {
+  visit(count("log.first_format",
+              kUnstatedFormat,
+              kNewestFormat,
+              "the format of the directories with which the run begins"),
+        o.first_format);
+  visit(
+      count("log.odd_format", 0, kNewestFormat, "if those are old, that of member 1; 0: the same"),
+      o.odd_format);
+}
+
+template <typename Options, typename Visit>
 void visit_clients(Options& o, Visit& visit) {
   visit(count("service.on", 0, 1, "1: the last node runs clients, and members serve them"), o.on);
   visit(
@@ -182,8 +194,7 @@ void visit_options(Options& o, Visit&& visit) {
         o.newcomers);
   visit(count("log.auto_initialise", 0, 1, "1: an empty log is initialised by its members"),
         o.auto_initialise);
-  visit(count("log.first_format", kFormat2, kNewestFormat, "the format of initialised directories"),
-        o.first_format);
+  visit_formats(o, visit);
   visit(count("copies.run", 0, 1, "1: a copy of a disk also runs beside its original"),
         o.copies_run);
   visit(count("damage.repairs", 0, 1, "1: faults may damage files, and members repair them"),
@@ -339,6 +350,19 @@ void draw_long_log_options(std::uint64_t seed, ClusterOptions& o) {
   }
 }
 
+void draw_first_formats(std::uint64_t seed, ClusterOptions& o) {
+  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("first formats");
+  if (o.auto_initialise == AutoInitialise::kOn || o.clients.restored_entries != 0 ||
+      !sim::chance(key.draw(0), 120'000))
+    return;
+  const auto format_up_to = [&](std::uint64_t draw, std::int64_t newest) {
+    return static_cast<std::uint32_t>(
+        sim::uniform(key.draw(draw), std::int64_t{kUnstatedFormat}, newest));
+  };
+  o.first_format = format_up_to(1, kNewestFormat - 1);
+  if (sim::chance(key.draw(2), 300'000)) o.odd_format = format_up_to(3, kNewestFormat);
+}
+
 ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key) {
   ClusterOptions o = options;
   if (options.settings_vary == 0) return o;
@@ -422,6 +446,8 @@ std::string describe(const ClusterOptions& options) {
 }
 
 std::string set_option(ClusterOptions& options, std::string_view name, std::string_view value) {
+  // Users' plan files may have this limit, for which there is no code any more.
+  if (name == "limit.flow_bytes") return "";
   std::string problem = "unknown setting";
   visit_options(options, [&](const Knob& knob, auto& field) {
     if (knob.name != name) return;

@@ -4,6 +4,7 @@
 // planted on purpose.  The settings of the simulated network, clocks and disks are in
 // sim/plan/options.h.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "protocol/env/lowered_limits.h"
 #include "protocol/env/time.h"
 
+#include "protocol/model/member_list.h"
 #include "protocol/replica/options.h"
 
 #include "sim/plan/options.h"
@@ -91,7 +93,7 @@ struct ClusterOptions : NodeOptions {
   // this many bytes of table files hold only deleted records (see storage/leveldb_store.h).
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
-  // From format 3 on: the size of a run, and the size of the records between two summaries.
+  // The size of a run, and the size of the records between two summaries.
   std::int64_t run_bytes = 1 << 10;
   std::int64_t summary_bytes = 2 << 10;
   // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
@@ -109,9 +111,14 @@ struct ClusterOptions : NodeOptions {
   Duration steady_load;
 
   // The first position of the log.  A value just below 2^31, 2^32 or 10^10 makes the run cross that
-  // number.  At these numbers the storage keys, which encode positions, change their width or, in
-  // old releases, their sign.
+  // number.  At these numbers the storage keys, which encode positions, change their width.
   std::uint64_t first_position = 0;
+
+  // The format of the directories with which the founders begin (older_directories.h).  A log that
+  // is restored or initialises itself always has the newest format.
+  std::uint32_t first_format = kNewestFormat;
+  // If not 0, and `first_format` is not the newest, member 1 begins with this format instead.
+  std::uint32_t odd_format = 0;
 
   // The number of nodes, counted from the last one, that are not members at the start of the run.
   std::int64_t newcomers = 0;
@@ -166,6 +173,12 @@ struct ClusterOptions : NodeOptions {
     return usual_entry_bytes == 0 ? entry_bytes_max : static_cast<std::size_t>(usual_entry_bytes);
   }
 
+  // Returns the format of the directory with which the founder `id` begins.
+  std::uint32_t first_format_of(NodeId id) const {
+    const bool is_odd = id == NodeId{1} && odd_format != 0 && first_format != kNewestFormat;
+    return is_odd ? std::max(odd_format, kUnstatedFormat) : first_format;
+  }
+
   // Compares all settings.
   bool operator==(const ClusterOptions& other) const;
 };
@@ -177,6 +190,9 @@ ClusterOptions draw_cluster_options(std::uint64_t seed);
 // Chooses the settings for long logs: runs, summaries, the scrub, freeing, the catch-up window and
 // the lowered limits.
 void draw_long_log_options(std::uint64_t seed, ClusterOptions& options);
+
+// Lets about a tenth of the seeds begin with the directories of an earlier release.
+void draw_first_formats(std::uint64_t seed, ClusterOptions& options);
 
 // Returns the number of nodes that are members or may become members.  These are the nodes with the
 // lowest ids.

@@ -34,8 +34,7 @@ class Tally final : public sim::Observer {
     ++events[event.kind];
     if (event.kind == EventKind::kAnswered) answers += std::string(event.bytes) + "\n";
     if (event.kind == EventKind::kAsked) commands += std::string(event.bytes) + "\n";
-    if (event.kind == EventKind::kMembersChanged)
-      has_list_since.try_emplace(event.node, event.at - Instant());
+    if (event.kind == EventKind::kMembersChanged) versions[event.node] = *event.words.begin();
     if (event.node != NodeId{4}) return;
     if (event.kind == EventKind::kTruncateReturned)
       ++truncations[static_cast<Outcome>(event.words.begin()[1])];
@@ -66,7 +65,8 @@ class Tally final : public sim::Observer {
   std::map<EventKind, int> events;
   std::map<Outcome, int> appends;
   std::map<Outcome, int> truncations;
-  std::map<NodeId, Duration> has_list_since;
+  // The version of each machine's member list.
+  std::map<NodeId, std::uint64_t> versions;
   // The operator's commands and their results, one per line.
   std::string commands;
   std::string answers;
@@ -171,7 +171,7 @@ TEST_F(ClientScenarios, WritersGetInWhileAThousandReadersSearchForAPlace) {
   expect_pass();
   EXPECT_EQ(tally.appends[Outcome::kFailed], 0);
   EXPECT_EQ(tally.truncations[Outcome::kOk], 1);
-  EXPECT_THAT(tally.commands, testing::HasSubstr("upgrade --finish"));
+  EXPECT_THAT(tally.commands, testing::HasSubstr("retention hold"));
   EXPECT_THAT(tally.answers, testing::Not(testing::HasSubstr("failed")));
 }
 
@@ -252,31 +252,38 @@ TEST_F(ClientScenarios, TheOperatorReplacesTheCoordinatorWithAListener) {
 
 // A hold keeps positions from being truncated.  The property check named `settings` verifies that
 // each backup has the holds and retention limits that the operator's commands have set.
-TEST_F(ClientScenarios, ABackupAtAMemberThatMissedTheFirstListHasTheHolds) {
-  // The commands are repeated, because the simulated operator makes random choices.  It picks the
-  // data format to upgrade to, and only the upgrade to format 2 succeeds without member 3.  It also
-  // picks the member at which a backup is taken, which is member 3 in one case of twelve.
-  for (std::int64_t time = 500; time < 2500; time += 200)
+TEST_F(ClientScenarios, ABackupAtAMemberThatMissedAListHasTheHolds) {
+  // The commands are repeated, because the simulated operator picks the member at which a backup is
+  // taken, which is member 3 in one case of twelve.
+  for (std::int64_t time = 1000; time < 2500; time += 200)
     at(time, 1, OperationKind::kHold);
   for (std::int64_t time = 2500; time < 5500; time += 50)
     at(time, 1, OperationKind::kBackup);
-  expect_pass();
-
-  // Member 3 is to miss the first member list in the log.  Every member must answer before that
-  // list is written, so member 3 stops hearing the others only when the coordinator learns the
-  // list.
-  const Duration learned = tally.has_list_since.at(NodeId{1});
   plan.faults.push_back({.kind = sim::FaultKind::kFreeze,
-                         .at = learned,
+                         .at = ms(900),
                          .duration = ms(60'000),
                          .target = NodeId{3},
                          .group = {.nodes = sim::NodeSet::first(3)},
                          .arg = static_cast<std::int64_t>(sim::Direction::kIn)});
-  tally = Tally();
   expect_pass();
-  EXPECT_EQ(tally.has_list_since.at(NodeId{1}), learned);
-  EXPECT_FALSE(tally.has_list_since.contains(NodeId{3}));
+  EXPECT_LT(tally.versions.at(NodeId{3}), tally.versions.at(NodeId{1}));
   EXPECT_THAT(tally.commands, testing::HasSubstr("retention hold"));
+}
+
+TEST_F(ClientScenarios, FoundersOfAnyFormatsMigrateAndFinishTheUpgrade) {
+  const auto check = [](Cluster& cluster) {
+    for (const std::uint8_t id : {1, 2, 3})
+      EXPECT_EQ(cluster.node(NodeId{id})->members().list()->format, kNewestFormat) << int{id};
+  };
+  plan.world.length = Duration::seconds(1);
+  for (const std::uint32_t format : {2, 3, 4}) {
+    for (const std::uint32_t odd : {2, 3, 4, 5}) {
+      SCOPED_TRACE(std::to_string(format) + " and " + std::to_string(odd));
+      plan.cluster.first_format = format;
+      plan.cluster.odd_format = odd;
+      EXPECT_EQ(run(plan, stacks, {.at_end = check}).outcome, RunOutcome::kPassed);
+    }
+  }
 }
 
 TEST_F(ClientScenarios, AMemberIsReachedOnlyAtItsNewAddress) {
@@ -331,7 +338,7 @@ TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
   plan.faults.push_back({.kind = sim::FaultKind::kStaleCopy,
                          .at = ms(1000),
                          .duration = ms(1000),
-                         .target = NodeId{2}});
+                         .target = NodeId{1}});
   expect_pass();
   EXPECT_EQ(tally.events[EventKind::kOlderCopy], 1);
   EXPECT_EQ(tally.events[EventKind::kRegistered], 1);
@@ -340,7 +347,7 @@ TEST_F(ClientScenarios, AnOlderCopyRecoversWhileOthersRememberMore) {
 // Member 2 misses a write and votes for the next one.  Its disk is copied, it votes for the missed
 // position, and the copy is put back.  The copy lacks that vote but ends at the same position, so
 // the loss cannot be detected by comparing the ends of the log.
-TEST(OlderCopy, AMissingVoteBelowTheEndIsNoticedFromFormat3On) {
+TEST(OlderCopy, AMissingVoteBelowTheEndIsNoticed) {
   using sim::FaultKind;
   RunPlan plan;
   plan.world.nodes = 3;
@@ -363,14 +370,10 @@ TEST(OlderCopy, AMissingVoteBelowTheEndIsNoticedFromFormat3On) {
   const auto check = [&](Cluster& cluster) {
     const properties::ChosenLog& chosen = cluster.judge_set().facts().chosen();
     EXPECT_EQ(chosen.find(Position{2})->value.type(), ValueType::kAppend);
-    EXPECT_EQ(chosen.chosen(Position{2}, Value::nop().digest()),
-              plan.cluster.first_format == kFormat2);
+    EXPECT_FALSE(chosen.chosen(Position{2}, Value::nop().digest()));
   };
   StackPool stacks;
-  for (const std::uint32_t format : {kFormat2, kFormat3}) {
-    plan.cluster.first_format = format;
-    maybe(run(plan, stacks, {.at_end = check}).exit_code == 0);
-  }
+  maybe(run(plan, stacks, {.at_end = check}).exit_code == 0);
 }
 
 TEST_F(ClientScenarios, AnOlderCopyThatNobodyCouldTellEndsInAReportedConflict) {
@@ -378,7 +381,8 @@ TEST_F(ClientScenarios, AnOlderCopyThatNobodyCouldTellEndsInAReportedConflict) {
     plan = draw_older_copy_unseen(seed, sim::Profile::kBeyond);
     tally.events.clear();
     expect_pass();
-    EXPECT_EQ(tally.events[EventKind::kOlderCopy], 0) << seed;
+    // The returning member tells the copy, but too late to prevent the conflict.
+    EXPECT_EQ(tally.events[EventKind::kOlderCopy], 1) << seed;
     EXPECT_GE(tally.events[EventKind::kStopped], 1) << seed;
   }
 }

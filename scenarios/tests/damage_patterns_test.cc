@@ -34,7 +34,6 @@ RunPlan plan_of_pattern(unsigned pattern) {
   plan.world.length = Duration::milliseconds(4000);
   plan.liveness_events_max = 20'000;
   ClusterOptions& cluster = plan.cluster;
-  cluster.first_format = kFormat4;
   cluster.elections = holdfast::Elections::kByElector;
   cluster.repairs = 1;
   cluster.scrub_interval = Duration::milliseconds(200);

@@ -42,7 +42,7 @@ TEST(MemberScenarios, any_members_become_any_others) {
 }
 
 // A run without spare machines that could join has only one member list, the initial one.
-TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
+TEST(MemberScenarios, seeds_without_newcomers_keep_their_first_list) {
   StackPool stacks;
   RunPlan plan = draw_change_members(3, sim::Profile::kDefault);
   plan.cluster.newcomers = 0;
@@ -50,12 +50,12 @@ TEST(MemberScenarios, seeds_without_newcomers_have_no_lists) {
     return operation.kind == OperationKind::kChange;
   });
   RunHooks hooks;
-  std::size_t lists = 0;
+  std::uint64_t version = 0;
   hooks.at_end = [&](Cluster& cluster) {
-    lists = cluster.judge_set().facts().chosen().lists().size();
+    version = cluster.judge_set().facts().chosen().lists().rbegin()->first;
   };
   EXPECT_NE(run(plan, stacks, hooks).outcome, RunOutcome::kViolated);
-  EXPECT_EQ(lists, 1u);
+  EXPECT_EQ(version, 1u);
 }
 
 // A plan that changes the members but has no spare machines (newcomers) must be invalid, so that it

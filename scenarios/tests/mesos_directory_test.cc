@@ -318,9 +318,11 @@ TEST_P(MesosDirectory, IsALogLikeAnyOther) {
     if (fixture.begin <= fixture.end) {
       EXPECT_EQ(cluster.texts(1, fixture.begin, fixture.end), fixture.entries);
     }
+    // The coordinator first writes the member list of the log, and the NOP that follows each list.
+    cluster.run_for(Duration::seconds(1));
     const WriteResult first = cluster.append(1, "ours");
     ASSERT_EQ(first.outcome, Outcome::kOk);
-    EXPECT_EQ(first.position.value, fixture.end + 1);
+    EXPECT_EQ(first.position.value, fixture.end + 3);
     restart_all(cluster);
     ASSERT_TRUE(cluster.elect(2).ok());
     ASSERT_EQ(cluster.truncate(2, first.position).outcome, Outcome::kOk);

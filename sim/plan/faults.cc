@@ -24,8 +24,7 @@ constexpr std::int64_t kHour = 3'600'000'000'000;
 constexpr std::int64_t kMillion = 1'000'000;
 
 // Hashes the nodes or links that a fault affects.  Links among the first eight nodes are packed
-// into a single word, because the run hashes of seeds and plan files from release 0.1.0 depend on
-// that.
+// into a single word, because the run hashes in stored plan files depend on that.
 std::uint64_t digest(const Group& group) {
   constexpr unsigned kSmall = 8;
   const ByteSet& nodes = group.nodes.indexes;

@@ -11,15 +11,13 @@ void OlderCopies::take(std::uint64_t copy,
   Copy& taken = copies_[copy];
   taken.image.copy_from(image);
   if (node == nullptr || !node->is_ready() || !node->watermark()) return;
-  // Records how far the member had promised and voted when its disk was copied.  The state in
-  // memory is never behind the disk, so it is an upper bound for what the copy holds.
   const Metadata& metadata = node->image().metadata();
   if (metadata.status != Status::kVoting) return;
-  taken.watermark = {metadata.incarnation, metadata.promised, node->image().voting_end()};
+  taken.incarnation = metadata.incarnation;
   if (durable != nullptr) taken.count = durable->count;
   taken.members = node->members().now().members;
   taken.proposals = heard_.on_copy(node->options().self, node->image());
-  if (node->members().format() >= kFormat3) taken.version = node->members().version();
+  taken.version = node->members().version();
 }
 
 std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
@@ -29,14 +27,9 @@ std::map<NodeId, std::uint64_t> OlderCopies::witnesses(NodeId id,
   std::map<NodeId, std::uint64_t> found;
   for (const auto& [node, life, durable] : others) {
     const NodeId other = node->options().self;
-    const auto known = node->watermarks().find(id);
     const bool is_asked =
         std::ranges::count(taken.members, other) != 0 && node->members().contains(id);
-    const bool knows_more =
-        node->members().format() >= kFormat3
-            ? heard_.has_heard(other, life, id, taken.proposals)
-            : known != node->watermarks().end() && taken.watermark.is_below(known->second);
-    if (is_asked && knows_more) found.emplace(other, life);
+    if (is_asked && heard_.has_heard(other, life, id, taken.proposals)) found.emplace(other, life);
   }
   return found;
 }
@@ -63,7 +56,7 @@ bool OlderCopies::Copy::is_older_than_mark(NodeId owner, const Metadata* stored)
   if (stored == nullptr || stored->status != Status::kVoting || !stored->marks.contains(owner))
     return false;
   const VoterMark& mark = stored->marks.at(owner);
-  return count && mark.life == watermark.incarnation && mark.count > *count;
+  return count && mark.life == incarnation && mark.count > *count;
 }
 
 void OlderCopies::on_restored(NodeId id, const Metadata* durable) {
@@ -74,8 +67,7 @@ void OlderCopies::on_restored(NodeId id, const Metadata* durable) {
 // Returns true if member `id` may vote from an older copy of its disk without being detected.  A
 // witness is a member that knows of a vote which the copy lacks; after a restart it counts if its
 // disk has that knowledge.  If the copy has stopped waiting for witnesses, detection is required
-// only in format 3 and only if all other members are witnesses, because they then all refuse the
-// copy.
+// only if all other members are witnesses, because they then all refuse the copy.
 bool OlderCopies::is_excused(NodeId id, const std::vector<Other>& up) const {
   const Suspect& suspect = suspects_.at(id);
   const Copy& copy = copies_.at(suspect.copy);

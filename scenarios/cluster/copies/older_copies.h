@@ -3,8 +3,7 @@
 // Keeps copies of simulated disks, for the fault in which a disk is replaced by an older copy.  It
 // also decides whether the cluster must survive that fault.  The cluster must survive it if the
 // affected member can reach a witness: another member that has heard of a vote which the copy
-// lacks (heard_votes.h).  Format 2 promises less: there a witness is a member that remembers a
-// higher watermark (protocol/recovery/witness.h), and other judges check that members do so.
+// lacks (heard_votes.h).
 
 #include <cstdint>
 #include <map>
@@ -28,7 +27,7 @@ class OlderCopies {
     const Metadata* durable;
   };
 
-  // Must get the events of members whose lists have format 3.
+  // Must get the events of all members.
   HeardVotes& heard_votes() { return heard_; }
 
   // Stores a copy of a disk under the id `copy`.  `node` is the member that uses the disk, or null
@@ -73,10 +72,7 @@ class OlderCopies {
  private:
   struct Copy {
     storage::MemoryImage image;
-    // An upper bound on the copy's watermark.  A watermark summarises a disk by values that only
-    // grow, such as the highest promised ballot and the last log position
-    // (protocol/model/watermark.h).
-    Watermark watermark;
+    Incarnation incarnation;
     // The count of its synced batches (protocol/model/lineage.h), if that is known.
     std::optional<std::uint64_t> count;
     // The members that the copy's owner, after a restart, would ask about the last state of its
@@ -85,7 +81,7 @@ class OlderCopies {
     std::vector<NodeId> members;
     // The result of HeardVotes::on_copy().
     std::uint64_t proposals = 0;
-    // The version of the list on the copy, if that list has format 3.
+    // The version of the list on the copy.
     std::optional<std::uint64_t> version;
 
     // True if another member's metadata `stored` has a mark of `owner` that is later than the copy.

@@ -117,13 +117,13 @@ TEST(Choice, TheSwarmKeepsItsFeaturesWithAnotherSizeOrLength) {
       const scenarios::ClusterOptions& cluster = plan.cluster;
       if (cluster.clients.on != 0) features.insert("clients");
       if (cluster.clients.on != 0) continue;
-      if (cluster.first_format == kFormat3) features.insert("format 3");
+      if (cluster.first_format != kNewestFormat) features.insert("old");
       if (cluster.free_bytes != 0) features.insert("freeing");
       if (cluster.steady_load != Duration()) features.insert("load");
       for (const scenarios::Operation& operation : plan.operations)
         if (operation.kind == scenarios::OperationKind::kRescue) features.insert("rescue");
     }
-    EXPECT_THAT(features, testing::ElementsAre("clients", "format 3", "freeing", "load", "rescue"));
+    EXPECT_THAT(features, testing::ElementsAre("clients", "freeing", "load", "old", "rescue"));
   }
 }
 

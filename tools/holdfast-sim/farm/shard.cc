@@ -87,8 +87,6 @@ void read_failures(const Json& json, Summary& totals) {
       example.at("event").get_to(failed.event);
       example.at("text").get_to(failed.text);
       example.at("faults").get_to(failed.faults);
-      // The field "story", the failed run's list of events, is optional, because release 0.1.0 did
-      // not write it.
       failed.story = example.value("story", "");
       example.at("file").get_to(example.at("shrunk").get<bool>() ? failed.small_file : failed.file);
     }

@@ -84,36 +84,6 @@ TEST(Shard, ReadsBackWhatItWrote) {
   EXPECT_THAT(load_shard(folder.path("sweep.json")).error(), HasSubstr("schema"));
 }
 
-// Release 0.1.0 wrote this file; only the lists of faults and coverage points were shortened.
-constexpr const char* kReleased = R"({
-"schema": "holdfast-sim/shard/1",
-"sweep": {"core": "8878d49ae1aefe12", "scenario": "mesos_g1", "profile": "default",
-          "arguments": ["--scenario", "mesos_g1"], "first_seed": "1", "seeds": "20", "shards": "2"},
-"shard": "1",
-"finished": true,
-"sums": {"seeds": 10, "passed": 8, "failed": 2, "undecided": 0, "events": 2740,
-         "messages_sent": 1300, "messages_delivered": 988, "operations": 119, "boots": 50,
-         "crashes": 0, "played_twice": 0, "played_afresh": 0, "simulated_ns": 30285986326,
-         "real_ns": 113808209, "digest": "9e4caea8043fa5a0", "undecided_reasons": {},
-         "faults": {"bit_flip": 0, "cut": 30}, "points": {"kAppendJoined": 0}},
-"failures": [{"property": "monotonic", "kind": "safety", "event_kind": "accepted",
-              "check": "properties/safety/monotonic.cc:254", "exit_code": 12, "seeds": 2,
-              "examples": [{"seed": "11", "event": 56, "text": "below the promise",
-                            "file": "capsules/mesos_g1-11.small.plan",
-                            "faults": ["cut", "freeze"], "shrunk": true},
-                           {"seed": "12", "event": 56, "text": "below the promise",
-                            "file": "capsules/mesos_g1-12.plan",
-                            "faults": ["cut", "freeze", "split"], "shrunk": false}]}]
-})";
-
-TEST(Shard, ReadsAndWritesWhatTheFirstReleaseDid) {
-  const TestFolder folder("shard");
-  ASSERT_EQ(write_file(folder.path("x.json"), kReleased), "");
-  const auto result = load_shard(folder.path("x.json"));
-  ASSERT_TRUE(result.has_value()) << result.error();
-  EXPECT_EQ(nlohmann::json::parse(save(*result)), nlohmann::json::parse(kReleased));
-}
-
 TEST(Shard, NamesAFileThatWasCut) {
   const TestFolder folder("shard");
   const std::string whole = save(example());

@@ -348,9 +348,7 @@ void FeatureObserver::on_point(NodeId node, Point point) {
   if (point == Point::kAppendKnown) note_call("Writer::append with a repeated key", node);
   if (point == Point::kBorn || point == Point::kRetired) note_feature("change of members");
   if (point == Point::kScrubbed) note_feature("scrub");
-  const Node* const voter =
-      point == Point::kRunVoted && run_.cluster != nullptr ? run_.cluster->node(node) : nullptr;
-  if (voter != nullptr && voter->members().format() >= kFormat3) note_feature("runs");
+  if (point == Point::kRunVoted) note_feature("runs");
   if (point == Point::kListenerFed) note_feature("listeners");
   // This bypasses note_feature(), which ignores everything after the run's faults have ended,
   // because the recovery of a wiped member counts even then.

@@ -38,10 +38,8 @@ TEST(Targets, AFileGoesByManyNames) {
   const Targets recovery = points_of_file("protocol/recovery/recovery.cc");
   EXPECT_THAT(recovery, Contains(Point::kRecoveryDone));
   EXPECT_THAT(recovery, Not(Contains(Point::kFillNop)));
-  for (const char* name : {"recovery.cc",
-                           "protocol/recovery.cc",
-                           "protocol/recovery/recovery.h",
-                           "third/party/protocol/recovery/recovery.cc"})
+  for (const char* name :
+       {"recovery.cc", "protocol/recovery/recovery.h", "third/party/protocol/recovery/recovery.cc"})
     EXPECT_EQ(find_target(name), recovery) << name;
   EXPECT_THAT(points_of_file("protocol/replica/acceptor.cc"), Contains(Point::kWriteOnLearned));
   for (const char* name :

@@ -39,15 +39,9 @@ std::optional<Point> point_named(std::string_view name) {
   return static_cast<Point>(found - points().begin());
 }
 
-// Returns whether `path` names the source `file`.  Releases up to 0.2.0 had the sources directly in
-// protocol/, so such a path is accepted too.
+// Returns whether `path` names the source `file`.
 bool is_path_of(std::string_view path, std::string_view file) {
-  const auto names = [&](const std::string& ours) {
-    return path == ours || path.ends_with("/" + ours);
-  };
-  return names(std::string(file)) ||
-         (file.starts_with("protocol/") &&
-          names("protocol" + std::string(file.substr(file.rfind('/')))));
+  return path == file || path.ends_with("/" + std::string(file));
 }
 
 std::set<std::string_view> files_with_points() {

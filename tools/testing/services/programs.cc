@@ -37,10 +37,6 @@ protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings
   return settings;
 }
 
-bool needs_format_4(const ServiceRecord& record) {
-  return record.kind > ServiceRecord::Kind::kEnd || record.version != 0 || !record.caller.empty();
-}
-
 // Stands for holdfastd on a machine of the service, until the operator notices the mistake.
 class NoService final : public StateMachine {
  public:
@@ -174,7 +170,7 @@ std::unique_ptr<StateMachine> Programs::make(NodeId id, Host& host) {
   if (machine.is_stranger) type.info.name = kStrangerName;
   protocol_service::ReplicatorSettings settings = settings_of(options_.clients);
   settings.skips = machine.skips;
-  host.scheduler().spawn([this, id, &host] { read_log(id, host); });
+  host.scheduler().spawn([this, &host] { read_log(host); });
   return std::make_unique<protocol_service::Replicator>(host, type, settings, &host.files());
 }
 
@@ -184,7 +180,7 @@ std::unique_ptr<StateMachine> Programs::make_plain(NodeId id, Host& host) {
 }
 
 // Reads each entry once, at the machine that learns it first.
-void Programs::read_log(NodeId id, Host& host) {
+void Programs::read_log(Host& host) {
   for (Follower follower(host.node(), read_upto_);; follower.seek(read_upto_)) {
     const Follower::Batch batch = follower.next();
     read_upto_ = std::max(read_upto_, batch.next);
@@ -196,20 +192,13 @@ void Programs::read_log(NodeId id, Host& host) {
         hashed_snapshots_.insert(record.mark);
       if (record.kind == ServiceRecord::Kind::kCheck && record.mark != Position{})
         recorded_at_.emplace(record.mark, entry.position);
-      if (!needs_format_4(record) || host.node().members().format() >= kFormat4) continue;
-      object_(
-          kOldFormat,
-          id,
-          fmt::format("the entry at position {} needs format 4, but the upgrade is not finished",
-                      entry.position.value));
     }
   }
 }
 
 // A new log takes the version of the programs that it finds, so the upgrade waits for that.
 bool Programs::install(NodeId id, Release release) {
-  if (!service_.earlier || options_.clients.upgrades == 0 || is_way_back_closed_ ||
-      (options_.first_format >= kFormat4 && !has_identity_))
+  if (!service_.earlier || options_.clients.upgrades == 0 || is_way_back_closed_ || !has_identity_)
     return false;
   return std::exchange(machines_[id].installed, release) != release;
 }
@@ -221,9 +210,7 @@ bool Programs::close_way_back(int machines) {
 }
 
 bool Programs::begin(Mishap mishap) {
-  const bool compares = options_.first_format >= kFormat4;
-  if (mishap_ != Mishap::kNone || (mishap != Mishap::kPoison && (has_removal_ || !compares)))
-    return false;
+  if (mishap_ != Mishap::kNone || (mishap != Mishap::kPoison && has_removal_)) return false;
   mishap_ = mishap;
   return true;
 }

@@ -26,7 +26,6 @@
 
 namespace holdfast::testing {
 
-inline constexpr std::string_view kOldFormat = "old_release_reads";
 inline constexpr std::string_view kNoticed = "divergence_noticed";
 inline constexpr std::string_view kNotSuspended = "correct_machine_serves";
 inline constexpr std::string_view kSkipDecides = "skip_loses_nothing";
@@ -116,7 +115,7 @@ class Programs {
 
   bool begin(Mishap mishap);
   bool lacks_poison(Position position, std::uint64_t marks) const;
-  void read_log(NodeId id, Host& host);
+  void read_log(Host& host);
 
   const ServiceDefinition& service_;
   const scenarios::ClusterOptions& options_;

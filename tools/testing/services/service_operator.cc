@@ -98,7 +98,7 @@ void ServiceOperator::finish(ClientCalls& calls) const {
   scenarios::SimClient client =
       calls.connect(calls.any_machine(), scenarios::Certificate::kOperator);
   const std::uint64_t command = calls.asked("holdfast upgrade --finish");
-  const Change change{.purpose = Change::Purpose::kFinishUpgrade, .format = kFormat4};
+  const Change change{.purpose = Change::Purpose::kFinishUpgrade, .format = kNewestFormat};
   const protocol_client::ChangeControl control{.timeout = calls.timeout(),
                                                .poll_interval = calls.timeout() / 20,
                                                .request_timeout = calls.timeout(),

@@ -11,9 +11,6 @@ namespace {
 
 // The name, the statement and the impact of properties that no class can break.
 constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
-    {kOldFormat,
-     "a service writes only entries of release 0.3.0 until the upgrade is finished",
-     "the way back is closed early"},
     {kNoticed,
      "a machine that contradicts a check is not ready, and a snapshot has the state of a quorum",
      "one wrong machine answers clients, or replaces the state of all"},

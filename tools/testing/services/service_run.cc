@@ -310,9 +310,8 @@ void ServiceRun::check_new(const AppliedCommand& command) {
            fmt::format("the command at position {} {}", command.position, text),
            Site::here());
   };
-  const bool has_identity = options_.first_format >= kFormat4;
-  const bool needs_caller = service_.type.info.wants_caller && has_identity &&
-                            (!service_.earlier || options_.clients.upgrades == 0);
+  const bool needs_caller =
+      service_.type.info.wants_caller && (!service_.earlier || options_.clients.upgrades == 0);
   const std::string sender =
       command.client == 0 ? "" : peer_of(scenarios::Certificate::kWriter).name;
   if (command.caller != sender && (needs_caller || !command.caller.empty()))
@@ -323,7 +322,7 @@ void ServiceRun::check_new(const AppliedCommand& command) {
                         former_->last_position));
   }
   const auto outage = outages_.upper_bound(command.time_ms);
-  if (!has_identity || former_ != nullptr || outage == outages_.begin()) return;
+  if (former_ != nullptr || outage == outages_.begin()) return;
   const auto& [until, since] = *std::prev(outage);
   if (command.resumed_ms > since) return;
   objects(kResumes,
@@ -470,7 +469,6 @@ void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
       client,
       {.timeout = calls.timeout(),
        .catch_up = catch_up,
-       .lacks_retention = [](const auto&) {},
        .begin =
            [&](const protocol_client::BackupRange& range) {
              backup.range = {.begin = range.begin, .end = range.end, .format = range.format};

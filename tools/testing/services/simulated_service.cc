@@ -96,7 +96,7 @@ void draw_releases(scenarios::RunPlan& plan) {
         begin + (end - begin) * i / steps,
         first + (i < 2 * back ? i % back : i));
   }
-  if (steps == 0 && plan.cluster.first_format >= kFormat4) return;
+  if (steps == 0 && plan.cluster.first_format == kNewestFormat) return;
   for (std::uint64_t i = sim::below(key.draw(5), 4); i > 0; --i)
     add(kFinishCall, sim::uniform(key.at(i).draw(), i == 3 ? begin : end, length * 5 / 6), 0);
 }
@@ -174,7 +174,6 @@ scenarios::RunPlan SimulatedService::quiet_plan() const {
   // a command.
   plan.cluster.clients.queue_bytes_max =
       static_cast<std::int64_t>(protocol_link::NetworkOptions().limits.queue_bytes_max);
-  plan.cluster.first_format = kFormat4;
   plan.cluster.chosen_interval = plan.cluster.recovery_pause = Duration::milliseconds(100);
   return plan;
 }
@@ -203,11 +202,8 @@ scenarios::RunPlan SimulatedService::draw(const scenarios::Scenario& scenario,
   settings.outage_ms = sometimes("outages", 50, 250, 600);
   const ServiceDefinition& service = *definition().service;
   settings.upgrades = service.earlier ? sometimes("upgrades", 70, 1, 1) : 0;
-  const bool has_version_1 =
-      service.type.info.oldest == 1 && (!service.earlier || service.earlier->info.oldest == 1);
-  if (has_version_1 && sometimes("format", 25, 1, 1) != 0) plan.cluster.first_format = kFormat3;
-  if (plan.cluster.first_format >= kFormat4)
-    settings.restored_entries = sometimes("restored", 12, 1, 1);
+  scenarios::draw_first_formats(seed, plan.cluster);
+  settings.restored_entries = sometimes("restored", 12, 1, 1);
   redraw(plan, plan);
   return plan;
 }
@@ -232,10 +228,9 @@ void SimulatedService::redraw(const scenarios::RunPlan& drawn, scenarios::RunPla
 std::string SimulatedService::validate(const scenarios::RunPlan& plan) const {
   using scenarios::OperationKind;
   const scenarios::ClusterOptions& cluster = plan.cluster;
-  if (cluster.clients.on == 0 || cluster.first_format < kFormat3 || cluster.first_position != 0 ||
+  if (cluster.clients.on == 0 || cluster.first_position != 0 ||
       plan.world.profile != sim::Profile::kDefault) {
-    return "a service needs service.on 1, a log from position 0 in format 3 or 4, and the default "
-           "profile";
+    return "a service needs service.on 1, a log from position 0 and the default profile";
   }
   for (const scenarios::Operation& operation : plan.operations) {
     const bool is_known =
