@@ -55,6 +55,9 @@ def old_copy(cluster):
     wait_until(lambda: votes(cluster, (2, 3)), "the others vote", cluster)
     check(cluster.call("append", "other", "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE).returncode == DONE,
           "they append", cluster)
+    # Member 2 will recover, and fetch the longer log of member 1.  Only a new coordinator is sure to find that end.
+    check(cluster.call("hand-over", "--to", 2, "--deadline", f"{PATIENCE}s", timeout=2 * PATIENCE).returncode == DONE,
+          "member 2 coordinates", cluster)
     cluster.start(1)
     check(cluster.processes.pop(1).wait(PATIENCE) == CONFLICT, "member 1 ends", cluster)
     check("event=logs_differ" in cluster.last_lines(1), "and says why", cluster)
