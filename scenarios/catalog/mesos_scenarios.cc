@@ -112,6 +112,8 @@ RunPlan draw_mesos_g1(std::uint64_t seed, sim::Profile profile) {
 RunPlan draw_mesos_g2a(std::uint64_t seed, sim::Profile profile) {
   using sim::Direction;
   RunPlan plan = mesos_plan("mesos_g2a", seed, profile, 5);
+  // Mesos has no marks, and the times below leave no room for their checks.
+  plan.cluster.keeps_marks = false;
   plan.cluster.mesos_compat.d2 = true;
   constexpr std::int64_t kEnd = 3000;
 

@@ -57,6 +57,7 @@ void visit_formats(Options& o, Visit& visit) {
   visit(
       count("log.odd_format", 0, kNewestFormat, "if those are old, that of member 1; 0: the same"),
       o.odd_format);
+  visit(count("log.keeps_marks", 0, 1, "0: members keep no marks, as in Mesos"), o.keeps_marks);
 }
 
 template <typename Options, typename Visit>

@@ -570,14 +570,14 @@ constexpr Guarantee kGuarantees[] = {
      .page = "docs/reference/commands.md#holdfast-check",
      .test = "cluster_directories",
      .why_no_seed = kNoCommands},
-    {.statement = "An older release can open the directories until the upgrade is finished.",
+    {.statement = "The previous release can open the directories until the upgrade is finished.",
      .page = "docs/operate/upgrading.md#going-back",
      .judge = "no_abort",
-     .mutant = "upgrade_new_field_in_metadata"},
+     .mutant = "upgrade_time_changes_its_field"},
     {.statement = "The upgrade cannot be finished while a member runs an older release.",
      .page = "docs/operate/upgrading.md#finishing",
      .test = "service_test "
-             "Dispatcher.the_upgrade_is_not_finished_while_a_member_runs_the_first_release",
+             "Dispatcher.the_upgrade_is_not_finished_while_a_member_runs_the_previous_release",
      .why_no_seed = "runs with an earlier release have no clients"},
 
     // The following guarantees concern services, which are state machines replicated by the log.

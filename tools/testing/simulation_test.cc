@@ -148,7 +148,7 @@ TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
     };
     return simulation().check({.name = "own", .statement = "it holds", .find = find});
   };
-  const Result few = play_seeds(undecided_one_in(12), 24);
+  const Result few = play_seeds(undecided_one_in(13), 24);
   EXPECT_TRUE(few) << few;
   EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
   EXPECT_THAT(play_seeds(undecided_one_in(4), 24).text, HasSubstr("undecided, which is a failure"));

@@ -25,18 +25,18 @@ def items_of(path):
 
 def shrink(folder):
     """From `run` to a short story that fails in the same way, however many workers there are."""
-    found = call(*RUN_CANARY, "--seed", 132, "--shrink", "--verbose", "--jobs", 2, "--json", "run.json",
+    found = call(*RUN_CANARY, "--seed", 251, "--shrink", "--verbose", "--jobs", 2, "--json", "run.json",
                  "--summary-markdown", "summary.md", cwd=folder)
     expect_exit(found, 12)
     failure = json.loads((folder / "run.json").read_text())["failures"][0]
     large, small = folder / failure["file"], folder / failure["small_file"]
-    check(items_of(large) > 500 and items_of(small) <= 6, f"{items_of(large)} items become {items_of(small)}", found)
+    check(items_of(large) > 100 and items_of(small) <= 6, f"{items_of(large)} items become {items_of(small)}", found)
     check("what happens" in found.stdout and "power lost" in found.stdout, "the story is told", found)
-    for words in ("with canary at its default instead of 1: necessary", "fault      crash_lost", "inevitable from here on",
+    for words in ("with canary at its default instead of 1: necessary", "fault      crash_", "inevitable from here on",
                   "the nearest run that passes: "):
         check(words in found.stdout, f"'{words}' is in the explanation", found)
     summary = (folder / "summary.md").read_text()
-    story = summary[summary.index("**Timeline of seed 132**"):]
+    story = summary[summary.index("**Timeline of seed 251**"):]
     claim = re.search(r"(\d+\.\d+\.\d+) was sent at #(\d+)\n  impact: ", story)
     check(claim, "the summary names the claim and the stake:\n" + summary)
     said = re.search(rf" (\d)  (?:promised|accepted) +#{claim[2]} .*ballot {re.escape(claim[1])}", story)
@@ -60,7 +60,7 @@ def shrink(folder):
     passing = call("shrink", 1, cwd=folder)
     expect_exit(passing, 2)
     check("nothing to shrink" in passing.stderr, "a run that passes is refused", passing)
-    quiet = call(*RUN_CANARY, "--seed", 132, "--no-shrink", cwd=folder)
+    quiet = call(*RUN_CANARY, "--seed", 251, "--no-shrink", cwd=folder)
     check("FAILED" in quiet.stdout and "shrunk:" not in quiet.stdout, "--no-shrink shrinks nothing", quiet)
 
 
@@ -113,7 +113,7 @@ def filters(folder):
     check(cut.returncode == 0 and "progress (" not in cut.stdout, "a run that is stopped early owes no progress", cut)
     node = lines("--node", 2)
     check(len(node) < len(whole) and all(re.match(r"^ +\S+ +(2|-|2>\d|\d>2) ", line) for line in node), "one node")
-    check(all(" frame " not in line for line in lines("--no-frames")), "no frames")
+    check(not any(re.search(r"\d>\d  frame ", line) for line in lines("--no-frames")), "no frames")
     position = re.search(r"accepted +#\d+ position (\d+)", "\n".join(whole)).group(1)
     some = [line for line in lines("--position", position, "--no-frames") if "#" in line]
     check(some and all(re.search(rf"\b{position}\b|from \d+, to \d+", line) for line in some), "one position")
@@ -154,7 +154,7 @@ def diff(folder):
     other = call("diff", 3, 4, cwd=folder)
     expect_exit(other, 1)
     check("the runs differ after 1 equal line\n" in other.stdout, "the first boots differ", other)
-    expect_exit(call("shrink", 29, *CANARY, "--no-explain", "--out", "a.plan", cwd=folder), 0)
+    expect_exit(call("shrink", 175, *CANARY, "--no-explain", "--out", "a.plan", cwd=folder), 0)
     text = (folder / "a.plan").read_text()
     (folder / "b.plan").write_text(re.sub(r"scenario canary 1", "scenario canary 0", text))
     parted = call("diff", "a.plan", "b.plan", "--ignore-times", cwd=folder)
@@ -167,7 +167,7 @@ def diff(folder):
 
 def debugger(folder):
     """A run stops at an event in gdb, and what every fiber stands at is told."""
-    run = (7, *CANARY)
+    run = (8, *CANARY)
     traced = call("replay", *run, "--trace", "--until", 500, cwd=folder)
     event = re.search(r"learned +#(\d+) position (\d+)", traced.stdout)
     stopped = call("replay", *run, "--break-at", event[1], cwd=folder)

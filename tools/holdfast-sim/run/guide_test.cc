@@ -25,6 +25,7 @@ TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
                       Point::kFeedRefused,
                       Point::kListenerFed,
                       Point::kFetchCut,
+                      Point::kListMigrated,
                       Point::kScrubbed};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);

@@ -79,6 +79,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"timely", "elector coordinator fill"},
     {"restored", "storage replica"},
     {"first_attempt", "reader catch-up"},
+    {"migrated", "start members"},
 };
 
 // Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt

@@ -79,8 +79,10 @@ tl::expected<Targets, std::string> find_target(std::string_view name) {
         "shows, such as kFillAdopts, or a file such as protocol/recovery/recovery.cc");
   }
   Targets targets = points_of_file(name);
-  if (targets.empty() && name.find('/') == std::string_view::npos) {
-    targets = points_of_file("protocol/" + std::string(name));
+  for (const std::string_view file : files_with_points()) {
+    const std::string folder(file.substr(0, file.rfind('/') + 1));
+    if (name.find('/') == std::string_view::npos)
+      targets.merge(points_of_file(folder + std::string(name)));
   }
   if (!targets.empty()) return targets;
   return tl::unexpected(
