@@ -36,7 +36,8 @@ std::string state_of(ScriptCluster& stage, NodeId id) {
   text += fmt::format(
       " promised={} begin={}", to_text(metadata.promised), image.begin().position.value);
   if (image.begin().made_at) text += fmt::format(" begin_at={}", image.begin().made_at->value);
-  if (metadata.list) text += " members=" + list_text(*metadata.list);
+  // The first list only repeats the command `cluster`.
+  if (metadata.list && metadata.list->version > 1) text += " members=" + list_text(*metadata.list);
   text += image.end() ? fmt::format(" end={}", image.end()->value) : " empty";
   std::string_view separator = " learned=";
   for (const Interval& run : image.learned_intervals()) {

@@ -196,7 +196,8 @@ std::string body_text(const RecallRequest&) {
 }
 
 std::string body_text(const RecallReply& m) {
-  return m.watermark ? "your disk had " + watermark_text(*m.watermark) : "nothing of you";
+  if (m.watermark) return "your disk had " + watermark_text(*m.watermark);
+  return m.mark ? "I have a mark of you" : "nothing of you";
 }
 
 std::string body_text(const FeedRequest& m) {
