@@ -4,7 +4,7 @@ holdfast_layer(log_explore
           store_trace.h trial.h voting_memory.h
   SOURCES configurations.cc disk_image.cc exploration.cc file_store.cc log_node_factory.cc log_oracle.cc machine.cc
           storage_check.cc store_trace.cc trial.cc voting_memory.cc
-  DEPS env explore fiber protocol storage sim properties
+  DEPS env explore fiber protocol storage sim properties run_plan
   LIBS fmt::fmt)
 
 holdfast_rest_is_for_developers()

@@ -254,9 +254,29 @@ void audit(const Configuration& configuration) {
   EXPECT_GT(explored.audits, 0u);
 }
 
+Configuration unmarked(const std::string& name) {
+  Configuration configuration = *std::ranges::find(configurations(), name, &Configuration::name);
+  configuration.node_factory.keeps_marks = false;
+  return configuration;
+}
+
 TEST(Audits, OfTheLog) {
-  for (const Configuration& configuration : configurations())
-    if (configuration.name == "running" || configuration.name == "boot-2") audit(configuration);
+  for (const char* const name : {"running", "boot-2"})
+    audit(unmarked(name));
+}
+
+TEST(Audits, OfMarks) {
+  Configuration running = *std::ranges::find(configurations(), "running", &Configuration::name);
+  running.bounds.budget = {.operations = {0, 1}, .crashes = 1};
+  audit(running);
+  running.bounds.budget = {.wipes = 1};
+  audit(running);
+}
+
+TEST(Audits, OfTheMigration) {
+  Configuration migration = unmarked("migration");
+  migration.bounds.budget.crashes = 0;
+  audit(migration);
 }
 
 // Audits fibers that wait for answers, ballots and timers, in elections, reads, catch-ups and
@@ -264,8 +284,7 @@ TEST(Audits, OfTheLog) {
 // nothing more.
 #ifndef __SANITIZE_ADDRESS__
 TEST(Audits, OfTheLogWithWhatTakesManyWaits) {
-  const auto& all = configurations();
-  Configuration running = *std::ranges::find(all, "running", &Configuration::name);
+  Configuration running = unmarked("running");
   running.bounds.links = explore::Links::kConnections;
   using Operations = std::vector<LogOperation>;
   const auto with = [&](const Operations& operations, std::uint8_t wipes, std::uint8_t alarms) {

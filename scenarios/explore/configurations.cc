@@ -54,6 +54,18 @@ Bounds blank_bounds() {
   return all;
 }
 
+// `node` loses its disk, boots, asks all members but member 1, and gets the member list from member
+// 2.  The orders of these frames would only multiply the states.
+void lose_disk(std::vector<Command>& script, explore::Node node) {
+  script.push_back(command(What::kWipe, node));
+  script.push_back(command(What::kBoot, node));
+  for (explore::Node other = 1; other < 5; ++other) {
+    if (other != node)
+      script.push_back({.what = What::kDeliver, .node = node, .operation = 0, .to = other});
+  }
+  script.push_back({.what = What::kDeliver, .node = 1, .operation = 0, .to = node});
+}
+
 // Adds configurations of five members, of which one or two lose their disks while a position is
 // undecided.  They run with the rules of incarnations, or without them as in Mesos.
 void add_lost_disks(std::vector<Configuration>& all) {
@@ -61,7 +73,7 @@ void add_lost_disks(std::vector<Configuration>& all) {
   std::vector<Command> lost_vote = running_script(5, 0);
   lost_vote.push_back(perform_command(LogOperation::kAppend, 0));
   lost_vote.push_back({.what = What::kDeliver, .node = 0, .operation = 0, .to = 4});
-  lost_vote.push_back(command(What::kWipe, 4));
+  lose_disk(lost_vote, 4);
   Bounds lost = bounds(1, 1);
   lost.budget.alarms = 1;
   lost.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b01000;
@@ -95,11 +107,10 @@ void add_lost_disks(std::vector<Configuration>& all) {
   // disk as well.
   constexpr std::uint32_t kOthers = 0b11110;
   std::vector<Command> lost_votes = std::move(lost_vote);
-  lost_votes.push_back(command(What::kBoot, 4));
   const Command settle_without_1{
       .what = What::kSettle, .node = 0, .operation = 0, .to = 0, .among = kOthers};
   lost_votes.push_back(settle_without_1);
-  lost_votes.push_back(command(What::kWipe, 2));
+  lose_disk(lost_votes, 2);
   std::vector<Command> ghost_votes = lost_votes;
   ghost_votes.push_back(command(What::kCrash, 0));
   few.where.boots = 0b00100;
@@ -128,17 +139,17 @@ void add_older_copy(std::vector<Configuration>& all) {
   second.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b100;
   second.where.operations[static_cast<std::size_t>(LogOperation::kAppend)] = 0b100;
   second.where.crashes = 0b010;
-  all.push_back({.name = "older-copy",
+  all.push_back({.name = "marked-copy",
                  .text = "members 1 and 2 have an entry that member 3 has not received; member 2's "
                          "disk reverts to a copy without it, and member 3 may be elected",
                  .node_factory = {.older_copies = true},
                  .script = std::move(script),
                  .bounds = second});
-  Configuration marked = all.back();
-  marked.name = "marked-copy";
-  marked.text = "as 'older-copy', in format 3, where members check each other's boots";
-  marked.node_factory.format = kFormat3;
-  all.push_back(std::move(marked));
+  Configuration unmarked = all.back();
+  unmarked.name = "older-copy";
+  unmarked.text = "as 'marked-copy', but only watermarks can reveal the copy";
+  unmarked.node_factory.keeps_marks = false;
+  all.push_back(std::move(unmarked));
 }
 
 // Adds configurations in which member 1 has sent several entries as one batch while member 2 runs
@@ -370,6 +381,19 @@ void add_damage(std::vector<Configuration>& all) {
                  .bounds = damaged});
 }
 
+void add_migration(std::vector<Configuration>& all) {
+  Bounds migrating = bounds(1, 0, 1);
+  migrating.links = explore::Links::kConnections;
+  migrating.where.operations[static_cast<std::size_t>(LogOperation::kElect)] = 0b001;
+  migrating.where.crashes = 0b001;
+  all.push_back({.name = "migration",
+                 .text = "as 'empty', with old directories that have no member list; member 1 "
+                         "may be elected, write one, and crash",
+                 .node_factory = {.format = kUnstatedFormat},
+                 .script = boots(3),
+                 .bounds = migrating});
+}
+
 std::vector<Configuration> all_configurations() {
   std::vector<Configuration> all;
   all.push_back({.name = "boot",
@@ -412,6 +436,10 @@ std::vector<Configuration> all_configurations() {
   add_split_runs(all);
   add_electors(all);
   add_damage(all);
+  add_migration(all);
+  // Mesos has no marks.
+  for (Configuration& each : all)
+    if (each.name.starts_with("mesos_")) each.node_factory.keeps_marks = false;
   std::sort(all.begin(), all.end(), [](const Configuration& a, const Configuration& b) {
     return a.name < b.name;
   });

@@ -23,17 +23,19 @@ const Configuration& named(const std::string& name) {
   return configurations().front();
 }
 
-// The cases are small, because the reference engine is slow.
+// The cases are small, and most have no marks, because the reference engine is slow.
 struct Case {
   const char* name;
   const char* configuration;
   std::function<void(explore::Bounds&, ExploreOptions&)> change;
+  bool keeps_marks = false;
 };
 
 class Engines : public testing::TestWithParam<Case> {};
 
 TEST_P(Engines, MeetTheSameStates) {
   Configuration configuration = named(GetParam().configuration);
+  configuration.node_factory.keeps_marks = GetParam().keeps_marks;
   ExploreOptions options;
   GetParam().change(configuration.bounds, options);
   const Explored memo = explore_log(configuration, options, {});
@@ -156,6 +158,21 @@ const Case kCases[] = {
          [](auto& bounds, auto&) {
            connect(bounds, {.operations = {1, 1}});
          }},
+    {.name = "marks_and_crashes",
+     .configuration = "running",
+     .change =
+         [](auto& bounds, auto&) {
+           connect(bounds, {.operations = {0, 1}, .crashes = 1});
+         },
+     .keeps_marks = true},
+    {.name = "marks_and_wipes",
+     .configuration = "running",
+     .change =
+         [](auto& bounds, auto&) {
+           connect(bounds, {.wipes = 1});
+           bounds.budget.operations = {};
+         },
+     .keeps_marks = true},
 #ifndef __SANITIZE_ADDRESS__
     // These cases are too large for ASan, which makes them ten times as slow.
     {.name = "connections_crashes_and_wipes",
@@ -246,6 +263,8 @@ struct LeftOut {
   const char* configuration;
   explore::Budget budget;
   explore::Links links = explore::Links::kUnordered;
+  // With marks, only answers to an earlier boot are dead frames.
+  bool keeps_marks = false;
 };
 
 class Reductions : public testing::TestWithParam<LeftOut> {
@@ -254,6 +273,7 @@ class Reductions : public testing::TestWithParam<LeftOut> {
     Configuration configuration = named(GetParam().configuration);
     configuration.bounds.budget = GetParam().budget;
     configuration.bounds.links = GetParam().links;
+    configuration.node_factory.keeps_marks = GetParam().keeps_marks;
     return explore_log(configuration, options, {});
   }
 
@@ -322,6 +342,11 @@ const LeftOut kLeftOut[] = {
      .configuration = "grow",
      .budget = kGrowth,
      .links = explore::Links::kConnections},
+    {.name = "marks_on_connections",
+     .configuration = "running",
+     .budget = {.operations = {0, 1}, .wipes = 1},
+     .links = explore::Links::kConnections,
+     .keeps_marks = true},
     {.name = "cut_on_connections",
      .configuration = "running",
      .budget = {.operations = {1}, .cuts = 1},
@@ -368,6 +393,7 @@ TEST(Gaps, TheWinnersBallot) {
 
 TEST(Orders, MeetTheSameStates) {
   Configuration configuration = named("running");
+  configuration.node_factory.keeps_marks = false;
   configuration.bounds.budget.duplicates = 1;
   const Explored breadth = explore_log(configuration, {}, {});
   const Explored depth = explore_log(configuration, {.order = explore::Order::kDepthFirst}, {});

@@ -86,7 +86,9 @@ StoreResult<std::size_t> FileStore::erase_below(Position bound, std::size_t reco
   auto wanted = model_.erase_below(bound, records_max);
   if (!wanted && model_.disk().bytes() == before) return wanted;
   const auto erased = machine_.erase_below(bound, records_max);
-  expect(erased && (!wanted || *erased == *wanted), "erase_below");
+  // The counts differ, because LevelDB also has summaries and notes, and one record for a whole
+  // run. A member only asks whether records are left.  survivors() compares the contents.
+  expect(erased && (!wanted || (*erased < records_max) == (*wanted < records_max)), "erase_below");
   return wanted ? erased : wanted;
 }
 

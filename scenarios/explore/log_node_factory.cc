@@ -1,6 +1,8 @@
 #include "scenarios/explore/log_node_factory.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "protocol/env/check.h"
@@ -14,6 +16,7 @@
 #include "scenarios/cluster/client_events.h"
 #include "scenarios/cluster/wanted_members.h"
 #include "scenarios/explore/disk_image.h"
+#include "scenarios/plan/older_directories.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -44,6 +47,75 @@ struct Life {
   const explore::Image& image;
 };
 
+// Passes events on, and adds coverage points to `reached` unless that is null.
+class PointCollector final : public Tracer {
+ public:
+  PointCollector(Tracer& events, std::set<Point>* reached) : events_(events), reached_(reached) {}
+
+  void record(EventKind kind,
+              std::initializer_list<std::uint64_t> words,
+              std::string_view bytes) override {
+    events_.record(kind, words, bytes);
+  }
+
+  void reach(Point point) override {
+    if (reached_ != nullptr) reached_->insert(point);
+  }
+
+ private:
+  Tracer& events_;
+  std::set<Point>* reached_;
+};
+
+// A member pauses between two questions for another member's boot (Witness::ask_for_boot()).  In
+// the model checker, time passes only at an alarm, so an idle member would never ask again.  This
+// clock therefore skips the pause whenever another member turns out to have restarted.  It also
+// offers an alarm to a member that holds frames, so that a fair run lets the pause end.
+class PauseClock final : public Clock {
+ public:
+  PauseClock(Clock& alarms, Duration pause) : alarms_(alarms), pause_(pause) {}
+
+  Instant now() const override { return alarms_.now() + ahead_; }
+
+  void set_alarm(Instant at) override {
+    alarm_ = at;
+    alarms_.set_alarm(at == Instant::never() ? at : alarms_.now() + (std::max(at, now()) - now()));
+  }
+
+  // Call before the member handles the frame.
+  void hear(const Frame& frame) {
+    const auto envelope = Codec().decode(*frame);
+    if (!envelope || !envelope->count) return;
+    std::set<std::uint64_t>& boots = boots_[envelope->sender];
+    if (!boots.insert(envelope->boot.value).second || boots.size() == 1) return;
+    ahead_ = ahead_ + pause_;
+    set_alarm(alarm_);
+  }
+
+  // Call before the member handles an alarm.
+  void ring() { alarm_ = Instant::never(); }
+
+  void offer_alarm() {
+    if (alarm_ == Instant::never()) set_alarm(now() + pause_);
+  }
+
+  void add_state(StateHash& hash) const {
+    if (!boots_.empty()) hash.add(alarm_);
+    for (const auto& [member, boots] : boots_) {
+      hash.add(member);
+      for (const std::uint64_t boot : boots)
+        hash.add(boot);
+    }
+  }
+
+ private:
+  Clock& alarms_;
+  Duration pause_;
+  Duration ahead_;
+  Instant alarm_ = Instant::never();
+  std::map<NodeId, std::set<std::uint64_t>> boots_;
+};
+
 class LogActor final : public explore::Actor {
  public:
   LogActor(NodeOptions options,
@@ -58,9 +130,11 @@ class LogActor final : public explore::Actor {
         wanted_(node_factory.wanted),
         run_(options.self == NodeId{1} ? node_factory.run : 1),
         lines_(ports.network, options.self, life.number),
+        clock_(ports.clock, options.resend_min / 4),
+        points_(ports.tracer, node_factory.reached),
         store_(store_of(life.image, node_factory)),
         node_(std::move(options),
-              Ports{ports.clock, ports.network, ports.disk, ports.random, ports.tracer, &lines_},
+              Ports{clock_, ports.network, ports.disk, ports.random, points_, &lines_},
               store_,
               {.ready = nullptr, .stopped = [this](const StoreError&) { ended_ = true; }},
               &stacks),
@@ -73,18 +147,24 @@ class LogActor final : public explore::Actor {
 
   void on_frame(const Frame& frame) override {
     if (!sim::SimNonVoterNetwork::carries(frame)) {
+      if (node_.options().keeps_marks && !node_.deaf_to(frame, Losses::kDisks)) clock_.hear(frame);
       node_.on_frame(frame);
+      if (node_.holds_frames()) clock_.offer_alarm();
     } else if (const auto heard = lines_.hear(frame)) {
       node_.on_line(heard->line, heard->frame);
     }
   }
 
-  void on_alarm() override { node_.on_alarm(); }
+  void on_alarm() override {
+    clock_.ring();
+    node_.on_alarm();
+  }
 
   void watch_states() override {
     node_.watch_states([this](StateHash& hash) {
       store_->add_state(hash);
       lines_.add_state(hash);
+      clock_.add_state(hash);
       hash.add(std::uint64_t{busy_} << 1 | std::uint64_t{has_writer_});
       hash.add(last_);
     });
@@ -309,6 +389,8 @@ class LogActor final : public explore::Actor {
   std::uint64_t run_;
   bool ended_ = false;
   sim::SimNonVoterNetwork lines_;
+  PauseClock clock_;
+  PointCollector points_;
   std::shared_ptr<ExploredStore> store_;
   Node node_;
   Log::Writer writer_;
@@ -374,7 +456,7 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
     options.elections = Elections::kByElector;
     options.election_timeout = options.heartbeat_interval * std::int64_t{options_.election_timeout};
   }
-  options.first_format = options_.format;
+  options.keeps_marks = options_.keeps_marks;
   options.mesos_compat = options_.compat;
   options.auto_initialise = options_.blank ? AutoInitialise::kOn : AutoInitialise::kOff;
   // Under Mesos' rule for recovery (`d2`), ballots contain `disks_lost`.  It differs for each boot,
@@ -387,10 +469,10 @@ NodeOptions LogNodeFactory::options_of(explore::Node node, std::uint32_t life) c
 
 explore::Image LogNodeFactory::first_image(explore::Node node) const {
   if (options_.blank || is_newcomer(node)) return {};
+  WriteBatch initial = initial_batch(options_of(node, 1), Position{});
+  if (options_.format != kNewestFormat) make_older(initial, options_.format);
   DiskImage disk;
-  disk.apply(initial_batch(options_of(node, 1), Position{}));
-  if (options_.run > 1) disk.metadata->confirmed_format = kFormat3;
-  if (options_.damages) disk.metadata->confirmed_format = kFormat4;
+  disk.apply(initial);
   return disk.bytes();
 }
 

@@ -5,10 +5,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "protocol/fiber/stack_pool.h"
+#include "protocol/model/member_list.h"
+#include "protocol/model/points.h"
 #include "protocol/replica/options.h"
 
 #include "sim/explore/fair_run.h"
@@ -67,9 +70,11 @@ struct LogNodeFactoryOptions {
   // detect such a copy, each member that starts asks the others for the latest state of its disk
   // that they know of.
   bool older_copies = false;
-  // The format in which the log is initialised.
-  std::uint32_t format = kFormat2;
-  // The number of entries of each append at member 1.  Above 1, LevelDB stores runs in any format.
+  // The format of the directories with which the members begin (make_older()).
+  std::uint32_t format = kNewestFormat;
+  // See NodeOptions::keeps_marks.  Marks multiply the states with every restart.
+  bool keeps_marks = true;
+  // The number of entries of each append at member 1.
   std::uint8_t run = 1;
   // If not null, the changes that the stores make are recorded here.  Must outlive the node
   // factory.
@@ -78,9 +83,11 @@ struct LogNodeFactoryOptions {
   // the files while a member is down.  Must outlive the node factory.  If null, members use the
   // in-memory disk model (CheckedStore).
   KeptFiles* files = nullptr;
-  // See LogOperation::kDamage.  The stores then keep lost positions in any format of the log,
-  // because the marks of format 3 multiply the states with every restart.
+  // See LogOperation::kDamage.
   bool damages = false;
+  // If not null, the coverage points that members reach are added here.  Must outlive the node
+  // factory.
+  std::set<Point>* reached = nullptr;
 };
 
 // Returns the goal of the liveness check: all members are able to vote, then an election is won,

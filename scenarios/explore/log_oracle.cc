@@ -312,8 +312,8 @@ class Trial {
     return {};
   }
 
-  // Returns true if no member has promised or voted yet.  A log that is created in format 3 stores
-  // its first member list in that state, so that list needs no confirmation by a quorum.
+  // Returns true if no member has promised or voted yet.  A new log stores its first member list
+  // in that state, so that list needs no confirmation by a quorum.
   bool is_unused() const {
     for (const Memory::Member& member : memory_.members)
       for (const auto& [incarnation, acceptor] : member.acceptors)
@@ -338,7 +338,7 @@ class Trial {
   // to `upto`.  Either is a promise for all positions, which matters only once the members change.
   void settled(Memory::Ballot ballot, Memory::Position upto, bool whole) {
     if (whole) self().confirmed = {.ballot = ballot, .upto = upto, .version = self().version};
-    if (!whole && memory_.lists.size() == 1) return;
+    if (!whole && !memory_.have_members_changed()) return;
     for (auto& [position, spot] : acceptor().spots) {
       const auto chosen = memory_.chosen.find(position);
       const bool is_open = chosen == memory_.chosen.end();

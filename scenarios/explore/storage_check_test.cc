@@ -13,6 +13,7 @@ Explored explored_with_stores(const char* name, std::uint8_t appends, std::uint8
   for (Configuration configuration : configurations()) {
     if (configuration.name != name) continue;
     configuration.bounds.budget.operations = {0, appends, truncations};
+    configuration.bounds.links = explore::Links::kConnections;
     ExploreOptions options;
     options.trace_stores = true;
     return explore_log(configuration, options, {});

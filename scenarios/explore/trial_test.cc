@@ -86,6 +86,9 @@ const Budgeted kBudgets[] = {
     {.name = "leaves",
      .budget = {.operations = {2, 1, 0, 0, 0, 0, 0, 0, 1}, .crashes = 3},
      .configuration = "shrink"},
+    {.name = "migrations",
+     .budget = {.operations = {2, 1}, .alarms = 1, .crashes = 2},
+     .configuration = "migration"},
     {.name = "errors", .budget = {.operations = {1, 2, 1}, .crashes = 1, .disk_errors = 1}},
 };
 

@@ -1,5 +1,6 @@
 #include "scenarios/explore/voting_memory.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "protocol/env/check.h"
@@ -125,6 +126,11 @@ VotingMemory::Member read_member(Reader& in) {
 }
 
 }  // namespace
+
+bool VotingMemory::have_members_changed() const {
+  return std::ranges::any_of(
+      lists, [this](const auto& each) { return each.second.members != lists.at(0).members; });
+}
 
 std::string VotingMemory::bytes() const {
   Writer out;

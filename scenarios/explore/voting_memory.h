@@ -138,6 +138,9 @@ struct VotingMemory {
 
   bool operator==(const VotingMemory&) const = default;
 
+  // Returns true if any list has other members than the initial ones.
+  bool have_members_changed() const;
+
   std::string bytes() const;
 
   // Deserialises a VotingMemory.  Requires: `bytes` was returned by bytes().

@@ -65,7 +65,7 @@ def by_calibration(program, name, folder):
 
 def by_exploration(program, folder):
     configuration, budget = EXPLORED
-    run([program, "explore", configuration, "--budget", budget, "--json", "explore.json"], folder)
+    run([program, "explore", configuration, "--budget", budget, "--marks", "off", "--json", "explore.json"], folder)
     found = json.loads((pathlib.Path(folder) / "explore.json").read_text())
     return {"what": f"holdfast: the log, {configuration} {budget}", "states": found["states"],
             "transitions": found["transitions"], "seconds": found["seconds"], "bytes": found["visited_bytes"] / found["states"]}

@@ -42,8 +42,34 @@ AT_1 = ("--where", "elect=1,append=1,crash=1")
 # Member 1 is elected twice, and crashes between; a connection ends.
 CUT = ("elect=2,append=2,crash=1,cut=1", *AT_1)
 
-# Where it begins, what may happen, and flags.
-EXPLORATIONS = [
+# Where it begins, what may happen, and flags.  In these, members keep marks, as in every cluster.
+MARKED = [
+    # A crash, a partition, a truncation during a catch-up, and a lost disk.
+    ("running", "elect=1,crash=1", *CONNECTIONS, *LIVENESS),
+    ("running", "elect=1,append=1,cut=1", *CONNECTIONS),
+    ("running", "append=1,truncate=1,catchup=1", *CONNECTIONS),
+    ("running", "append=1,wipe=1", *CONNECTIONS, *LIVENESS),
+    ("migration", "elect=1,crash=1", *LIVENESS),
+    ("running", "append=2"),
+    ("running", "append=2,crash=1"),
+    ("running", "append=2,duplicate=1"),
+    ("running", "append=2,truncate=1"),
+    ("running", "append=2,error=1"),
+    ("running", "elect=1", *SLOW_DISKS, *CONNECTIONS),
+    ("two-terms", "append=3"),
+    ("pieces", "read=1,trim=1"),
+    ("failover", "append=1,alarm=3", *LIVENESS),
+]
+
+
+def unmarked(explorations):
+    """Turns the marks off, where the configuration has any."""
+    return [each if each[0].startswith(("mesos_", "older-copy")) else (*each, "--marks", "off")
+            for each in explorations]
+
+
+EXPLORATIONS = MARKED + unmarked([
+    ("migration", "elect=1,append=1,crash=1", "--where", "crash=1+2+3"),
     ("boot", "elect=1"),
     ("boot", "elect=1,append=1"),
     ("boot", "elect=1,crash=1"),
@@ -53,16 +79,11 @@ EXPLORATIONS = [
     ("damaged", "elect=1,append=1,damage=2"),
     ("damaged", "elect=1,append=1,damage=2,crash=1"),
     ("damaged", "elect=1,append=1,truncate=1,damage=2"),
-    ("running", "append=2"),
-    ("running", "append=2,crash=1"),
     ("running", "append=2,crash=2"),
-    ("running", "append=2,duplicate=1"),
     ("running", "append=2,crash=1,duplicate=1"),
-    ("running", "append=2,truncate=1"),
     ("running", "append=3,crash=1"),
     ("running", "append=2,read=1"),
     ("running", "append=1,truncate=1,catchup=1"),
-    ("running", "append=1,wipe=1,alarm=1"),
     ("running", "elect=1"),
     ("running", "elect=1,crash=1", *LIVENESS),
     ("running", "elect=1,duplicate=1"),
@@ -76,14 +97,8 @@ EXPLORATIONS = [
     ("running", "append=2,truncate=1,catchup=1", *CONNECTIONS),
     ("empty", "elect=2,append=2", *CONNECTIONS, *DEPTH),
     ("elected", "elect=1,append=2,crash=1", *CONNECTIONS),
-    ("running", "append=2,wipe=1,alarm=1", *CONNECTIONS, *LIVENESS),
-    ("two-terms", "append=3"),
     ("two-terms", "append=3,crash=1"),
     ("blank", "alarm=0", *LIVENESS),
-    ("blank", "crash=1", *LIVENESS),
-    ("blank", "wipe=1", *LIVENESS),
-    ("blank", "crash=1,alarm=1", *CONNECTIONS, *LIVENESS),
-    ("running", "append=2,error=1"),
     ("running", "append=2,truncate=1,error=1", *CONNECTIONS),
     ("running", "elect=1,append=1,error=1", *CONNECTIONS),
     ("elected", "elect=1,append=2,error=1", *CONNECTIONS, *DEPTH),
@@ -91,15 +106,12 @@ EXPLORATIONS = [
     ("running", "elect=1,append=1,retry=1", *CONNECTIONS),
     ("elected", "elect=1,append=1,retry=1,crash=1", *CONNECTIONS),
     ("running", "append=1,wipe=1,crash=1", *CONNECTIONS),
-    ("empty", "elect=1,append=1,wipe=1", *CONNECTIONS, *DEPTH),
     ("boot-2", "elect=1,append=1,crash=1"),
     ("duel", "elect=2", *CONNECTIONS),
     ("duel", "elect=1,append=1", *CONNECTIONS),
     ("impatient", "append=2,alarm=8", *CONNECTIONS),
     ("truncated", "catchup=1,crash=1"),
-    ("pieces", "read=1,trim=1"),
     ("running", "append=2,crash=1", *SLOW_DISKS),
-    ("running", "elect=1", *SLOW_DISKS, *CONNECTIONS),
     ("mesos_g1", "elect=1,append=2,crash=1"),
     ("mesos_g1", "elect=1,append=1,crash=1", *AT_1),
     ("mesos_g1", *CUT, *FROM_BOOT, *CONNECTIONS),
@@ -119,15 +131,10 @@ EXPLORATIONS = [
     ("wiped-in-change", "elect=1,alarm=2", *CONNECTIONS),
     ("replace", "change=1", *CONNECTIONS),
     ("older-copy", "elect=1,append=1", *CONNECTIONS),
-    ("marked-copy", "elect=1,append=0", *CONNECTIONS),
     # The members elect by themselves.
     ("elector", "disconnect=2,alarm=1,crash=1", *LIVENESS),
     ("elector", "append=1,disconnect=2,alarm=1"),
-    ("failover", "append=1,alarm=3", *LIVENESS),
-    # Members 2 and 3 are alike while 1 coordinates: pairs with as many states.
-    *(("elected", "elect=1,append=1,wipe=1", "--where", f"elect={elected},wipe={lost}", *CONNECTIONS, *DEPTH)
-      for elected, lost in ((2, 1), (3, 1), (2, 2), (3, 3), (2, 3), (3, 2))),
-]
+])
 
 # Two elections, one of them in the script: by who is elected and whose disk is lost.  Members 2 and 3 are alike, so the
 # parts in which 3 is elected are left out: they mirror those in which 2 is.
@@ -157,7 +164,16 @@ CLOSED = [
 ]
 
 # Minutes each; repeated with --slow.
-SLOW = [
+SLOW = [("marked-copy", "elect=1,append=0", *CONNECTIONS)] + unmarked([
+    ("running", "append=1,wipe=1,alarm=1"),
+    ("running", "append=2,wipe=1,alarm=1", *CONNECTIONS, *LIVENESS),
+    ("blank", "crash=1", *LIVENESS),
+    ("blank", "wipe=1", *LIVENESS),
+    ("blank", "crash=1,alarm=1", *CONNECTIONS, *LIVENESS),
+    ("empty", "elect=1,append=1,wipe=1", *CONNECTIONS, *DEPTH),
+    # Members 2 and 3 are alike while 1 coordinates: pairs with as many states.
+    *(("elected", "elect=1,append=1,wipe=1", "--where", f"elect={elected},wipe={lost}", *CONNECTIONS, *DEPTH)
+      for elected, lost in ((2, 1), (3, 1), (2, 2), (3, 3), (2, 3), (3, 2))),
     ("empty", "elect=2,append=2,duplicate=1", *CONNECTIONS, *DEPTH),
     ("empty", "elect=2,append=2,crash=1", *CONNECTIONS, *DEPTH),
     *WIPES,
@@ -167,7 +183,7 @@ SLOW = [
     ("shrink", "elect=1,change=1,crash=1", *CONNECTIONS),
     # With the repair out.
     ("mesos_g1", "elect=2,append=1,crash=1", *AT_1, *FROM_BOOT),
-]
+])
 
 
 # What both engines must say; the sums tell which states, and not only how many.
@@ -343,8 +359,8 @@ def check_storage(program, most, only, resume):
 
 def path_of(configuration, budget, *flags):
     words = [configuration, *budget.replace("=", "").split(",")]
-    named = [flag.removeprefix("--") for flag in flags if flag not in ("--links", "--order", "--where", "--disks")]
-    words += [word.replace("=", "@").replace(",", "+") for word in named]
+    named = [flag.removeprefix("--") for flag in flags if flag not in ("--links", "--order", "--where", "--disks", "off")]
+    words += [word.replace("=", "@").replace(",", "+").replace("marks", "unmarked") for word in named]
     return FOLDER / ("+".join(words) + ".json")
 
 

@@ -29,6 +29,7 @@ SLOW_DISKS = ("--disks", "slow")
 WALKS = ("--walks", "1000000", "--bug-depth", "4", "--engine", "replay")
 LIVENESS = ("--liveness",)
 STORAGE = ("--storage",)
+UNMARKED = ("--marks", "off")
 
 # Seconds: by so much later an exploration has ended that was asked to.
 SLACK = 150
@@ -107,6 +108,7 @@ EXPLORATIONS = [
     (5, "shrink", "elect=1,change=1,alarm=5", "--where", "alarm=1,elect=2", *CONNECTIONS, *WALKS),
     (2, "lost-votes", "elect=1,append=1,alarm=3", *WALKS),
 ]
+EXPLORATIONS = [(*each, *UNMARKED) for each in EXPLORATIONS]
 
 # What was not found by these may be found by others.
 ALL = hashlib.sha256(json.dumps(EXPLORATIONS).encode()).hexdigest()[:16]
@@ -239,7 +241,7 @@ def shorten(program, walked, limit):
     if not walked.get("happened"):
         return walked | {"walked": True}
     budget, where = budget_of(walked["happened"])
-    flags = ["--where", where] if where else []
+    flags = ["--where", where, *UNMARKED] if where else [*UNMARKED]
     for links in ((), CONNECTIONS):
         found = explore(program, walked["found"][0], budget, [*flags, *links], f"{SHORTEST * seconds_of(limit):.0f}s")
         if found and found["events"]:

@@ -19,12 +19,15 @@ def clean(folder):
     check(first["ending"] == "exhausted" and first["states"] > 1000 and first["assumptions"], "so does the JSON", done)
     check(not any(first["frontier"].values()), f"nothing is left: {first['frontier']}")
     check(first["command"] == "holdfast-sim explore running", f"it says how to repeat it: {first['command']}")
+    check(first["marks"] and "kBootAsked" in first["points"], "members check each other's boots", done)
+    plain, unmarked = certificate(folder, "running", "--marks", "off")
+    check(not unmarked["marks"] and "kBootAsked" not in unmarked["points"] and "keep no marks" in plain.stdout, "or not", plain)
     check(first["reactions"] < first["transitions"], "the code ran once for each local state and event", done)
-    _, deep = certificate(folder, "running", "--order", "depth", "--audit")
+    _, deep = certificate(folder, "running", "--marks", "off", "--order", "depth", "--audit")
     check(deep["audits"] > 0, "merged histories were tried")
-    check(deep["command"] == "holdfast-sim explore running --order depth --audit", f"{deep['command']}")
+    check(deep["command"] == "holdfast-sim explore running --marks off --order depth --audit", f"{deep['command']}")
     for key in ("states", "transitions", "terminals", "states_sum", "terminals_sum"):
-        check(deep[key] == first[key], f"depth first meets the same {key}")
+        check(deep[key] == unmarked[key], f"depth first meets the same {key}")
     small = "--budget", "append=1,duplicate=1"
     _, memo = certificate(folder, "running", *small)
     _, replay = certificate(folder, "running", *small, "--engine", "replay")
@@ -147,7 +150,7 @@ def walks(folder):
 
 def resume(folder):
     """An exploration that is stopped is gone on from, and meets in all what one that is not stopped meets."""
-    what = "running", "--budget", "elect=1,crash=1", "--order", "depth"
+    what = "running", "--budget", "elect=1,crash=1", "--order", "depth", "--marks", "off"
     _, whole = certificate(folder, *what)
     done = call("explore", *what, "--resume", "kept", "--memory", "4", cwd=folder)
     expect_exit(done, 14)
@@ -170,7 +173,7 @@ def resume(folder):
         check(words in refused.stderr and not refused.stdout, "a damaged file is refused", refused)
         check((folder / "kept").read_bytes() == content, "and left as it is")
     (folder / "kept").write_bytes(kept)
-    other = call("explore", "running", "--budget", "elect=1,crash=2", "--order", "depth", "--resume", "kept", cwd=folder)
+    other = call("explore", "running", "--budget", "elect=1,crash=2", "--order", "depth", "--marks", "off", "--resume", "kept", cwd=folder)
     expect_exit(other, 2)
     check('to another exploration: it has budget "elect=1 crash=1", not "elect=1 crash=2"' in other.stderr, "named", other)
     nowhere = call("explore", *what, "--resume", "/dev/null/kept", "--memory", "4", cwd=folder)
@@ -186,7 +189,7 @@ def storage(folder):
     check(tried["tried"] == tried["changes"] > 50 and tried["problem"] == "", "all were tried", done)
     check(tried["losses"] > tried["images"] > tried["kept"] > 0, "in many ways", done)
     check("each change is complete or absent" in done.stdout, "it says so", done)
-    stopped = call("explore", "running", "--budget", "append=2,truncate=1", "--storage", "--time", "1s", cwd=folder)
+    stopped = call("explore", "running", "--budget", "append=2,truncate=1", "--marks", "off", "--storage", "--time", "1s", cwd=folder)
     expect_exit(stopped, 14)
     check("storage: " in stopped.stdout and " of 344 opens" in stopped.stdout, "a limit ends it in order", stopped)
 
@@ -194,7 +197,7 @@ def storage(folder):
 def runs(folder):
     """Runs of two and three that a rival's ballots split are exhausted."""
     for name in ("split-2", "split-3"):
-        done, found = certificate(folder, name)
+        done, found = certificate(folder, name, "--marks", "off")
         check(found["ending"] == "exhausted" and found["states"] > 10_000, f"{name} is exhausted", done)
 
 
@@ -228,6 +231,7 @@ def usage(folder):
                                "--fewest-faults would be more than 1000 explorations"),
                               (["running", "--resume", "kept"], "--resume needs --order depth"),
                               (["running", "--order", "depth", "--liveness", "--resume", "kept"], "cannot be combined with"),
+                              (["running", "--marks", "few"], "'few' is none of on, off"),
                               (["running", "--engine", "steam"], "'steam' is none of memo, replay"),
                               (["running", "--time", "soon"], "'soon' is not a duration")):
         wrong = call("explore", *arguments, cwd=folder)

@@ -28,6 +28,7 @@ Replayed played(const LoadedSchedule& schedule, bool repaired) {
   scenarios::Configuration configuration =
       *std::ranges::find(scenarios::configurations(), model.name, &scenarios::Configuration::name);
   configuration.bounds = model.bounds;
+  configuration.node_factory.keeps_marks = model.schedule_settings.at("marks") == "on";
   if (repaired) configuration.node_factory.compat = {};
   const scenarios::ExploreOptions options{.terms = model.terms, .reductions = model.reductions};
   Explored explored = scenarios::play_events(configuration, options, schedule.events);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -20,7 +21,7 @@ namespace {
 using scenarios::Configuration;
 
 constexpr const char* kAssumptions[] = {
-    "time advances only when an alarm fires, to the time of that alarm",
+    "time advances only to an alarm that fires, and briefly when another member has restarted",
     "random draws are fixed for each boot of a member",
     "a write to the store is atomic (--storage checks this)",
     "what a member's fibers do next depends only on their inputs and their declared state",
@@ -69,7 +70,25 @@ nlohmann::ordered_json tried_json(const scenarios::ReplayVerdict& tried) {
           {"problem", tried.problem}};
 }
 
+// A schedule file states whether the members keep marks.  If it does not, they keep them only in
+// the configuration that is about marks.
+std::string marks_of(const ModelSettings& settings, const Configuration& configuration) {
+  const bool by_default = configuration.node_factory.keeps_marks &&
+                          (!settings.is_replay || configuration.node_factory.older_copies);
+  return settings.get("marks", by_default ? "on" : "off");
+}
+
 struct LogModel final : ExploreModel {
+  Findings findings(const ExploreReport&) const override {
+    const bool keeps_marks = configuration.node_factory.keeps_marks;
+    std::vector<std::string> names;
+    names.reserve(reached.size());
+    for (const Point point : reached)
+      names.emplace_back(points()[static_cast<std::size_t>(point)].name);
+    return {.text = keeps_marks ? "" : "  the members keep no marks\n",
+            .json = {{"marks", keeps_marks}, {"points", names}}};
+  }
+
   Findings cross_check(const ExploreReport& report,
                        const ExploreWatch::Limits& limits) const override {
     const explore::Explored& explored = report.explored;
@@ -119,6 +138,7 @@ struct LogModel final : ExploreModel {
   Configuration configuration;
   bool checks_storage = false;
   scenarios::StoreTrace stores;
+  std::set<Point> reached;
 };
 
 class ExplorableLog final : public Explorable {
@@ -137,12 +157,18 @@ class ExplorableLog final : public Explorable {
                      {"disks",
                       "WORD",
                       "eager (disk jobs complete at once), or slow (each job completes as a "
-                      "separate event)"}},
+                      "separate event)"},
+                     {"marks",
+                      "WORD",
+                      "on (members check each other's boots, as in production), or off (far fewer "
+                      "states)"}},
         .help =
             "actions: elect, append, truncate, catchup, read, retry, overreach, trim, change, "
             "disconnect, damage\n"};
-    for (const Configuration& each : scenarios::configurations())
-      info.names.push_back({each.name, each.text});
+    for (const Configuration& each : scenarios::configurations()) {
+      info.names.push_back(
+          {each.name, each.text + (each.node_factory.keeps_marks ? "" : "; --marks off")});
+    }
     return info;
   }
 
@@ -159,7 +185,13 @@ class ExplorableLog final : public Explorable {
     // one in which messages arrive in any order, so a replay starts from that default.
     if (settings.is_replay) configuration.bounds.links = explore::Links::kUnordered;
     if (settings.is_replay) configuration.bounds.budget = {};
+    const std::string marks = marks_of(settings, configuration);
+    if (marks != "on" && marks != "off") {
+      return tl::unexpected(fmt::format("--marks: '{}' is none of on, off", marks));
+    }
+    configuration.node_factory.keeps_marks = marks == "on";
     model->configuration = configuration;
+    configuration.node_factory.reached = &model->reached;
     if (settings.has("storage") && !settings.is_replay) {
       configuration.node_factory.stores = &model->stores;
       model->checks_storage = true;
@@ -181,6 +213,7 @@ class ExplorableLog final : public Explorable {
       return tl::unexpected(std::move(problem));
     }
     model->schedule_settings = {{"disks", disks},
+                                {"marks", marks},
                                 {"budget", budget_setting(*model, model->whole_bounds().budget)}};
     return model;
   }

@@ -10,6 +10,7 @@
 //                             release, or a user's state machine or protocol
 //   links any                 frames arrive in `any` order, or in order over `connections`
 //   dead-frames dropped       whether frames that can have no effect are `dropped` or `kept`
+//   marks on                  whether the log's members keep marks; `off` without this line
 //   budget elect=2,append=3   how often each kind of event may happen; for the log, this
 //                             includes the fixed events that lead to the search's initial state
 //   boot 1                    member 1 boots
@@ -32,7 +33,7 @@
 // A '#' begins a comment.  Events are identified by their contents and never by an index into a
 // list, so lines can be removed and inserted by hand.
 //
-// The parser also accepts the two other formats that release 0.2.0 writes.  In those formats,
+// The parser also accepts two older file formats, because users keep such files.  In those formats,
 // schedules of users' state machines begin with `holdfast-own-schedule 1`.  Those of users'
 // protocols begin with `holdfast-plan 1` and have the line `scenario schedule`.
 

@@ -173,7 +173,8 @@ Texts assumptions_of(const checker::Setup& setup) {
                             "calls, bounds, roles and time",
       "checks do not depend on the order of two consecutive call starts, or of two consecutive "
       "answers",
-      "members are elected by events of the budget, not by their elector"};
+      "members are elected by events of the budget, not by their elector",
+      "members keep no marks, because no directory is replaced by an older copy"};
   std::string absent;
   for (const testing::CallKind& kind : setup.definition->calls) {
     const auto is_it = [&](const checker::KeyedCall& call) {
