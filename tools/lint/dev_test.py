@@ -20,8 +20,6 @@ ninja-build
 clang-tidy
 [long]
 lintian
-[releases]
-libsystemd-dev
 [peers]
 new-boost | old-boost | boost*-dev   # either
 [long-servers]
@@ -112,7 +110,7 @@ class DevPackages(unittest.TestCase):
 
     def test_the_long_tests_need_theirs_too(self):
         _, _, calls = self.dev("test", "--long", installed="cmake ninja-build clang-tidy")
-        self.assertTrue(calls[1].endswith(" lintian libsystemd-dev"), calls)
+        self.assertTrue(calls[1].endswith(" lintian"), calls)
         (self.root / "calls").unlink()
         _, _, calls = self.dev("test", installed="cmake ninja-build clang-tidy")
         self.assertEqual(calls, [])
@@ -130,7 +128,7 @@ class DevPackages(unittest.TestCase):
         self.assertGreater(cache.stat().st_mtime, 0)
 
     def test_it_says_what_it_installs(self):
-        _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy libsystemd-dev")
+        _, output, _ = self.dev("test", "--long", installed="cmake clang-tidy")
         self.assertIn("dev: installing ninja-build lintian\n", output)
         self.assertIn("installs or upgrades: libninja-build ninja-build liblintian lintian\n", output)
 
@@ -144,7 +142,7 @@ class DevPackages(unittest.TestCase):
     def test_a_server_is_unpacked_once_and_without_root(self):
         for _ in range(2):
             _, _, calls = self.dev("test", "--long", uid=1000,
-                                   installed="cmake ninja-build clang-tidy lintian libsystemd-dev")
+                                   installed="cmake ninja-build clang-tidy lintian")
             self.assertEqual(calls, [])
             self.assertEqual((self.root / "calls.unpacked").read_text(), "apt-get update\napt-get download slurmd\n")
 
