@@ -7,4 +7,4 @@ holdfast_layer(real_endpoints
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_endpoints_test PROGRAM member_tests SOURCES client_port_test.cc DEPS real_endpoints)
-set_tests_properties(real_service_test PROPERTIES LABELS real TIMEOUT 120)
+set_tests_properties(real_endpoints_test PROPERTIES LABELS real TIMEOUT 120)

@@ -143,7 +143,7 @@ void compare_members(const Survey& found, Findings& findings) {
       first = any;
   }
   if (any != nullptr && !has_topic(notices, "versions"))
-    findings.push_back(examine_version(real::version_of(*any)));
+    findings.push_back(examine_version(any->version));
   if (const Survey::Row* const middle = real::middle_clock(found)) {
     findings.push_back(examine_own_clock(*middle));
     if (!has_topic(notices, "clock"))
