@@ -1,11 +1,13 @@
 """What MkDocs calls while it builds the site (mkdocs.yml)."""
 
-import json
 import pathlib
 import sys
+from html import escape
 from typing import Any
 
+from markdown.extensions.toc import nest_toc_tokens
 from mkdocs.exceptions import PluginError
+from mkdocs.structure.toc import get_toc
 
 # MkDocs loads this file by its path, and does not look for modules beside it.
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
@@ -35,15 +37,9 @@ def on_page_markdown(markdown: str, **_: Any) -> str:
 
 
 def on_page_content(html: str, page: Any, **_: Any) -> str:
+    """The side bar and the search take the sections of a page from `page.toc`."""
     ours = rendered[page.file.src_uri]
-    page.meta["sections"] = ours.sections
+    page.toc = get_toc(nest_toc_tokens([
+        {"level": section.level, "id": section.anchor, "name": escape(section.title, quote=False)}
+        for section in ours.sections]))
     return ours.html
-
-
-def on_post_build(config: Any) -> None:
-    """Writes the search index as a script, because a page in a plain file may not fetch JSON."""
-    index = [{"page": page.sections[0].title, "title": section.title, "text": section.text,
-              "url": f"{pages.html_path(path)}#{section.anchor}"}
-             for path, page in rendered.items() for section in page.sections]
-    pathlib.Path(config.site_dir, "search_index.js").write_text(
-        f"const searchIndex = {json.dumps(index)};\n")

@@ -30,7 +30,6 @@ class Section:
     level: int
     anchor: str
     title: str
-    text: str = ""  # without markup, up to the next heading
 
 
 @dataclasses.dataclass
@@ -47,7 +46,8 @@ def highlighted(code: str, language: str, _attributes: str) -> str:
         lexer = pygments.lexers.get_lexer_by_name(language)
     except pygments.util.ClassNotFound:
         return ""
-    return str(pygments.highlight(code, lexer, pygments.formatters.HtmlFormatter(nowrap=True)))
+    spans = pygments.highlight(code, lexer, pygments.formatters.HtmlFormatter(nowrap=True))
+    return f'<pre class="highlight"><code>{spans}</code></pre>'
 
 
 PARSER = markdown_it.MarkdownIt("commonmark", {"highlight": highlighted})
@@ -104,10 +104,6 @@ def render(path: str, markdown: str) -> Page:
             add_section(page, token, text_of(tokens[index + 1]))
         elif token.type == "fence" and token.info.strip() == "mermaid":
             add_diagram(page, line, token)
-        elif (token.type in ("inline", "fence") and page.sections
-              and tokens[index - 1].type != "heading_open"):
-            text = token.content if token.type == "fence" else text_of(token)
-            page.sections[-1].text += " ".join(text.split()) + " "
         for part in token.children or ():
             if part.type in ("link_open", "image"):
                 add_link(page, path, line, part)

@@ -1,4 +1,4 @@
-"""Builds small manuals with the settings of ./dev docs, and reads one in a browser."""
+"""Builds small manuals with the settings of ./dev docs."""
 
 import pathlib
 import re
@@ -14,7 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 MANUAL = {
     "README.md": "# Manual\n\n[Second](start/b.md#the---seed-flag), [first](start/a.md)\n",
     "start/a.md": "# Alpha\n\n## Again\n\n## Again\n\n[Up](../README.md), [down](#again-1)\n",
-    "start/b.md": "# Beta\n\n## The `--seed` flag\n\nA quorum of `voters_max` decides.\n",
+    "start/b.md": "# Beta\n\n## The `--seed` flag\n",
 }
 
 
@@ -53,8 +53,8 @@ def test_a_fault_fails_the_build(tmp_path, path, text, message):
 
 
 def test_the_side_bar_follows_the_front_page_and_has_new_pages(tmp_path):
-    side_bar = html_of(tmp_path, "").partition("<nav")[2]
-    assert re.findall(r">(\w+)</a>", side_bar) == ["Beta", "Alpha", "New"]
+    side_bar = html_of(tmp_path, "").partition("md-nav--primary")[2].partition("<article")[0]
+    assert re.findall(r">\s*(\w+)\s*</a>", side_bar)[:4] == ["Home", "Beta", "Alpha", "New"]
 
 
 def test_lists_are_read_as_on_github(tmp_path):
@@ -67,20 +67,6 @@ def test_diagrams_become_pictures(tmp_path):
     page = html_of(tmp_path, "```mermaid\nflowchart LR\na[one] -- two --> b([three])\n```\n"
                    "```mermaid\nsequenceDiagram\nparticipant A as four\nparticipant B as five\n"
                    "A->>B: six\nNote over A,B: seven\n```\n")
-    assert [set(re.findall(r">\s*(\w+)\s*</text>", svg)) for svg in page.split("<svg")[1:]] == [
+    figures = page.split("<figure")[1:]
+    assert [set(re.findall(r">\s*(\w+)\s*</text>", figure)) for figure in figures] == [
         {"one", "two", "three"}, {"four", "five", "six", "seven"}]
-
-
-def test_search_works_from_plain_files(tmp_path):
-    import browser  # Only here, so that pytest can list the tests without Selenium.
-
-    html_of(tmp_path, "")
-    with browser.start() as driver:
-        driver.implicitly_wait(60)
-        driver.get((tmp_path / "build/site/start/a.html").as_uri())
-        driver.find_element("name", "q").send_keys("Voters_max quorum\n")
-        [result] = driver.find_elements("css selector", "#results a")
-        assert result.text == "Beta › The --seed flag"
-        result.click()
-        assert driver.find_element("css selector", ":target").text == "The --seed flag"
-        assert driver.get_log("browser") == []
