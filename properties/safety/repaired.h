@@ -13,7 +13,7 @@ inline constexpr PropertyInfo kRepaired{
     .statement =
         "a member never starts again from files in which it has found damage; one that is "
         "set to repair gets the whole log again if a quorum keeps its state and each entry has a "
-        "copy",
+        "copy; a finding ages, and a repair that fails names the right cause",
     .reference = "docs/internals/storage.md, Damage",
 };
 

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <utility>
 #include <vector>
 
 #include "protocol/env/hash.h"
 
 #include "sim/disk/sim_files.h"
+#include "storage/damage_note.h"
 #include "storage/durable_store.h"
 #include "storage/files/file_checks.h"
 #include "storage/files/synced_file.h"
@@ -48,12 +50,16 @@ class AuditedCopy {
     return store_->open();
   }
 
-  // Returns a store as a member has it.  It must end before this object.
-  std::unique_ptr<storage::RepairingStore> members_store() {
+  // Returns a store as a member has it, whose clock shows `wall_ms`.  It must end before this
+  // object.  If `files` is given, the store reaches port() through it.
+  std::unique_ptr<storage::RepairingStore> members_store(std::uint64_t wall_ms = 0,
+                                                         Files* files = nullptr) {
+    storage::LevelDbOptions options;
+    options.wall_ms = [wall_ms] { return wall_ms; };
     return std::make_unique<storage::RepairingStore>(
-        port_,
+        files != nullptr ? *files : port_,
         directory_,
-        storage::LevelDbOptions(),
+        std::move(options),
         storage::DurableOptions{.log_zeros = 0},
         storage::RepairOptions{.rebuilds = true, .findings_max = SIZE_MAX});
   }
@@ -94,6 +100,8 @@ class AuditedCopy {
 
   void finish_compactions() { port_.drain(); }
 
+  Files& port() { return port_; }
+
   sim::FileSystem& files() { return files_; }
 
   storage::LevelDbStore& store() { return *store_; }
@@ -107,6 +115,55 @@ class AuditedCopy {
   sim::SimFiles port_{files_, 0, no_faults_};
   const sim::RunningFiles running_{port_};
   std::shared_ptr<storage::LevelDbStore> store_;
+};
+
+// A file system on which one folder cannot be renamed, like a mount point (EBUSY), or a folder in
+// the lower layer of an overlay (EXDEV).
+class FilesWithFixedFolder final : public Files {
+ public:
+  FilesWithFixedFolder(Files& files, std::string folder, int error)
+      : files_(files),
+        folder_(std::move(folder)),
+        error_(error) {}
+
+  int rename(const std::string& from, const std::string& to) override {
+    return from == folder_ ? error_ : files_.rename(from, to);
+  }
+
+  int open(const std::string& path, Opening how, std::unique_ptr<OpenFile>* file) override {
+    return files_.open(path, how, file);
+  }
+
+  int lock(const std::string& path, std::unique_ptr<HeldLock>* held) override {
+    return files_.lock(path, held);
+  }
+
+  bool exists(const std::string& path) override { return files_.exists(path); }
+
+  int size(const std::string& path, std::uint64_t* bytes) override {
+    return files_.size(path, bytes);
+  }
+
+  int remove(const std::string& path) override { return files_.remove(path); }
+
+  int make_directory(const std::string& path) override { return files_.make_directory(path); }
+
+  int remove_directory(const std::string& path) override { return files_.remove_directory(path); }
+
+  int list(const std::string& path, std::vector<std::string>* names) override {
+    return files_.list(path, names);
+  }
+
+  int sync_directory(const std::string& path) override { return files_.sync_directory(path); }
+
+  void schedule(void (*work)(void*), void* argument) override { files_.schedule(work, argument); }
+
+  void pause(Duration time) override { files_.pause(time); }
+
+ private:
+  Files& files_;
+  const std::string folder_;
+  const int error_;
 };
 
 AuditFinding against_stored(std::string text) {
@@ -257,6 +314,54 @@ std::optional<AuditFinding> audit_taken_file(AuditedCopy& copy, std::uint64_t ke
   return against("and records are gone after a clean restart");
 }
 
+// A member finds damage while its clock is a month ahead, and restarts when the clock is right.  A
+// day later, the finding must no longer be recent.
+std::optional<AuditFinding> audit_wrong_clock(AuditedCopy& copy) {
+  constexpr std::uint64_t kDayMs = 86'400'000;
+  constexpr std::uint64_t kRightMs = 20'000 * kDayMs;
+  storage::FileEnv env(copy.port());
+  HOLDFAST_CHECK(storage::note_damage(env, copy.directory(), "a read has failed"));
+  std::vector<storage::PastFinding> findings;
+  for (const std::uint64_t now_ms : {kRightMs + 30 * kDayMs, kRightMs, kRightMs + kDayMs}) {
+    const auto store = copy.members_store(now_ms);
+    const auto opened = store->open();
+    copy.finish_compactions();
+    if (!opened) return against_stored(opened.error().text);
+    findings = store->findings();
+  }
+  if (!findings.empty() && findings.back().at_ms <= kRightMs) return std::nullopt;
+  return AuditFinding{&properties::kRepaired,
+                      "damage that was found under a wrong clock is forgotten, or is still recent "
+                      "a day after a start with the right clock"};
+}
+
+// A repair that cannot rename the folder must blame the file system, because a member that blames
+// its disk gets that disk replaced.  On an ordinary file system the repair must then succeed.
+std::optional<AuditFinding> audit_fixed_folder(AuditedCopy& copy, std::uint64_t key) {
+  const auto start = [&](Files& files) {
+    const auto store = copy.members_store(0, &files);
+    auto opened = store->open();
+    copy.finish_compactions();
+    return opened;
+  };
+  const auto before = start(copy.port());
+  if (!before) return against_stored(before.error().text);
+  if (!before->end) return std::nullopt;
+  copy.bytes(copy.newest("CURRENT")).front() = '?';
+  FilesWithFixedFolder fixed(copy.port(), copy.directory(), key % 2 == 0 ? EXDEV : EBUSY);
+  const auto against = [](const std::string& text) {
+    return AuditFinding{&properties::kRepaired, "a repair cannot rename the folder, " + text};
+  };
+  const auto refused = start(fixed);
+  if (refused) return against("but the start succeeds");
+  if (refused.error().kind != StoreError::Kind::kForeign)
+    return against("and blames the disk: " + refused.error().text);
+  const auto after = start(copy.port());
+  if (!after) return against("and fails on an ordinary file system too: " + after.error().text);
+  if (after->learned == before->learned) return std::nullopt;
+  return against("and entries are gone after a repair on an ordinary file system");
+}
+
 // Flips a bit in the last kilobyte that the log has written.  SYNCED says nothing of these writes.
 void flip_last_write(AuditedCopy& copy, const std::string& log, std::uint64_t key) {
   const std::size_t written = copy.intact_bytes(log);
@@ -284,6 +389,11 @@ void destroy_last_page(AuditedCopy& copy, const std::string& log, std::uint64_t 
 std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
                                             const std::string& directory,
                                             std::uint64_t key) {
+  if (const std::uint64_t choice = mix(key, 7) % 64; choice < 2) {
+    AuditedCopy further(files, directory);
+    auto found = choice == 0 ? audit_wrong_clock(further) : audit_fixed_folder(further, key);
+    if (found) return found;
+  }
   AuditedCopy copy(files, directory);
   if (mix(key, 6) % 8 == 0) return audit_taken_file(copy, key);
   const auto restored = copy.open({.database = {}, .verifies_at_start = true});

@@ -19,7 +19,8 @@ struct AuditFinding {
 
 // For the judges `stored` and `repaired`.  Opens the copy, deletes its truncated records, reads it,
 // and flips a bit of a file.  Then it either reads again, or scrubs and restarts.  Some audits
-// take a file away from the open store instead.  `key` makes the choices.
+// take a file away from the open store instead.  Some also give a further copy a wrong clock, or a
+// folder that cannot be renamed.  `key` makes the choices.
 // Requires: no fault has damaged the files.
 std::optional<AuditFinding> audit_directory(const sim::FileSystemImage& files,
                                             const std::string& directory,
