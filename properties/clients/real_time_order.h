@@ -19,9 +19,9 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .order = Order::kTotal,
     .statement =
         "an append that begins after another was acknowledged gets a higher position; a machine's "
-        "appends, and those that a stream sends once, land in the order of the calls; nothing is "
-        "acknowledged above a position that is "
-        "not chosen",
+        "appends, and those that a stream sends once, land in the order of the calls; under one "
+        "coordinator no entry of a stream is overtaken; nothing is acknowledged above a position "
+        "that is not chosen",
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 

@@ -41,6 +41,10 @@ Aim aim_of(const sim::KeyedRandom& run) {
                              kSilentMove,
                              kOldRoles,
                              kForgottenKeys};
+  constexpr std::array kScripts{
+      kRefusedEntry, kDroppedEntry, kUnheardList, kNoRoles, kLoweredLimit, kLostEntries};
+  if (const sim::KeyedRandom script = run.at("timetable"); sim::chance(script.draw(0), 150'000))
+    return kScripts.at(sim::below(script.draw(1), kScripts.size()));
   const sim::KeyedRandom key = run.at("aim");
   return sim::chance(key.draw(0), 500'000) ? kAims.at(sim::below(key.draw(1), kAims.size()))
                                            : kNone;

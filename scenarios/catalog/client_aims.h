@@ -26,7 +26,18 @@ enum class Aim : std::uint8_t {
   kSilentMove,
   kOldRoles,
   kForgottenKeys,
+  // The aims from here on are *scripts*: each follows a timetable (client_scripts.h).
+  kRefusedEntry,
+  kDroppedEntry,
+  kUnheardList,
+  kNoRoles,
+  kLoweredLimit,
+  kLostEntries,
 };
+
+constexpr bool is_script(Aim aim) {
+  return aim >= Aim::kRefusedEntry;
+}
 
 Aim aim_of(const sim::KeyedRandom& run);
 

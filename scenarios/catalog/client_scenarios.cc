@@ -10,6 +10,7 @@
 #include "sim/plan/schedule.h"
 
 #include "scenarios/catalog/client_aims.h"
+#include "scenarios/catalog/client_scripts.h"
 #include "scenarios/catalog/durations.h"
 #include "scenarios/catalog/shares.h"
 
@@ -40,7 +41,7 @@ Duration draw_length(const KeyedRandom& key, std::uint64_t seed) {
   using enum Aim;
   const Aim aim = aim_of(key);
   if (aim == kMinority || aim == kRivalCopies || aim == kLowDisks || aim == kRush ||
-      aim == kSilentMove)
+      aim == kSilentMove || is_script(aim))
     return kUsualLengthMax;
   if (aim != kNone) return kUsualLengthMax / 2;
   return sim::uniform(key.at("length").draw(), kUsualLengthMax / 2, kUsualLengthMax) *
@@ -534,6 +535,7 @@ std::vector<sim::Fault> draw_client_faults(const RunPlan& plan) {
       meets(run, Aim::kRivalCopies, 30))
     add_rival_copies(faults, plan);
   add_faults_of_aim(faults, plan, aim_of(run));
+  add_faults_of_script(faults, plan, aim_of(run));
   return faults;
 }
 
@@ -585,6 +587,7 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   add_operations_of_aim(operations, plan, run);
   add_streams_at_stops(operations, key.at("stops"));
   add_streams_at_changes(operations, plan, key.at("changes"));
+  add_operations_of_script(operations, plan, aim_of(run));
   if (const auto outage = draw_outage(plan, run)) {
     // The stream is longer than the window, so only its first appends are written.
     const bool is_native = sim::chance(run.at("outage").draw(4), 400'000);
@@ -606,6 +609,7 @@ RunPlan draw_clients(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan{
       .scenario = "clients", .world = draw_world(seed, profile, key), .cluster = draw_cluster(key)};
   adapt_to_aim(plan.cluster, aim_of(key));
+  adapt_to_script(plan.cluster, aim_of(key));
   draw_clocks(plan, key);
   plan.faults = draw_client_faults(plan);
   plan.operations = draw_client_operations(plan);

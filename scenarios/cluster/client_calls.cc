@@ -105,6 +105,27 @@ void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) 
   if (auto* const judge = host_.judges.real_time_order()) judge->streamed(in_order);
 }
 
+std::optional<Ballot> ClientCalls::term() const {
+  std::optional<Ballot> highest;
+  for (int i = 0; i < host_.machines; ++i)
+    highest = std::max(highest, host_.judges.facts().replica(sim::node_at(i)).elected);
+  return highest;
+}
+
+// Only a new coordinator, or another client with a key of the stream, may put later entries into a
+// log that lacks an earlier one.  A stream must overcome a mere refusal.
+void ClientCalls::check_not_overtaken(std::span<const Notebook::Attempt> stream,
+                                      std::optional<Ballot> first_term,
+                                      const protocol_client::Failed& failed) {
+  const auto is_repeated = [this](const auto& entry) { return repeated_.contains(entry.key); };
+  if (failed.kind != protocol_client::ErrorKind::kMissing || !first_term || term() != first_term ||
+      std::ranges::any_of(stream, is_repeated))
+    return;
+  object(
+      properties::kRealTimeOrder,
+      "the coordinator has not changed, but an entry of a stream fails with " + error_text(failed));
+}
+
 Position ClientCalls::first_of_last(std::uint32_t count) const {
   return host_.notebook.back(acknowledged(), count);
 }

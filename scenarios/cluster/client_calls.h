@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -118,6 +119,14 @@ class ClientCalls {
 
   // Shows the judges the positions of the entries that were acknowledged to one stream.
   void streamed(const std::map<IdempotencyKey, Position>& positions);
+
+  // Returns the highest ballot with which a member coordinates now.
+  std::optional<Ballot> term() const;
+
+  // Checks the failure of a stream's entry.  The stream began during `first_term`.
+  void check_not_overtaken(std::span<const Notebook::Attempt> stream,
+                           std::optional<Ballot> first_term,
+                           const protocol_client::Failed& failed);
 
   // Returns the first of the last `count` acknowledged positions.
   Position first_of_last(std::uint32_t count) const;

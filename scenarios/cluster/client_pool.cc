@@ -270,11 +270,13 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
   std::vector<Notebook::Attempt> entries(count);
   std::ranges::generate(entries, [&] { return calls_.new_entry(bytes); });
   std::map<IdempotencyKey, Position> positions;
+  const std::optional<Ballot> term = calls_.term();
   for (const Notebook::Attempt& entry : entries) {
     const ClientCalls::Append append = calls_.called(entry);
     const auto done = [&, append](const auto& result) {
       calls_.returned(append, result);
       if (result) positions[append.key] = *result;
+      if (!result) calls_.check_not_overtaken(entries, term, result.error());
     };
     queue.append(*append.bytes, append.key, done, loop_.now());
   }

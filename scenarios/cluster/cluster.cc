@@ -100,7 +100,11 @@ class Cluster::Member final : public Process {
               &cluster.stacks_),
         application_(node_, ports, cluster.notebook_, cluster.application_settings_),
         server_(server_ports_
-                    ? cluster.clients_->make_server(*server_ports_, node_, cluster.life(id))
+                    ? cluster.clients_->make_server(
+                          *server_ports_,
+                          node_,
+                          cluster.life(id),
+                          [this] { return store_ != nullptr && !store_->findings().empty(); })
                     : nullptr),
         host_(cluster.state_machines_ != nullptr
                   ? cluster.state_machines_->create_host(id, node_, files)
@@ -392,6 +396,7 @@ NodeOptions Cluster::options_of(NodeId id) {
   NodeOptions options = member_options(settings_of(id), nodes_, id);
   options.mesos_compat.disks_lost = machine(id).disks_lost;
   if (options_.clients.on == 0) return options;
+  if (clients_) options.entry_bytes_max = clients_->entry_bytes_max_of(id);
   const AddressBook addresses = clients_ ? clients_->addresses() : AddressBook();
   options.address = addresses.member_address(id).text();
   options.client_address = addresses.client_address(id).text();

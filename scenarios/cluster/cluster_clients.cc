@@ -7,6 +7,8 @@
 #include <variant>
 
 #include "protocol/client/codec.h"
+#include "protocol/client/health.h"
+#include "protocol/client/survey.h"
 #include "protocol/server/follow_members.h"
 
 #include "scenarios/cluster/client_pool.h"
@@ -287,6 +289,48 @@ void ClusterClients::check_links(const Node& node) {
   }
 }
 
+// True if all members have run and voted for long without a fault and without a coordinator, and
+// damage has taken a position from one of them that no other has.
+bool ClusterClients::is_entry_lost_everywhere() const {
+  if (host_.options.repairs == 0 || !conditions_ || !conditions_->overdue(world_.now()) ||
+      !host_.coordinators().empty())
+    return false;
+  std::vector<const LogImage*> images;
+  const sim::NodeSet members = host_.membership.lists_in_use().front().members;
+  for_each_node(members, [&](NodeId id) {
+    const Node* const node = host_.node(id);
+    if (node != nullptr && node->is_ready() && node->image().metadata().status == Status::kVoting)
+      images.push_back(&node->image());
+  });
+  const auto has_lost_last_copy = [&](const LogImage* image) {
+    return std::ranges::any_of(image->lost().list(), [&](const Interval& lost) {
+      return std::ranges::all_of(images,
+                                 [&](const auto* each) { return each->missing(lost.last); });
+    });
+  };
+  return std::cmp_equal(images.size(), members.size()) &&
+         std::ranges::any_of(images, has_lost_last_copy);
+}
+
+// Only a rescue helps then, so `holdfast status` must not send the operator elsewhere, unless a
+// member does not answer or has trouble with its disk.
+void ClusterClients::ask_about_lost_entries() {
+  has_asked_about_loss_ = true;
+  start([this](ClientCalls& calls) {
+    SimClient client = calls.connect(NodeId{1}, Certificate::kReader);
+    const protocol_client::Survey found = survey(client, calls.timeout());
+    const auto has_other_trouble = [](const protocol_client::Survey::Row& row) {
+      return !row.status || (row.status->disk && !trouble_of(*row.status->disk).empty());
+    };
+    if (!is_entry_lost_everywhere() || std::ranges::any_of(found.rows, has_other_trouble)) return;
+    const auto& [level, answer, next_step] = found.health_summary;
+    if (next_step.find("Rescue") != std::string::npos) return;
+    calls.object(properties::kReports,
+                 "damage has destroyed every copy of an entry, but `holdfast status` says: " +
+                     answer + " " + next_step);
+  });
+}
+
 // Checks at short intervals which faults affect members and clients, and at which addresses members
 // connect to each other.  Closes the clients when the faults have ended.
 void ClusterClients::watch() {
@@ -303,6 +347,7 @@ void ClusterClients::watch() {
       if (is_mute(id)) conditions_->disturb(world_.now());
       if (const Node* const node = host_.node(id)) check_links(*node);
     });
+    if (!has_asked_about_loss_ && is_entry_lost_everywhere()) ask_about_lost_entries();
   }
   world_.at(std::min(world_.now() + host_.options.clients.bound / kLookParts,
                      Instant() + world_.options().length),
@@ -365,9 +410,20 @@ bool ClusterClients::start_rpc(NodeId at, std::shared_ptr<RpcExchange> exchange)
   return true;
 }
 
+MemberFile ClusterClients::file_of(NodeId id) const {
+  return files_.contains(id) ? files_.at(id) : MemberFile::kUsual;
+}
+
+std::size_t ClusterClients::entry_bytes_max_of(NodeId id) const {
+  const bool is_raised = file_of(id) == MemberFile::kWithLargeEntries;
+  return std::max(host_.options.entry_bytes_max,
+                  is_raised ? std::size_t{kLargeEntryKibibytes} << 10 : 0);
+}
+
 std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                                                        Node& node,
-                                                       std::uint64_t boot) {
+                                                       std::uint64_t boot,
+                                                       std::function<bool()> has_found_damage) {
   const NodeId id = node.options().self;
   // Appends from inside the member's process get the true simulated time, even if the machine's
   // clock is wrong.  The manual requires a correct clock of a program that appends in that way.
@@ -392,6 +448,10 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
   }
   lacks_service_.erase(id);
   lacks_service_.insert(to_lack_service_.extract(id));
+  std::optional<protocol_client::Roles> roles;
+  if (file_of(id) != MemberFile::kWithoutRoles) roles = roles_of_certificates(false);
+  lacks_roles_.erase(id);
+  if (!roles) lacks_roles_.insert(id);
   using protocol_link::Program;
   const bool runs_service = host_.options.clients.has_class != 0 && !lacks_service(id);
   return std::make_unique<SimServer>(
@@ -402,7 +462,7 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .files = world_.disk(id).files(),
                       .free_bytes = free_bytes,
                       .later_members = std::move(later_members),
-                      .roles = roles_of_certificates(false),
+                      .roles = std::move(roles),
                       .addresses = addresses_,
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
@@ -411,7 +471,9 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .tuning = tuning(),
                       .delivered = std::move(delivered),
                       .is_mute = [this, id] { return is_mute(id); },
-                      .program = runs_service ? Program::kService : Program::kPlain});
+                      .program = runs_service ? Program::kService : Program::kPlain,
+                      .stored_bytes_max = stored_bytes_max_,
+                      .has_found_damage = std::move(has_found_damage)});
 }
 
 SimServer::Host::Answered ClusterClients::observe(const Node& node,
@@ -445,11 +507,13 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   // The answers to reads and status requests must say so if the machine's log is stale.
   const bool tells = std::holds_alternative<protocol_client::ReadRequest>(request.body) ||
                      std::holds_alternative<protocol_client::StatusRequest>(request.body);
-  return [this, times, &node, tells](const protocol_client::Response& response) {
+  const bool is_of_client = request.peer != nullptr && !request.peer->is_member;
+  return [this, times, &node, tells, is_of_client](const protocol_client::Response& response) {
     const NodeId id = node.options().self;
     check_encoding(id, response);
     if (tells) check_freshness(node, response);
     check_roles_known(node, response);
+    if (is_of_client) check_has_roles(id, response);
     tell_of_answer(*times, host_.notebook.gaps(), id, response, world_.now());
     compare_with_backup(id, response);
   };
@@ -523,6 +587,17 @@ void ClusterClients::check_roles_known(const Node& node,
                     "this machine gives a client the entry at position " +
                         std::to_string(last.value) +
                         ", but lacks an earlier change of the roles or revocations");
+}
+
+void ClusterClients::check_has_roles(NodeId member, const protocol_client::Response& response) {
+  const bool is_served = std::holds_alternative<protocol_client::Entries>(response.body) ||
+                         std::holds_alternative<protocol_client::Written>(response.body);
+  if (!is_served || !lacks_roles_.contains(member) || !access_.roles.empty() ||
+      host_.restored != nullptr)
+    return;
+  judge_set_.object(properties::kAccess,
+                    member,
+                    "this machine serves a client, but neither its file nor the log has roles");
 }
 
 void ClusterClients::check_freshness(const Node& node, const protocol_client::Response& response) {
@@ -619,6 +694,11 @@ void ClusterClients::perform(const Operation& operation) {
     host_.faults.add(operation.node, world_.now() + Duration::milliseconds(operation.arg));
   if (operation.kind == OperationKind::kRenumber)
     host_.faults.add(operation.node, Instant::never());
+  if (operation.kind == OperationKind::kConfigure) {
+    files_[operation.node] = MemberFile{operation.arg};
+    stored_bytes_max_ = std::max(stored_bytes_max_, entry_bytes_max_of(operation.node));
+    return;
+  }
   const NodeId id = at_member ? operation.node : machine();
   if (!world_.up(id) || world_.paused(id)) return;
   world_.step(id, [&] {

@@ -84,7 +84,14 @@ class ClusterClients {
   std::unique_ptr<Process> boot(const Ports& ports, std::uint64_t boot);
 
   // Creates the server for a member's `node`.  `boot` counts that member's boots, from 1.
-  std::unique_ptr<SimServer> make_server(SimServerPorts& ports, Node& node, std::uint64_t boot);
+  // `has_found_damage` becomes the field of SimServer::Host.
+  std::unique_ptr<SimServer> make_server(SimServerPorts& ports,
+                                         Node& node,
+                                         std::uint64_t boot,
+                                         std::function<bool()> has_found_damage);
+
+  // Returns the limit that the machine's configuration file has now.
+  std::size_t entry_bytes_max_of(NodeId id) const;
 
   // In a run with a service: the machine's next process says that it runs none.
   void start_without_service(NodeId id) { to_lack_service_.insert(id); }
@@ -143,6 +150,10 @@ class ClusterClients {
   void check_freshness(const Node& node, const protocol_client::Response& response);
   void read_if_roles_are_old(const Node& node);
   void check_roles_known(const Node& node, const protocol_client::Response& response);
+  void check_has_roles(NodeId member, const protocol_client::Response& response);
+  bool is_entry_lost_everywhere() const;
+  void ask_about_lost_entries();
+  MemberFile file_of(NodeId id) const;
   void watch();
   std::function<void(const protocol_client::Response&)> observe(
       const Node& node, const protocol_client::Request& request);
@@ -164,6 +175,12 @@ class ClusterClients {
   Access access_;
   std::map<Position, std::uint64_t> access_versions_;
   std::map<NodeId, Instant> mute_until_;
+  std::map<NodeId, MemberFile> files_;
+  // The machines whose latest process was started without [roles].
+  std::set<NodeId> lacks_roles_;
+  // The highest entry_bytes_max that a file has had.
+  std::size_t stored_bytes_max_ = 0;
+  bool has_asked_about_loss_ = false;
   std::set<NodeId> to_lack_service_;
   std::set<NodeId> lacks_service_;
   // The ids and addresses of the newest list, its version, and when they have last changed.

@@ -237,10 +237,15 @@ protocol_server::Server::Settings SimServer::server_settings() const {
             .hello = connection_options_.hello,
             .connection_limits = connection_options_.limits};
   }
+  // Simulated stores have no clock, so a finding gets the time of this start.
+  const auto describe = [this, start_ms = host_.wall_ms()](protocol_client::MemberStatus& status) {
+    if (node_.is_ready() && host_.has_found_damage()) status.damage_found_ms = start_ms;
+  };
   return {.limits = {.requests_max = static_cast<std::size_t>(settings_.requests_max),
                      .answers = {.page_bytes = 4 << 10, .page_positions = 64},
                      .awaiting_max = static_cast<std::size_t>(settings_.awaiting_max),
-                     .founders = founders_of(node_.options(), host_.addresses)},
+                     .founders = founders_of(node_.options(), host_.addresses),
+                     .describe = describe},
           .roles = host_.roles,
           .callers = protocol_server::Callers::kIdentified,
           .hello = connection_options_.hello,
@@ -388,8 +393,9 @@ std::string SimServer::excess() const {
     return over(server_.dispatcher().awaiting(), max, "reads wait");
   }
   const NodeOptions& node = node_.options();
+  const std::size_t entry_bytes = std::max(node.entry_bytes_max, host_.stored_bytes_max);
   const std::size_t pages = client_connections_.page_budget()->bytes();
-  if (const std::size_t max = connection_options_.read_memory_bytes + node.entry_bytes_max +
+  if (const std::size_t max = connection_options_.read_memory_bytes + entry_bytes +
                               protocol_server::PageBudget::kEntryOverheadBytes;
       pages > max) {
     return over(pages, max, "bytes of pages wait for readers");
@@ -400,7 +406,7 @@ std::string SimServer::excess() const {
   const std::size_t queue_max =
       mesh_.options().limits.queue_bytes_max + mesh_.options().pace.window_bytes_min +
       std::max(node.fetch_bytes_max, node.catch_up_answer_bytes()) +
-      std::max(node.window, node.window_max) * (node.entry_bytes_max + kEntryOverheadBytes);
+      std::max(node.window, node.window_max) * (entry_bytes + kEntryOverheadBytes);
   for (const auto& [member, link] : mesh_.links()) {
     if (link.queued_bytes > queue_max) {
       return over(link.queued_bytes, queue_max, "bytes wait for a member");

@@ -110,7 +110,7 @@ class SimServer final : private protocol_link::Journal,
     std::function<std::uint64_t()> free_bytes;
     // The members that the machine's configuration names besides the founders, and its roles.
     std::vector<NodeId> later_members;
-    protocol_client::Roles roles;
+    std::optional<protocol_client::Roles> roles;
     const AddressBook& addresses;
     // Returns true if the simulated name server resolves that member's name now.
     std::function<bool(NodeId)> finds_name_of;
@@ -127,6 +127,10 @@ class SimServer final : private protocol_link::Journal,
     // Returns true while new connections of other machines must get no answer.
     std::function<bool()> is_mute = [] { return false; };
     protocol_link::Program program = protocol_link::Program::kUnstated;
+    // The highest entry_bytes_max that any machine has had.
+    std::size_t stored_bytes_max = 0;
+    // Returns true if the store remembers damage.  It is called only while the node is ready.
+    std::function<bool()> has_found_damage = [] { return false; };
   };
 
   // The references must outlive the server.  The server's destructor ends the node's fibers.

@@ -339,7 +339,7 @@ void draw_long_log_options(std::uint64_t seed, ClusterOptions& o) {
     o.free_bytes = draw("free_bytes", 64, 64 << 10);
     o.free_interval = draw("free_interval", Duration::milliseconds(10), Duration::seconds(2));
   }
-  if (has("scrub")) {
+  if (has("scrub") && o.repairs == 0) {
     o.scrub_interval = draw("scrub_interval", Duration::milliseconds(500), Duration::seconds(30));
     o.scrub_bytes = draw("scrub_bytes", 8 << 10, 1 << 20);
   }

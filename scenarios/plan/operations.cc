@@ -18,7 +18,7 @@ struct KindName {
   std::string_view name;
 };
 
-constexpr std::array<KindName, 58> kKindNames{{
+constexpr std::array<KindName, 59> kKindNames{{
     {OperationKind::kElect, "elect"},
     {OperationKind::kAppend, "append"},
     {OperationKind::kTruncate, "truncate"},
@@ -77,6 +77,7 @@ constexpr std::array<KindName, 58> kKindNames{{
     {OperationKind::kBurst, "burst"},
     {OperationKind::kMute, "mute"},
     {OperationKind::kFinish, "finish"},
+    {OperationKind::kConfigure, "configure"},
 }};
 
 std::string_view name_of(OperationKind kind) {

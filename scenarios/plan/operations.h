@@ -117,11 +117,20 @@ enum class OperationKind : std::uint8_t {
   // Needs a run with an earlier release.  The coordinator, whichever release it runs, finishes an
   // upgrade: it raises the log to the format `arg`, or to the newest one that it has.
   kFinish = 58,
+
+  // Needs clients.  From its next start on, `node` has the MemberFile `arg`.
+  kConfigure = 59,
 };
+
+// The variants of a member's configuration file.  Any other number stands for the usual file.
+enum class MemberFile : std::uint32_t { kUsual = 0, kWithoutRoles = 1, kWithLargeEntries = 2 };
+
+// The entry_bytes_max of MemberFile::kWithLargeEntries.
+inline constexpr std::uint32_t kLargeEntryKibibytes = 128;
 
 // True for the kinds that a run with clients performs on the clients' machine or on a server.
 constexpr bool is_for_clients(OperationKind kind) {
-  if (kind == OperationKind::kMute) return true;
+  if (kind == OperationKind::kMute || kind == OperationKind::kConfigure) return true;
   return kind >= OperationKind::kCall && kind < OperationKind::kAppendLarge &&
          (kind < OperationKind::kAppendKeyless || kind > OperationKind::kRescue);
 }

@@ -1,0 +1,18 @@
+#pragma once
+
+// The aims of runs with clients whose situation needs several steps at fixed times.  The functions
+// do nothing for other aims, and add nothing to a run that is too short or too small for the steps.
+
+#include <vector>
+
+#include "scenarios/catalog/client_aims.h"
+#include "scenarios/plan/run_plan.h"
+
+namespace holdfast::scenarios {
+
+void adapt_to_script(ClusterOptions& options, Aim aim);
+void add_faults_of_script(std::vector<sim::Fault>& faults, const RunPlan& plan, Aim aim);
+// Also removes the operations that would spoil the situation.
+void add_operations_of_script(std::vector<Operation>& operations, const RunPlan& plan, Aim aim);
+
+}  // namespace holdfast::scenarios
