@@ -16,7 +16,7 @@ inline constexpr PropertyInfo kBounded{
         "queued disk writes and clients' connections, requests and waiting reads stay within their "
         "limits; a member never blocks on its log output; truncated entries are deleted from the "
         "disk without further writes; an idle cluster sends only the frames that its timers "
-        "explain, and a backlog of frames does not multiply",
+        "explain, and a backlog of frames does not multiply; a client backs off",
     .reference =
         "docs/operate/disasters.md, A disk is full; docs/operate/monitor.md, A disk does not "
         "answer",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "protocol/client/successor.h"
 #include "protocol/client/survey.h"
 
+#include "properties/liveness/bounded.h"
 #include "properties/liveness/first_attempt.h"
 #include "scenarios/cluster/bad_requests.h"
 
@@ -56,6 +58,46 @@ std::string wrong_in_row(const Survey::Row& row,
   return !status.disk || !trouble_of(*status.disk).empty() ? "its disk" : "";
 }
 
+// All members that have repaired damage share one notice.
+bool tells_of_repairs(const Survey& found, const std::vector<protocol_client::Notice>& notices) {
+  std::string repaired;
+  for (const Survey::Row& row : found.rows) {
+    if (row.status->damage_found_ms != 0)
+      repaired += (repaired.empty() ? " " : ", ") + std::to_string(int{row.member.id.value});
+  }
+  const auto names_all = [&](const protocol_client::Notice& notice) {
+    return notice.text.find(repaired + " found damage") != std::string::npos;
+  };
+  const auto count = std::ranges::count(notices, "damage", &protocol_client::Notice::topic);
+  return repaired.empty() ? count == 0 : count == 1 && std::ranges::any_of(notices, names_all);
+}
+
+// Counts the handshakes that a client begins.
+class CountingDialer final : public protocol_client::Dialer {
+ public:
+  CountingDialer(ClientMachine& machine, std::int64_t& count)
+      : dialer_(machine, Certificate::kOperator),
+        count_(count) {}
+
+  Instant now() const override { return dialer_.now(); }
+
+  void sleep_until(Instant then) override { dialer_.sleep_until(then); }
+
+  Random& random() override { return dialer_.random(); }
+
+  protocol_client::ClientResult<std::unique_ptr<protocol_client::Channel>> open(
+      const protocol_link::Address& to,
+      const protocol_link::Hello& hello,
+      Instant deadline) override {
+    ++count_;
+    return dialer_.open(to, hello, deadline);
+  }
+
+ private:
+  StreamDialer dialer_;
+  std::int64_t& count_;
+};
+
 }  // namespace
 
 LastFailure LastCommands::run(NodeId newcomer) {
@@ -90,7 +132,8 @@ LastFailure LastCommands::run(NodeId newcomer) {
                              {&LastCommands::back_up_slowly, kRepeats},
                              {&LastCommands::limit_age, kRepeats},
                              {&LastCommands::renumber_all, kRepeats},
-                             {&LastCommands::exchange_addresses, kRepeats}};
+                             {&LastCommands::exchange_addresses, kRepeats},
+                             {&LastCommands::call_late_members}};
   newcomer_ = newcomer;
   if (!choice_) choice_ = calls_.below(8);
   operator_.be_careful();
@@ -333,7 +376,10 @@ LastFailure LastCommands::compare_status() {
   const sim::NodeSet off = members & sim::NodeSet::first(static_cast<int>(settings.wrong_clocks));
   const bool clocks_differ = !off.empty() && off != members;
   bool is_told = false;
-  for (const protocol_client::Notice& notice : notices_of(found)) {
+  const std::vector<protocol_client::Notice> notices = notices_of(found);
+  if (!tells_of_repairs(found, notices)) return wrong("the members that have repaired damage");
+  for (const protocol_client::Notice& notice : notices) {
+    if (notice.topic == "damage") continue;
     is_told = is_told || notice.topic == "clock";
     // Only a wrong clock can put the log's time ahead of a member's.
     const bool is_right = notice.topic == "clock"  ? clocks_differ
@@ -549,6 +595,26 @@ LastFailure LastCommands::exchange_addresses() {
     calls_.machine().scheduler.sleep_for(calls_.timeout());
   }
   return operator_.move_all(exchanged_) ? write_natively() : failed_command();
+}
+
+// This client waits less than a round trip, so every member answers late, as if it were short of
+// processor time.  Each handshake still costs the member work, so the client must back off.
+LastFailure LastCommands::call_late_members() {
+  if (choice_ != 2) return {};
+  constexpr Duration kPause = Duration::microseconds(10);
+  constexpr std::int64_t kPauses = 320;
+  // The limit of the pauses reaches 32 times the first after five doublings, and a pause lasts at
+  // least half of its limit.  The first failure causes no pause.
+  constexpr std::int64_t kHandshakesMax = 2 + 5 + kPauses / 16;
+  protocol_client::ClientOptions options = calls_.options_for(any_of(calls_.host().listed()));
+  options.pause = options.connect_deadline = options.silence = kPause;
+  std::int64_t handshakes = 0;
+  protocol_client::ClusterClient client(
+      std::move(options), std::make_unique<CountingDialer>(calls_.machine(), handshakes));
+  if (client.show_retention(kPause * kPauses) || handshakes <= kHandshakesMax) return {};
+  return {"a client whose members answer late begins " + std::to_string(handshakes) +
+              " handshakes in the time of " + std::to_string(kPauses) + " of its shortest pauses",
+          &properties::kBounded};
 }
 
 // Sleeps for `time`, so that retention can truncate the log.  After each part of that time, the

@@ -60,6 +60,7 @@ class LastCommands {
   LastFailure revoke_visitor();
   LastFailure find_reader();
   LastFailure fill_holds();
+  LastFailure call_late_members();
   void let_retention_work(Duration time);
   LastFailure await_truncation(std::uint64_t bytes_min, std::uint64_t bytes_max);
 
