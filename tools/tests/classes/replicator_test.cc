@@ -67,6 +67,7 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
                         .send_report =
                             [this](NodeId to, const std::string& bytes) {
                               last_report = {to, bytes};
+                              if (echoes_reports) echo(to, bytes);
                             }});
     changed_.notify_all();
     host_.scheduler().spawn([this] { run_jobs(); });
@@ -114,19 +115,6 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
     return answered ? answered->answer : std::string(error_name(answered.error().kind));
   }
 
-  void reach_format_4() {
-    Node& node = host_.node();
-    std::vector<ListedMember> members;
-    for (const NodeId id : node.members().now().members)
-      members.push_back({.id = id, .client_address = "member:" + std::to_string(id.value)});
-    ASSERT_TRUE(node.change_members(members, std::nullopt, kTenth * 10).ok());
-    const auto raise = [](MemberList& list) {
-      list.format = kFormat4;
-      return std::string();
-    };
-    ASSERT_TRUE(node.change_settings(raise, host_.scheduler().now() + kTenth * 10).ok());
-  }
-
   Position append_plain() {
     return host_.log().current_writer().append(std::make_shared<const std::string>("x")).position;
   }
@@ -146,8 +134,14 @@ class Bench final : public StateMachine, private Disk, private protocol_link::Jo
   std::string said;
   // The last report of the service, and the member for which it is meant.
   std::pair<NodeId, std::string> last_report;
+  // If true, the other members seem to answer each report with an equal one.
+  bool echoes_reports = true;
 
  private:
+  void echo(NodeId from, const std::string& report) {
+    host_.scheduler().spawn([this, from, report] { service_->take_report(from, report); });
+  }
+
   void submit(Lane, Job job, Done done) override {
     jobs_.emplace_back(std::move(job), std::move(done));
     changed_.notify_all();
@@ -186,6 +180,9 @@ void play_script(const std::function<void(Bench&)>& script) {
     ::testing::TestPartResultArray failures;
     {
       const ::testing::ScopedFakeTestPartResultReporter reporter(&failures);
+      // A new log takes commands only once a quorum has reported its versions.
+      while (!coordinator.service().trouble().empty())
+        coordinator.wait(kTenth);
       script(coordinator);
     }
     call.returns("over");
@@ -204,7 +201,7 @@ void play_script(const std::function<void(Bench&)>& script) {
                }});
   EXPECT_TRUE(holds(play_lines(bench,
                                {"operation ask at=600ms node=1 call=script arg=1",
-                                "operation ask at=4s node=1 call=prolong arg=1"})));
+                                "operation ask at=6s node=1 call=prolong arg=1"})));
 }
 
 TEST(Replicator, KeepsPlainEntriesUntilAnOperatorDeletesThem) {
@@ -257,10 +254,10 @@ TEST(Replicator, GivesUpASnapshotWhenItsRoomIsTaken) {
   play_script([](Bench& bench) {
     bench.submit("a");
     const Position before = *bench.host().log().reader().learned();
-    // The disk has room for three more entries: the command, the record that starts a snapshot, and
-    // the snapshot's first piece.
+    // The disk has room for four more entries: the command, a check, the record that starts a
+    // snapshot, and the snapshot's first piece.
     bench.room = [&bench, before] {
-      return *bench.host().log().reader().learned() < before + 3 ? 5000 : 100;
+      return *bench.host().log().reader().learned() < before + 4 ? 5000 : 100;
     };
     bench.submit(std::string(2000, 'a'));
     bench.wait(kTenth * 2);
@@ -285,11 +282,7 @@ TEST(Replicator, PausesSnapshotsAcrossAChangeOfTheCoordinator) {
 
 TEST(Replicator, KeepsItsAnswersThoughADifferingVoteIsReplacedAtOnce) {
   play_script([](Bench& bench) {
-    bench.reach_format_4();
-    bench.wait(kTenth * 5);
-    // A new log takes commands only once a quorum has reported its versions.
-    bench.service().take_report(bench.last_report.first, bench.last_report.second);
-    bench.wait(kTenth * 5);
+    bench.echoes_reports = false;
     EXPECT_EQ(bench.submit("abc"), "3");
     bench.wait(kTenth * 10);
     const NodeId other = bench.last_report.first;
