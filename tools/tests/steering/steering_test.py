@@ -39,7 +39,8 @@ def toward(folder):
 def changed(folder):
     """A fifth of the seeds go to the files of a change, if any of them has points."""
     seeds = ("wipes", "--commit", "a" * 40, "--seeds", 200)
-    (folder / "some").write_text("README.md\r\nvendor/holdfast/protocol/recovery/recovery.h\r\n\r\n")
+    (folder / "some").write_text(
+        "README.md\r\nvendor/holdfast/protocol/recovery/recovery.h\r\n\r\n")
     steered = report_of(folder, *seeds, "--changed", "some")["steered"]
     check(steered["seeds"] == 40 and "kRecoveryDone" in steered["toward"], f"{steered}")
     (folder / "none").write_text("README.md\n")
