@@ -229,6 +229,9 @@ class Daemon final : public MemberPorts {
 
  private:
   void catch_signals() {
+    // The loop of the previous start may have ended before it handled a SIGHUP.  This is asked
+    // first, because the question would also hand that signal to a loop that catches it already.
+    const bool was_missed = take_hangup();
     member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
       if (number != SIGHUP) {
         signal_ = number;
@@ -237,8 +240,7 @@ class Daemon final : public MemberPorts {
       maybe(take_hangup());
       reload();
     });
-    // The loop of the previous start may have ended before it handled a SIGHUP.
-    if (take_hangup()) ::kill(::getpid(), SIGHUP);
+    if (was_missed) ::kill(::getpid(), SIGHUP);
   }
 
   bool take_hangup() { return of_process_ != nullptr && of_process_->take_hangup(); }
