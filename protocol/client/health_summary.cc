@@ -197,7 +197,9 @@ std::optional<HealthSummary> summary_of_refusals(std::span<const SeenMember> mem
 }
 
 HealthSummary summary_without_coordinator(const Groups& groups) {
-  if (groups.has_lost && !groups.is_in_touch) {
+  // Members that are cut off from each other may have the entries that one of them has lost.
+  const bool is_cut = groups.down.empty() && !groups.are_connected;
+  if (groups.has_lost && !groups.is_in_touch && !is_cut) {
     return {Level::kStopped,
             "Appends do not work: damage has destroyed entries, which the running members lack.",
             groups.down.empty() ? "No member has these entries. Rescue the log, also from "

@@ -119,9 +119,12 @@ TEST(HealthSummary, NamesLostPositionsAlsoIfAllMembersRun) {
   for (SeenMember& member : members) {
     member.status->lost = 1;
     member.status->out_of_touch = true;
+    member.status->connected = 2;
   }
   EXPECT_THAT(health_summary_of(members).answer, HasSubstr("damage has destroyed entries"));
   EXPECT_THAT(health_summary_of(members).next_step, HasSubstr("Rescue the log"));
+  members.back().status->connected = 0;
+  EXPECT_THAT(health_summary_of(members).next_step, HasSubstr("Check the links"));
 }
 
 TEST(HealthSummary, AgreesWithTheExitCodesInEveryClusterOfFour) {
