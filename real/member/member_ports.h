@@ -57,8 +57,8 @@ inline Member::Callbacks with_host(Member::Callbacks callbacks, Host& host) {
 }
 
 // Returns the folder for the files of a state machine or a service.  It is inside the log's folder,
-// so that it never outlives the log that it was computed from.  Release 0.1 also passes over it
-// there, while it refuses a data directory with a name that it does not know.
+// so that it never outlives the log that it was computed from: whatever replaces or deletes the log
+// takes these files with it.
 inline std::string state_folder(const Config& config) {
   return config.self->data_directory + "/log/state";
 }

@@ -7,7 +7,7 @@
 
 namespace holdfast::tools {
 
-// Returns the version, such as "0.2.0".
+// Returns the version, such as "0.5.0".
 const char* version();
 
 // Returns the commit that was built, such as "0123abcd".  Returns "0123abcd-modified" if the
