@@ -104,7 +104,7 @@ std::optional<Violation> JudgeSet::hear(const Observation& observation, std::uin
   for (const ProtocolJudge& judge : protocol_.judges) {
     Memory memory(*this, judge, event);
     try {
-      const std::string wrong = (judge.check ? judge.check : judge.hear)(memory, observation);
+      const std::string wrong = judge.check(memory, observation);
       if (!wrong.empty())
         return Violation{.judge = judge.name, .text = wrong + memory.claims(), .event = event};
     } catch (const std::exception& error) {

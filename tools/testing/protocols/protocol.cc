@@ -74,8 +74,7 @@ std::string check_judges(const Protocol& protocol) {
     return "checks: they examine calls, and there are none; add some to `calls`";
   std::vector<std::string> names;
   for (const ProtocolJudge& judge : protocol.judges) {
-    if (!judge.check && !judge.hear)
-      return fmt::format("judges: '{}' has no function; set `check`", judge.name);
+    if (!judge.check) return fmt::format("judges: '{}' has no function; set `check`", judge.name);
     names.push_back(judge.name);
   }
   for (const Check& check : protocol.checks) {

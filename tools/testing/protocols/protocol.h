@@ -134,10 +134,6 @@ struct Observation {
   std::vector<std::int64_t> values;
 };
 
-// Older names for NodeContext and Observation, kept so that existing programs compile.
-using Station = NodeContext;
-using Saying = Observation;
-
 // The only state that a judge may keep: named numbers, each initially 0.  The model checker stores
 // this memory as part of every state.  When a judge finds a violation, the failure report names the
 // events that set the numbers which the judge has just read.
@@ -152,10 +148,6 @@ class JudgeMemory {
 struct ProtocolJudge {
   // The name of the property that this judge checks, as a single word.
   std::string name;
-  // Older names for the fields `impact` and `check`.  Each is used if the newer field is empty.
-  // They are declared first, so that an initialiser of the form {"name", "impact", check} works.
-  std::string stake = {};
-  std::function<std::string(JudgeMemory&, const Observation&)> hear = {};
   // Says what a client could lose if this judge reports a violation.
   std::string impact = {};
   // Checks one observation.  Returns a description of the violation, or an empty string if there is

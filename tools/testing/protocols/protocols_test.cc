@@ -159,15 +159,6 @@ TEST(UserProtocol, AJudgeMayObjectToTheEnd) {
   EXPECT_TRUE(first_violation(protocol, 1).value().at_end);
 }
 
-TEST(UserProtocol, TheEarlierNamesStillWork) {
-  Protocol protocol = counter([](Station& station, std::int64_t) { station.emit("earlier", {}); });
-  const auto objects = [](JudgeMemory&, const Saying& saying) {
-    return saying.what == "earlier" ? "heard" : "";
-  };
-  protocol.judges = {{.name = "judge", .stake = "nothing", .hear = objects}};
-  EXPECT_EQ(first_violation(protocol, 1).value().text, "heard");
-}
-
 TEST(UserProtocol, AWrongDescriptionIsRefused) {
   EXPECT_EQ(validate(counter()), "");
   const auto with_calls = [](const std::vector<ProtocolCall>& calls, const Check& check) {

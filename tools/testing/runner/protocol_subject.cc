@@ -101,7 +101,7 @@ ProtocolSubject::ProtocolSubject(const testing::Protocol& protocol)
     properties_.push_back({.name = judge.name,
                            .statement = "this judge of the protocol never objects",
                            .reference = kReference,
-                           .impact = judge.impact.empty() ? judge.stake : judge.impact});
+                           .impact = judge.impact});
   }
   for (const testing::Check& check : protocol.checks)
     properties_.push_back(
