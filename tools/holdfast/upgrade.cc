@@ -129,8 +129,8 @@ int check_upgrade(const Call& call) {
 int finish_upgrade(const Call& call) {
   UpgradePlan plan;
   const int code = run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
-    // Every log has this format, or gets it by itself.  So the first request only waits for a
-    // coordinator, and for the migration of an older log.
+    // The first request waits for a coordinator, and for the migration of an older log.  A cluster
+    // of 0.4.0 does not migrate by itself, and takes it as the finish of its own last upgrade.
     ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
                                  .format = kFormat4};
     auto list = real::change_and_wait(client, request, std::move(seen), control);
