@@ -524,6 +524,8 @@ std::optional<ExitCode> run_member(Config& config,
                                    const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return member.error();
+  // Another process may have joined with this directory while this one was starting.
+  if ((*member)->node().options().self != config.self->id) config = with_given_id(config);
   if (options.trace_file.empty()) {
     (*member)->machine().tracer().shorten_runs();
   } else {

@@ -40,6 +40,8 @@ tl::expected<void, ExitCode> HostedMemberBase::boot() {
     const std::lock_guard lock(mutex_);
     member_ = std::move(*opened);
   }
+  // Another process may have joined with this directory while this one was starting.
+  if (member_->node().options().self != config_.self->id) config_ = with_given_id(config_);
   host_.emplace(member_->node(), machine_files(), state_folder(config_), make_);
   Member::Callbacks callbacks;
   if (open_ports_ != nullptr) {
