@@ -1,7 +1,7 @@
 # Programs that use an installed holdfast: cmake -S . -B build && cmake --build build
 cmake_minimum_required(VERSION 3.25)
 project(holdfast_examples LANGUAGES CXX)
-find_package(holdfast 0.3 REQUIRED COMPONENTS client member)
+find_package(holdfast REQUIRED COMPONENTS client member)
 
 # From outside: a client of a running cluster.
 add_executable(copy_lines copy_lines.cc)

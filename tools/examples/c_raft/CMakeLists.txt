@@ -1,7 +1,7 @@
 # With an installed holdfast and libraft-dev: cmake -S . -B build && cmake --build build
 cmake_minimum_required(VERSION 3.25)
 project(c_raft LANGUAGES CXX)
-find_package(holdfast 0.3 REQUIRED COMPONENTS testing)
+find_package(holdfast REQUIRED COMPONENTS testing)
 # Unlike the shared library, the archive has the names of all functions, which stacks then show.
 find_library(RAFT NAMES libraft.a raft REQUIRED)
 

@@ -1,7 +1,7 @@
 # With an installed holdfast: cmake -S . -B build && cmake --build build && ctest --test-dir build
 cmake_minimum_required(VERSION 3.25)
 project(list_server LANGUAGES CXX)
-find_package(holdfast 0.3 REQUIRED COMPONENTS testing)
+find_package(holdfast REQUIRED COMPONENTS testing)
 
 add_executable(list_server list_server.cc lists.h)
 target_link_libraries(list_server PRIVATE holdfast::program)

@@ -2,7 +2,7 @@
 # Each test is built if its library is installed: libsqlite3-dev, libleveldb-dev, librocksdb-dev.
 cmake_minimum_required(VERSION 3.25)
 project(stores LANGUAGES CXX)
-find_package(holdfast 0.3 REQUIRED COMPONENTS testing)
+find_package(holdfast REQUIRED COMPONENTS testing)
 
 function(store_test source library)
   find_library(${library}_file ${library})
