@@ -106,6 +106,30 @@ TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   EXPECT_EQ(noticed(), 0);
 }
 
+TEST(HeldFrames, AHeartbeatDoesNotReplaceAWrite) {
+  Cluster cluster({.change = [](NodeOptions& o) {
+    o.elections = Elections::kByElector;
+    o.heartbeat_interval = Duration::milliseconds(10);
+    o.preference = {NodeId{1}};
+  }});
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).coordinating(); }));
+  cluster.run_for(Duration::seconds(1));
+  cluster.crash(3);
+  cluster.rule = [](const test::SentMessage& m) {
+    return test::is_recall(m) ? test::Fate::kHold : test::Fate::kDeliver;
+  };
+  cluster.restart(2);
+  const auto written = cluster.spawn(
+      1, [](Node& node) { return node.log().current_writer().append(test::text("held"), {}); });
+  cluster.run_for(Duration::milliseconds(30));
+  ASSERT_FALSE(written->has_value());
+  cluster.rule =
+      test::drop([](const test::SentMessage& m) { return m.as<WriteRequest>() != nullptr; });
+  cluster.release();
+  cluster.run_for(Duration::milliseconds(30));
+  EXPECT_TRUE(written->has_value() && (*written)->ok());
+}
+
 TEST(Watermarks, AreKeptOnDisk) {
   Cluster cluster({.members = 4, .change = [](NodeOptions& o) { o.witness_deadline = kDeadline; }});
   ASSERT_TRUE(cluster.elect(1).ok());
