@@ -13,8 +13,10 @@ namespace {
 
 // Refuses an append if an earlier attempt of it could be in the log unnoticed.  That attempt would
 // lie above the position `request.after`, so the table of idempotency keys must reach back that
-// far.
-std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& request) {
+// far.  A key that is in the table settles the question, unless `is_key_in_use` for other bytes.
+std::optional<Failed> refusal_of_after(const Node& node,
+                                       const AppendRequest& request,
+                                       bool is_key_in_use = false) {
   if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
   const LogImage& image = node.image();
   // The refusal is temporary, because a deposed coordinator may not know the end of the log.
@@ -26,7 +28,8 @@ std::optional<Failed> refusal_of_after(const Node& node, const AppendRequest& re
   }
   const RestoreGaps& gaps = node.members().gaps();
   const Position floor = std::max(image.begin().position, image.keys().complete_from());
-  if (gaps.slot_of(request.after->next()) >= floor || image.keys().find(request.key))
+  if (gaps.slot_of(request.after->next()) >= floor ||
+      (!is_key_in_use && image.keys().find(request.key)))
     return std::nullopt;
   return Failed{.kind = ErrorKind::kUnknown,
                 .text =
@@ -110,6 +113,20 @@ Failed failure_in(const WriteResult& result) {
   return failed;
 }
 
+namespace {
+
+// Another entry may have taken the key after an earlier attempt of this one was forgotten.
+Failed failure_of_attempt(const Node& node,
+                          const AppendRequest& request,
+                          const WriteResult& result) {
+  if (result.failure == Failure::kKeyInUse) {
+    if (auto refusal = refusal_of_after(node, request, true)) return std::move(*refusal);
+  }
+  return failure_in(result);
+}
+
+}  // namespace
+
 // The fiber must not wait between the refusals and the write, because both look at the keys.
 std::vector<AppendOutcome> append_all(const Node& node,
                                       Log::Writer& writer,
@@ -130,9 +147,10 @@ std::vector<AppendOutcome> append_all(const Node& node,
   }
   const std::vector<WriteResult> results = writer.append_many(time, std::move(entries));
   if (!results.empty() && results.front().failure == Failure::kNotElected) return {};
-  for (std::size_t i = 0; i < results.size(); ++i)
-    *open[i] =
-        results[i].ok() ? AppendOutcome{results[i].position} : outcome_with(failure_in(results[i]));
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    *open[i] = results[i].ok() ? AppendOutcome{results[i].position}
+                               : outcome_with(failure_of_attempt(node, request, results[i]));
+  }
   return outcomes;
 }
 
