@@ -53,7 +53,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     std::function<void(const StoreError&)> stopped;
     std::function<void(std::uint64_t term)> elected = {};
     std::function<void(std::uint64_t term, Failure reason)> lost = {};
-    // Runs at the end of a step in which a new member list took effect.
+    // Runs after a step in which a new list took effect, or a directory without one left EMPTY.
     std::function<void()> members = {};
     // Runs at the end of a step in which this newcomer (a machine that is not a member yet) learns
     // its id: either it is about to join under `id`, or it was member `id` and lost its disk.  The
