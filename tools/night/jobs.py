@@ -42,7 +42,7 @@ def other_scenarios() -> Iterator[str]:
 
 def previous_release() -> Iterator[str]:
     program = "build/release/bin/holdfast-upgrades"
-    release = subprocess.check_output([program, "list", "--names"], cwd=ROOT, text=True).split()[0]
+    release = (ROOT / "tools/previous_release.txt").read_text().splitlines()[-1].split()[0]
     yield f"{program} explore {release}"
     yield from seeds(release, 20_000, 5000, program)
 

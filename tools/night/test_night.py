@@ -84,7 +84,12 @@ def test_every_trigger_names_a_file():
             if not night.git(night.ROOT, "ls-files", pattern).stdout] == []
 
 
-def test_every_job_has_slices(programs, monkeypatch):
+def test_every_job_has_slices(programs, monkeypatch, tmp_path):
+    # A fresh clone has no build/release, so a job must not find a program there by luck.
+    for entry in night.ROOT.iterdir():
+        if entry.name != "build":
+            (tmp_path / entry.name).symlink_to(entry)
+    monkeypatch.setattr("jobs.ROOT", tmp_path)
     monkeypatch.setattr("jobs.SIM", os.fspath(programs / "holdfast-sim"))
     for job in JOBS:
         assert list(job.slices() if callable(job.slices) else job.slices), job.name
