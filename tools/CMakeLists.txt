@@ -3,17 +3,12 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_compile_options(-Og)
 endif()
 
-add_subdirectory(source_hash)
-add_subdirectory(common)
 add_subdirectory(holdfast-sim)
 add_subdirectory(testing)
 # With sanitizers GCC warns about the code of <regex>.
 if(TARGET holdfast-sim-exec AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
   set_source_files_properties(testing/exec/test_file.cc TARGET_DIRECTORY holdfast-sim-exec
     PROPERTIES COMPILE_OPTIONS -Wno-maybe-uninitialized)
-endif()
-if(HOLDFAST_HAS_SERVE)
-  add_subdirectory(holdfastd)
 endif()
 
 # A member makes many small allocations that live for one batch, and the checker makes many to boot members.  jemalloc
@@ -37,9 +32,8 @@ if(NOT HOLDFAST_DAEMON)
   return()
 endif()
 
-add_subdirectory(holdfast)
 
-# What man(1) and the shells know of them.
+# What man(1) and the shells know of the programs.
 set(manual ${PROJECT_BINARY_DIR}/manual)
 file(MAKE_DIRECTORY ${manual})
 set(pages)

@@ -10,7 +10,7 @@
 namespace holdfast::scenarios {
 
 // Returns true if this seed of the swarm runs a service on the log.  That needs code from outside
-// this library (tools/holdfast-sim/programs/log_with_service.h); without it, the seed plays the run
+// this library (scenarios/subjects/services/log_with_service.h); without it, the seed plays the run
 // that draw_swarm() returns.
 bool swarm_has_service(std::uint64_t seed, sim::Profile profile);
 

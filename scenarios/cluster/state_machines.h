@@ -2,7 +2,7 @@
 
 // The interfaces through which a simulated run drives a user's state machine.  An instance of the
 // state machine runs on every member, in place of the simulator's built-in application.
-// tools/testing/machines implements these interfaces.
+// scenarios/subjects/machines implements these interfaces.
 
 #include <cstdint>
 #include <memory>

@@ -131,7 +131,7 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
     play(find_scenario("damaged_disks")->draw(seed, sim::Profile::kDefault));
   for (const EventInfo& event : all_events()) {
     // The kinds from kAsked on are the events of users' state machines.  They are skipped here,
-    // because the tests in tools/testing/machines cover them.
+    // because the tests in scenarios/subjects/machines cover them.
     if (event.kind >= EventKind::kAsked) continue;
     EXPECT_TRUE(comparison.seen().contains(event.name)) << event.name << " was never recorded";
   }

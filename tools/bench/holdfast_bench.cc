@@ -15,9 +15,10 @@
 #include <benchmark/benchmark.h>
 #include <sched.h>
 
+#include "real/program/build.h"
+
 #include "tools/bench/heap.h"
 #include "tools/bench/workload.h"
-#include "tools/common/build.h"
 
 namespace holdfast::bench {
 namespace {

@@ -117,7 +117,7 @@ def print_cost(what: str, pairs: list[tuple[float, float]]) -> None:
 
 def watches(arguments: argparse.Namespace) -> None:
     # Only this step needs gRPC for Python.
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "python"))
+    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "real/python"))
     import grpc
     import holdfast
 

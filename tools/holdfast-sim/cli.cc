@@ -6,14 +6,14 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "real/program/build.h"
+#include "real/program/command_groups.h"
+#include "real/program/decimal.h"
+#include "real/program/files.h"
+#include "real/program/interrupt.h"
+#include "real/program/manual.h"
 #include "sim/plan/text.h"
 
-#include "tools/common/build.h"
-#include "tools/common/command_groups.h"
-#include "tools/common/decimal.h"
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/manual.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -5,7 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/common/decimal.h"
+#include "real/program/decimal.h"
+
 #include "tools/holdfast-sim/explore/search.h"
 
 namespace holdfast::tools {

@@ -7,10 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "real/program/build.h"
 #include "sim/plan/knobs.h"
 #include "sim/plan/text.h"
-
-#include "tools/common/build.h"
 
 namespace holdfast::tools {
 namespace {

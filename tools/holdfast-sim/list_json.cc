@@ -2,10 +2,10 @@
 
 #include "protocol/model/points.h"
 
+#include "real/program/build.h"
 #include "sim/plan/faults.h"
 
 #include "scenarios/log_subject.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/guarantees.h"
 #include "tools/holdfast-sim/list.h"
 

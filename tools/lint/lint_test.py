@@ -273,7 +273,7 @@ class Rules(unittest.TestCase):
     def test_the_rules_of_mesos_stay_with_the_tests(self):
         planted = "void f(NodeOptions& options) { options.mesos_compat.d1 = true; }"
         self.assertEqual(self.rules_of(planted, "real/daemon/daemon.cc"), {"mesos-compat"})
-        self.assertEqual(self.rules_of(planted, "tools/holdfast/main.cc"), {"mesos-compat"})
+        self.assertEqual(self.rules_of(planted, "real/cli/main.cc"), {"mesos-compat"})
         self.assertEqual(self.rules_of(planted, "scenarios/cluster.cc"), set())
         self.assertEqual(self.rules_of(planted, "real/daemon/daemon_test.cc"), set())
 

@@ -155,7 +155,7 @@ def properties_of(tree):
 def properties_of_services(tree: Tree) -> str:
     """The sources that name the judges of the default run's service, one text."""
     return "\n".join(tree.read(p) for p in tree.files
-                     if p.startswith(("tools/testing/services/", "tools/testing/machines/hosted_run")))
+                     if p.startswith(("scenarios/subjects/services/", "scenarios/subjects/machines/hosted_run")))
 
 
 def wrong_in_changes(mutant):

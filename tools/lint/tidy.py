@@ -13,8 +13,7 @@ FILE_LINES_MAX = 800
 
 # Code that must replay exactly: everything but real/, tools/, benchmarks, and the suites that the real
 # ports must pass too.
-DETERMINISTIC = ("protocol/", "storage/", "sim/", "scenarios/", "properties/", "tools/testing/definition/",
-                 "tools/testing/machines/", "tools/testing/protocols/", "tools/testing/services/")
+DETERMINISTIC = ("protocol/", "storage/", "sim/", "scenarios/", "properties/")
 
 # rule, what is banned (in code without comments and strings), what to do.
 BANNED = [

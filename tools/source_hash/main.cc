@@ -28,9 +28,6 @@ namespace fs = std::filesystem;
 using Folders = std::vector<std::string_view>;
 
 constexpr std::string_view kCovered[] = {"protocol", "storage", "sim", "scenarios", "properties"};
-// The default run also has a service, whose clients and judges are in these folders.
-constexpr std::string_view kCoveredTools[] = {
-    "tools/testing/machines", "tools/testing/services", "tools/holdfast-sim/programs"};
 
 [[noreturn]] void fail(const std::string& what) {
   std::fprintf(stderr, "source_hash: %s\n", what.c_str());
@@ -75,11 +72,7 @@ struct Sources {
 
 Sources list_sources(const fs::path& root, const Folders& left_out) {
   Sources sources;
-  Folders covered(std::begin(kCovered), std::end(kCovered));
-  // Earlier releases lack some of these folders.
-  for (const std::string_view folder : kCoveredTools)
-    if (fs::is_directory(root / folder)) covered.push_back(folder);
-  for (const std::string_view folder : covered) {
+  for (const std::string_view folder : kCovered) {
     if (!fs::is_directory(root / folder)) fail(root.string() + " is not the root of the sources");
     sources.folders.push_back(root / folder);
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
@@ -125,8 +118,10 @@ int main(int argc, char** argv) {
     fail("usage: source_hash ROOT [--with-checker | HEADER DEPFILE]");
   // The code in these folders affects neither a simulated run of a seed nor model checking of the
   // log, so the hash leaves it out.
-  Folders left_out = {
-      "scenarios/calibration/", "scenarios/script/", "tools/testing/machines/explore/"};
+  Folders left_out = {"scenarios/calibration/",
+                      "scenarios/script/",
+                      "scenarios/subjects/machines/explore/",
+                      "scenarios/subjects/protocols/"};
   if (!with_checker) left_out.insert(left_out.end(), {"sim/explore/", "scenarios/explore/"});
   const Sources sources = list_sources(argv[1], left_out);
   if (argc != 4) return std::puts(hash_of(sources).c_str()) < 0 ? 1 : 0;

@@ -37,7 +37,7 @@ class SourceHash(unittest.TestCase):
 
     def test_code_and_schemas_change_it(self):
         for name in ("protocol/a.cc", "protocol/b.h", "storage/c.proto", "sim/new.cc",
-                     "tools/testing/services/new.cc"):
+                     "scenarios/subjects/services/new.cc"):
             self.assertNotEqual(hash_of({name: "changed"}), hash_of({}), name)
 
     def test_tests_and_scripts_do_not(self):

@@ -1,19 +1,14 @@
 # The library holdfast::testing.  Users include these headers as <holdfast/testing/...>.
 set(public gtest.h protocol.h rapidcheck.h simulation.h)
 # What those include, beside the layer testing_definition.
-list(APPEND public runner/plays.h runner/program.h runner/protocol_program.h protocols/protocol.h
-  services/simulation.h)
+list(APPEND public runner/plays.h runner/program.h runner/protocol_program.h)
 if(HOLDFAST_HAS_PROGRAM)
   list(APPEND public program.h posix/durability.h posix/left_out.h posix/program.h)
 endif()
 list(TRANSFORM public PREPEND tools/testing/)
-set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h)
+set_property(GLOBAL PROPERTY HOLDFAST_TESTING_HEADERS ${public} sim/plan/faults.h sim/plan/role.h sim/plan/topology.h
+  scenarios/subjects/protocols/protocol.h scenarios/subjects/services/simulation.h)
 
-add_subdirectory(definition)
-add_subdirectory(machines)
-add_subdirectory(machines/explore)
-add_subdirectory(services)
-add_subdirectory(protocols)
 add_subdirectory(runner)
 if(HOLDFAST_HAS_PROGRAM)
   add_subdirectory(posix)

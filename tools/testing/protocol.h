@@ -7,5 +7,5 @@
 //     return holdfast::testing::protocol_main(argc, argv, {.name = "mine", .make = ...});
 //   }
 
-#include "tools/testing/protocols/protocol.h"
+#include "scenarios/subjects/protocols/protocol.h"
 #include "tools/testing/runner/protocol_program.h"

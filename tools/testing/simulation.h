@@ -16,9 +16,9 @@
 #include "real/api/log.h"
 #include "real/api/service.h"
 
-#include "tools/testing/definition/checks.h"
-#include "tools/testing/definition/history_text.h"
-#include "tools/testing/definition/simulation.h"
+#include "scenarios/subjects/definition/checks.h"
+#include "scenarios/subjects/definition/history_text.h"
+#include "scenarios/subjects/definition/simulation.h"
+#include "scenarios/subjects/services/simulation.h"
 #include "tools/testing/runner/plays.h"
 #include "tools/testing/runner/program.h"
-#include "tools/testing/services/simulation.h"

@@ -27,13 +27,12 @@
 #include "protocol/model/events.h"
 #include "protocol/text/units.h"
 
+#include "real/cli/call.h"
 #include "real/client/append_stream.h"
 #include "real/client/client.h"
 #include "real/client/retry.h"
+#include "real/program/interrupt.h"
 #include "real/wire/monotonic.h"
-
-#include "tools/common/interrupt.h"
-#include "tools/holdfast/call.h"
 
 namespace holdfast::tools {
 namespace {

@@ -12,7 +12,7 @@ from cluster import MEMBERS, Cluster, free_ports
 from cluster_testing import (ALL, DAMAGED, DONE, FOREIGN, IN_USE, NO_ANSWER, PATIENCE, REFUSED, USAGE, Log, await_members, catch_up,
                              check, coordinators, snapshot, status, the_coordinator, votes, wait_until)
 
-# real/config/exit_code.h, tools/holdfast/output.h
+# real/config/exit_code.h, real/cli/output.h
 STORAGE, DISK_FULL, READER_GONE = 10, 11, 141
 
 

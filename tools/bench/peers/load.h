@@ -16,7 +16,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#include "tools/common/latency_histogram.h"
+#include "real/program/latency_histogram.h"
 
 namespace holdfast::peers {
 

@@ -30,12 +30,14 @@ std::string check_in(std::string_view said) {
 
 // The library's own judges have one rule each, and their wording follows the details of the run.
 bool is_of_library(const ViolationRecord& found) {
-  constexpr std::array kFolders{
-      "properties/", "scenarios/", "tools/testing/machines/", "tools/testing/services/"};
+  constexpr std::array kFolders{"properties/", "scenarios/"};
+  // Users' own checks are raised from these folders.
+  constexpr std::array kOfUsers{"scenarios/subjects/definition/", "scenarios/subjects/protocols/"};
   constexpr std::array kReadyMade{
       "calls_succeed", "durable", "exactly_once", "linearizable", "nothing_lost", "time_passes"};
+  const auto is_in = [&](const char* folder) { return found.check.starts_with(folder); };
   return std::ranges::count(kReadyMade, found.property) != 0 ||
-         std::ranges::any_of(kFolders, [&](const char* at) { return found.check.starts_with(at); });
+         (std::ranges::any_of(kFolders, is_in) && std::ranges::none_of(kOfUsers, is_in));
 }
 
 bool is_in_word(char c) {

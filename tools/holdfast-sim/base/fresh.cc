@@ -13,9 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "real/program/files.h"
 #include "sim/plan/text.h"
 
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {

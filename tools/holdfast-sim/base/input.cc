@@ -2,7 +2,7 @@
 
 #include <fstream>
 
-#include "tools/common/files.h"
+#include "real/program/files.h"
 
 namespace holdfast::tools {
 namespace {

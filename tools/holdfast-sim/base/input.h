@@ -25,7 +25,7 @@ constexpr std::uint64_t kEventsBytesMax = std::uint64_t{1} << 30;
 constexpr std::size_t kLineBytesMax = 64 << 10;
 constexpr int kJsonDepthMax = 32;
 
-// Reads a file like read_file() in tools/common/files.h, but removes a leading byte order mark.
+// Reads a file like read_file() in real/program/files.h, but removes a leading byte order mark.
 tl::expected<std::string, std::string> read_text(const std::string& path, std::uint64_t bytes_max);
 
 // Returns true if the first line of the file is `line`, and false if it differs or the file cannot

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
 #include "sim/plan/text.h"
 
 #include "scenarios/log_subject.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {

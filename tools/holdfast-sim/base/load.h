@@ -34,7 +34,7 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
 
 // Returns a message if `record`, a whole run of the file at `path`, should have the fingerprint
 // (the hash of all events) that the file records, and has another.  Fingerprints are compared if
-// the plan is unedited and was recorded with the same source hash (tools/common/build.h).  A user's
+// the plan is unedited and was recorded with the same source hash (real/program/build.h).  A user's
 // code may pass with any fingerprint, because a fix can be outside that hash.
 std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,

@@ -4,10 +4,11 @@
 
 #include "protocol/text/terminal_text.h"
 
+#include "real/program/build.h"
+#include "real/program/files.h"
+
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
-#include "tools/common/build.h"
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trail.h"

@@ -4,9 +4,10 @@
 
 #include "protocol/env/hash.h"
 
+#include "real/program/build.h"
+
 #include "scenarios/log_subject.h"
 #include "scenarios/run.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/answer_log.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 

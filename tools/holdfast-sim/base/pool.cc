@@ -19,7 +19,7 @@
 
 #include "protocol/env/check.h"
 
-#include "tools/common/interrupt.h"
+#include "real/program/interrupt.h"
 
 namespace holdfast::tools {
 namespace {

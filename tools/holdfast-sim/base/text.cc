@@ -8,8 +8,9 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
+
 #include "scenarios/log_subject.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/print.h"
 
 namespace holdfast::tools {

@@ -7,8 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "real/program/build.h"
+
 #include "scenarios/plan/run_plan.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/record.h"
 
 namespace holdfast::tools {

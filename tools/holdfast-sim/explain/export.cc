@@ -6,12 +6,12 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
+#include "real/program/files.h"
 #include "sim/plan/text.h"
 
 #include "scenarios/log_subject.h"
 #include "scenarios/plan/plan_file.h"
-#include "tools/common/build.h"
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/print.h"

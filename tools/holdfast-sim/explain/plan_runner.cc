@@ -5,8 +5,9 @@
 #include <cstdlib>
 #include <utility>
 
+#include "real/program/interrupt.h"
+
 #include "scenarios/run.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/trace.h"

@@ -6,15 +6,15 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
+#include "real/program/files.h"
+#include "real/program/interrupt.h"
 #include "sim/determinism.h"
 #include "sim/plan/text.h"
 
 #include "scenarios/log_subject.h"
 #include "scenarios/plan/plan_file.h"
 #include "scenarios/run.h"
-#include "tools/common/build.h"
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/answer_log.h"
 #include "tools/holdfast-sim/base/fresh.h"
 #include "tools/holdfast-sim/base/input.h"

@@ -5,10 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "real/program/interrupt.h"
+#include "real/program/progress_line.h"
+
 #include "properties/impacts.h"
 #include "scenarios/plan/shrink.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/print.h"

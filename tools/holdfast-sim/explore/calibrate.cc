@@ -7,10 +7,11 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "real/program/build.h"
+#include "real/program/files.h"
+#include "real/program/interrupt.h"
+
 #include "scenarios/calibration/catalog.h"
-#include "tools/common/build.h"
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/text.h"

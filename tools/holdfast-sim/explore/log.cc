@@ -7,10 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "real/program/interrupt.h"
+
 #include "scenarios/explore/exploration.h"
 #include "scenarios/explore/storage_check.h"
 #include "scenarios/explore/trial.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/bounds.h"
 #include "tools/holdfast-sim/explore/report.h"

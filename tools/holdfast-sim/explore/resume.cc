@@ -14,7 +14,8 @@
 
 #include "protocol/env/hash.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/text.h"
 

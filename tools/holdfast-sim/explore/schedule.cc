@@ -10,9 +10,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "real/program/build.h"
 #include "sim/plan/text.h"
 
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/explore/report.h"

@@ -7,9 +7,10 @@
 
 #include <fmt/format.h>
 
-#include "tools/common/build.h"
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
+#include "real/program/build.h"
+#include "real/program/files.h"
+#include "real/program/interrupt.h"
+
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -5,7 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/common/interrupt.h"
+#include "real/program/interrupt.h"
+
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explore/estimate.h"

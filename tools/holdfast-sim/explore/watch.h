@@ -6,9 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "real/program/progress_line.h"
 #include "sim/explore/search.h"
-
-#include "tools/common/progress_line.h"
 
 namespace holdfast::tools {
 

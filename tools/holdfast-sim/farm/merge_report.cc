@@ -3,7 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -13,9 +13,8 @@
 
 #include "protocol/env/hash.h"
 
+#include "real/program/files.h"
 #include "real/wire/test_folder.h"
-
-#include "tools/common/files.h"
 
 namespace holdfast::tools {
 namespace {

@@ -5,7 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/input.h"
 
 namespace holdfast::tools {

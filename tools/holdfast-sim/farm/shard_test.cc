@@ -6,9 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "real/program/files.h"
 #include "real/wire/test_folder.h"
-
-#include "tools/common/files.h"
 
 namespace holdfast::tools {
 namespace {

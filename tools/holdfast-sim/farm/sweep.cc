@@ -9,8 +9,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "tools/common/files.h"
-#include "tools/common/interrupt.h"
+#include "real/program/files.h"
+#include "real/program/interrupt.h"
+
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/farm/shard.h"

@@ -9,10 +9,11 @@
 
 #include "protocol/model/text.h"
 
+#include "real/program/build.h"
+
 #include "picture_template.h"
 #include "properties/facts/judge.h"
 #include "scenarios/log_subject.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/picture/picture.h"
 

@@ -13,7 +13,8 @@
 
 #include "protocol/model/text.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/picture/picture.h"
 
 namespace holdfast::tools {

@@ -1,8 +1,8 @@
 // holdfast-sim: plays the log in a simulated world (docs/test/simulator.md).
 
+#include "scenarios/subjects/services/log_with_service.h"
 #include "tools/holdfast-sim/commands.h"
 #include "tools/holdfast-sim/programs/exec_command.h"
-#include "tools/holdfast-sim/programs/log_with_service.h"
 
 int main(int argc, char** argv) {
   namespace tools = holdfast::tools;

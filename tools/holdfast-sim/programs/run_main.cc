@@ -1,7 +1,7 @@
 // holdfast-run: holdfast-sim with only the commands run, replay, shrink and list.
 
+#include "scenarios/subjects/services/log_with_service.h"
 #include "tools/holdfast-sim/cli.h"
-#include "tools/holdfast-sim/programs/log_with_service.h"
 
 int main(int argc, char** argv) {
   namespace tools = holdfast::tools;

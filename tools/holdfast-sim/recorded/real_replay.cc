@@ -8,11 +8,11 @@
 
 #include "protocol/model/events.h"
 
+#include "real/program/build.h"
+#include "real/program/interrupt.h"
+#include "real/program/progress_line.h"
 #include "real/record/replay.h"
 
-#include "tools/common/build.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -20,10 +20,10 @@
 #include <nlohmann/json.hpp>
 #include <string.h>
 
+#include "real/program/build.h"
 #include "real/trace/trace_file.h"
 
 #include "properties/judge_set.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/event_text.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/print.h"

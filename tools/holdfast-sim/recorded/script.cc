@@ -4,8 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "real/program/files.h"
+
 #include "scenarios/script/driver.h"
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"

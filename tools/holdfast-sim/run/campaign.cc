@@ -11,12 +11,12 @@
 
 #include "protocol/env/hash.h"
 
+#include "real/program/build.h"
+#include "real/program/interrupt.h"
+#include "real/program/progress_line.h"
 #include "sim/fingerprint.h"
 
 #include "scenarios/catalog/overrides.h"
-#include "tools/common/build.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/progress_line.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
 #include "sim/plan/text.h"
 
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {

@@ -5,8 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "real/program/interrupt.h"
+
 #include "scenarios/run.h"
-#include "tools/common/interrupt.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/text.h"

@@ -4,10 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "real/program/build.h"
+
 #include "properties/facts/judge.h"
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/log_subject.h"
-#include "tools/common/build.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/date.h"
 

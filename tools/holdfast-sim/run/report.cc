@@ -10,9 +10,10 @@
 
 #include "protocol/text/terminal_text.h"
 
+#include "real/program/files.h"
+
 #include "properties/catalog.h"
 #include "scenarios/log_subject.h"
-#include "tools/common/files.h"
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/print.h"
 

@@ -4,7 +4,8 @@
 
 #include "protocol/model/points.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/explain/short_report.h"
 #include "tools/holdfast-sim/explain/story.h"

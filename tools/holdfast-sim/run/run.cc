@@ -9,7 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/common/interrupt.h"
+#include "real/program/interrupt.h"
+
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"

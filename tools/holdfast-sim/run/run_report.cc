@@ -3,7 +3,8 @@
 
 #include "protocol/model/points.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/run/guide.h"

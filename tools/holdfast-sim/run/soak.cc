@@ -13,8 +13,9 @@
 
 #include "protocol/env/hash.h"
 
-#include "tools/common/build.h"
-#include "tools/common/files.h"
+#include "real/program/build.h"
+#include "real/program/files.h"
+
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/print.h"

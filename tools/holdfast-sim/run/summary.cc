@@ -8,7 +8,8 @@
 
 #include "protocol/model/points.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {

@@ -18,7 +18,7 @@
 
 #include "protocol/text/units.h"
 
-#include "tools/common/interrupt.h"
+#include "real/program/interrupt.h"
 
 namespace holdfast::exec {
 namespace {

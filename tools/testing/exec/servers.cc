@@ -12,9 +12,9 @@
 
 #include "sim/plan/keyed_random.h"
 
+#include "scenarios/subjects/protocols/callers.h"
 #include "tools/testing/exec/check_command.h"
 #include "tools/testing/exec/placeholders.h"
-#include "tools/testing/protocols/callers.h"
 
 namespace holdfast::exec {
 namespace {

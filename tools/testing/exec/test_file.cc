@@ -15,8 +15,8 @@
 #include "protocol/text/units.h"
 
 #include "real/client/config_reader.h"
+#include "real/program/files.h"
 
-#include "tools/common/files.h"
 #include "tools/testing/exec/check_command.h"
 #include "tools/testing/exec/placeholders.h"
 #include "tools/testing/posix/kernel/elf_file.h"

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "tools/testing/protocols/protocol.h"
+#include "scenarios/subjects/protocols/protocol.h"
 
 namespace holdfast::testing {
 

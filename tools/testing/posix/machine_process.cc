@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
+#include "scenarios/subjects/protocols/call_history.h"
 #include "tools/testing/posix/kernel.h"
 #include "tools/testing/posix/launcher.h"
-#include "tools/testing/protocols/call_history.h"
 
 namespace holdfast::posix {
 namespace {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/testing/protocols/protocol.h"
+#include "scenarios/subjects/protocols/protocol.h"
 
 namespace holdfast::testing {
 

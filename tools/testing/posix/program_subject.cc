@@ -11,10 +11,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "real/program/build.h"
 #include "sim/explore/node_factory.h"
 #include "sim/plan/keyed_random.h"
 
-#include "tools/common/build.h"
+#include "scenarios/subjects/protocols/callers.h"
+#include "scenarios/subjects/protocols/plans.h"
+#include "scenarios/subjects/protocols/seeds.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"
@@ -26,9 +29,6 @@
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
 #include "tools/testing/posix/remote_process.h"
-#include "tools/testing/protocols/callers.h"
-#include "tools/testing/protocols/plans.h"
-#include "tools/testing/protocols/seeds.h"
 #include "tools/testing/runner/protocol_subject.h"
 #include "tools/testing/runner/stack.h"
 #include "tools/testing/runner/system_calls.h"

@@ -9,8 +9,8 @@
 
 #include "sim/disk/sim_files.h"
 
+#include "scenarios/subjects/protocols/protocol.h"
 #include "tools/testing/posix/kernel/channel.h"
-#include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::posix {
 

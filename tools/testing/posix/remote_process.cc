@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/testing/protocols/judge_set.h"
-#include "tools/testing/protocols/process_adapter.h"
+#include "scenarios/subjects/protocols/judge_set.h"
+#include "scenarios/subjects/protocols/process_adapter.h"
 #include "tools/testing/runner/stack.h"
 
 namespace holdfast::posix {

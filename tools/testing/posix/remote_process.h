@@ -9,9 +9,9 @@
 #include <set>
 #include <string>
 
+#include "scenarios/subjects/protocols/protocol.h"
 #include "tools/testing/posix/kernel/channel.h"
 #include "tools/testing/posix/remote_files.h"
-#include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::posix {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/testing/definition/definition.h"
+#include "scenarios/subjects/definition/definition.h"
 
 namespace holdfast::tools {
 

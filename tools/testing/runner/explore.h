@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/subjects/definition/definition.h"
+#include "scenarios/subjects/protocols/protocol.h"
 #include "tools/holdfast-sim/explore/command.h"
-#include "tools/testing/definition/definition.h"
-#include "tools/testing/protocols/protocol.h"
 
 namespace holdfast::tools {
 

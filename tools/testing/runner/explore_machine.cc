@@ -10,13 +10,13 @@
 
 #include "sim/plan/text.h"
 
+#include "scenarios/subjects/machines/explore/model.h"
+#include "scenarios/subjects/machines/explore/reports.h"
+#include "scenarios/subjects/services/simulation.h"
 #include "tools/holdfast-sim/explore/bounds.h"
-#include "tools/testing/machines/explore/model.h"
-#include "tools/testing/machines/explore/reports.h"
 #include "tools/testing/runner/explore.h"
 #include "tools/testing/runner/explore_report.h"
 #include "tools/testing/runner/numbering.h"
-#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {

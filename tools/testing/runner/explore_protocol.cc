@@ -7,12 +7,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "scenarios/subjects/protocols/plans.h"
+#include "scenarios/subjects/protocols/schedules.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/explore/bounds.h"
 #include "tools/holdfast-sim/explore/picture.h"
 #include "tools/holdfast-sim/picture/recorder.h"
-#include "tools/testing/protocols/plans.h"
-#include "tools/testing/protocols/schedules.h"
 #include "tools/testing/runner/explore.h"
 #include "tools/testing/runner/numbering.h"
 #include "tools/testing/runner/protocol_subject.h"

@@ -8,11 +8,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "scenarios/subjects/definition/check_needs.h"
+#include "scenarios/subjects/machines/explore/model.h"
+#include "scenarios/subjects/machines/explore/story.h"
+#include "scenarios/subjects/services/checked_service.h"
 #include "tools/holdfast-sim/base/text.h"
-#include "tools/testing/definition/check_needs.h"
-#include "tools/testing/machines/explore/model.h"
-#include "tools/testing/machines/explore/story.h"
-#include "tools/testing/services/checked_service.h"
 
 namespace holdfast::tools {
 namespace {

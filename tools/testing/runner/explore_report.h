@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/subjects/machines/explore/setup.h"
 #include "tools/holdfast-sim/explore/report.h"
-#include "tools/testing/machines/explore/setup.h"
 
 namespace holdfast::tools {
 

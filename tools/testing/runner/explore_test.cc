@@ -16,12 +16,13 @@
 
 #include "protocol/follower.h"
 
-#include "tools/common/files.h"
+#include "real/program/files.h"
+
+#include "scenarios/subjects/definition/checks.h"
+#include "scenarios/subjects/definition/simulation.h"
+#include "scenarios/subjects/machines/explore/folder.h"
+#include "scenarios/subjects/services/simulation.h"
 #include "tools/holdfast-sim/cli_explore.h"
-#include "tools/testing/definition/checks.h"
-#include "tools/testing/definition/simulation.h"
-#include "tools/testing/machines/explore/folder.h"
-#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {

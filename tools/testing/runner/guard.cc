@@ -30,10 +30,10 @@
 
 #include "real/trace/stack_overflow.h"
 
+#include "scenarios/subjects/services/running_code.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/runner/stack.h"
 #include "tools/testing/runner/system_calls.h"
-#include "tools/testing/services/running_code.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the sanitizer's name
 extern "C" __attribute__((weak)) int __asan_report_present();

@@ -15,7 +15,7 @@
 #include <memory>
 #include <string>
 
-#include "tools/testing/machines/state_machine_run.h"
+#include "scenarios/subjects/machines/state_machine_run.h"
 
 namespace holdfast::tools {
 

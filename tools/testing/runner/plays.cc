@@ -12,6 +12,7 @@
 
 #include "sim/plan/text.h"
 
+#include "scenarios/subjects/services/service_operator.h"
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/load.h"
@@ -28,7 +29,6 @@
 #include "tools/holdfast-sim/run/seeds.h"
 #include "tools/testing/runner/child_command.h"
 #include "tools/testing/runner/simulations.h"
-#include "tools/testing/services/service_operator.h"
 
 namespace holdfast::testing {
 namespace {

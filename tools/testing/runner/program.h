@@ -4,7 +4,7 @@
 
 #include <initializer_list>
 
-#include "tools/testing/definition/definition.h"
+#include "scenarios/subjects/definition/definition.h"
 
 namespace holdfast::testing {
 

@@ -1,6 +1,7 @@
 #include "tools/testing/runner/protocol_program.h"
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"

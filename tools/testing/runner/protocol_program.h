@@ -2,7 +2,7 @@
 
 // The entry point of a program that tests a user's protocol (docs/test/protocols.md).
 
-#include "tools/testing/protocols/protocol.h"
+#include "scenarios/subjects/protocols/protocol.h"
 
 namespace holdfast::testing {
 

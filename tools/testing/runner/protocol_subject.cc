@@ -8,11 +8,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
+#include "scenarios/subjects/protocols/seeds.h"
+#include "scenarios/subjects/protocols/timeline.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
-#include "tools/testing/protocols/seeds.h"
-#include "tools/testing/protocols/timeline.h"
 #include "tools/testing/runner/guard.h"
 
 namespace holdfast::tools {

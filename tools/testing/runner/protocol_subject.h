@@ -13,8 +13,8 @@
 #include "properties/facts/judge.h"
 #include "scenarios/plan/subject.h"
 #include "scenarios/run.h"
-#include "tools/testing/protocols/protocol.h"
-#include "tools/testing/protocols/run_recorder.h"
+#include "scenarios/subjects/protocols/protocol.h"
+#include "scenarios/subjects/protocols/run_recorder.h"
 
 namespace holdfast::tools {
 

@@ -3,12 +3,13 @@
 #include <cstdint>
 #include <set>
 
-#include "tools/common/build.h"
+#include "real/program/build.h"
+
+#include "scenarios/subjects/definition/check_needs.h"
+#include "scenarios/subjects/services/simulated_service.h"
+#include "scenarios/subjects/services/simulation.h"
 #include "tools/holdfast-sim/base/fresh.h"
-#include "tools/testing/definition/check_needs.h"
 #include "tools/testing/runner/guard.h"
-#include "tools/testing/services/simulated_service.h"
-#include "tools/testing/services/simulation.h"
 
 namespace holdfast::tools {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <tl/expected.hpp>
 
-#include "tools/testing/machines/simulated.h"
+#include "scenarios/subjects/machines/simulated.h"
 
 namespace holdfast::tools {
 

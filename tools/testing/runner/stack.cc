@@ -69,20 +69,16 @@ Place locate(const void* address) {
 // Frames of the standard library and of holdfast's fibers and guards say nothing of the user's
 // code.
 bool is_of_user(std::string_view line) {
-  constexpr std::array<std::string_view, 20> kOthers{"holdfast::sim::",
+  constexpr std::array<std::string_view, 16> kOthers{"holdfast::sim::",
                                                      "holdfast::posix::",
                                                      "tools/testing/posix/",
                                                      "/include/c++/",
-                                                     "tools/testing/services/",
                                                      "protocol/service/",
                                                      "protocol/own_files",
                                                      "/bits/gthr",
                                                      "sim/disk/",
                                                      "?? ",
-                                                     "tools/testing/definition/",
-                                                     "tools/testing/machines/",
                                                      "tools/testing/runner/",
-                                                     "tools/testing/protocols/",
                                                      "protocol/fiber/",
                                                      "protocol/host.cc",
                                                      "scenarios/",

@@ -1,4 +1,4 @@
-#include "tools/holdfast/times.h"
+#include "real/cli/times.h"
 
 #include <cstdlib>
 #include <ctime>

@@ -5,8 +5,8 @@
 #include <iterator>
 #include <string>
 
-#include "tools/testing/definition/checks.h"
-#include "tools/testing/definition/history_text.h"
+#include "scenarios/subjects/definition/checks.h"
+#include "scenarios/subjects/definition/history_text.h"
 
 int main() {
   using namespace holdfast::testing;

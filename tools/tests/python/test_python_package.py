@@ -22,7 +22,7 @@ from ports import free_ports
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROTOC = ("protoc", "-I", ROOT / "real/endpoints/grpc", "holdfast.proto")
 VERSION = re.search(r"project\(holdfast VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
-SOURCES = {file.name for file in (ROOT / "tools/python/holdfast").iterdir() if file.is_file()}
+SOURCES = {file.name for file in (ROOT / "real/python/holdfast").iterdir() if file.is_file()}
 
 
 def run(*command, **options):
@@ -41,7 +41,7 @@ def check_installed(folder):
 
 def test_pip_installs_the_folder(tmp_path):
     # pip writes into the folder that it installs.
-    source = shutil.copytree(ROOT / "tools/python", tmp_path / "source")
+    source = shutil.copytree(ROOT / "real/python", tmp_path / "source")
     assert tomllib.loads((source / "pyproject.toml").read_text())["project"]["version"] == VERSION
     run(sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-deps",
         "--target", tmp_path / "site", source)

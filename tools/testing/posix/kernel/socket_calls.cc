@@ -7,7 +7,7 @@
 #include <netinet/tcp.h>
 #include <sys/syscall.h>
 
-#include "tools/testing/definition/history_text.h"
+#include "scenarios/subjects/definition/history_text.h"
 
 namespace holdfast::posix {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "sim/plan/keyed_random.h"
 
-#include "tools/testing/definition/history_text.h"
+#include "scenarios/subjects/definition/history_text.h"
 
 namespace holdfast::posix {
 

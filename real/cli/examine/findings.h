@@ -1,0 +1,48 @@
+#pragma once
+
+// The checks that `holdfast doctor` runs, and their results.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "real/cli/setup/cluster_folder.h"
+#include "real/config/config.h"
+
+namespace holdfast::tools {
+
+struct Finding {
+  enum class Level : std::uint8_t {
+    kFine,
+    kWarning,  // everything works now, but may soon fail
+    kProblem,
+  };
+
+  Level level = Level::kFine;
+  // One word for the subject of the check, such as "disk".
+  std::string topic;
+  std::string text;
+  // The operator's next step.  Empty if the level is kFine.
+  std::string next_step = {};
+  // Whole lines for a shell, which carry out that step.
+  std::string commands = {};
+};
+
+using Findings = std::vector<Finding>;
+
+// Checks this machine's clock and certificates.  With a member's configuration it also checks the
+// data directory, the disk and the resource limits.  To time the disk it syncs an unnamed temporary
+// file a few dozen times; it changes nothing else.
+Findings examine_machine(const real::Config& config);
+
+// Checks that the members' host names resolve, and examines the status that the members report,
+// including their versions, clocks and certificates.
+// `machine` is the file of this machine, which is examined too if it is a listener.
+Findings examine_cluster(const real::Config& config,
+                         const real::Config& machine,
+                         Duration patience);
+
+// Compares the cluster's folder, the files that the machines use, and the log.
+Findings examine_folder(const ClusterFolder& folder);
+
+}  // namespace holdfast::tools

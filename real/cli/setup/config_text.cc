@@ -1,0 +1,157 @@
+#include "real/cli/setup/config_text.h"
+
+#include <algorithm>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+namespace holdfast::tools {
+namespace {
+
+std::vector<std::string> split_lines(const std::string& text) {
+  std::vector<std::string> lines;
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);)
+    lines.push_back(line);
+  return lines;
+}
+
+// Returns `line` without its comment, quotes, white space and byte order mark.
+std::string bare_line(const std::string& line) {
+  std::string bare = line.substr(0, line.find('#'));
+  std::erase_if(bare, [](unsigned char c) { return c <= ' ' || c > '~' || c == '"' || c == '\''; });
+  return bare;
+}
+
+bool is_table_header(const std::string& line) {
+  return bare_line(line).starts_with('[');
+}
+
+}  // namespace
+
+std::string toml_text(const std::string& text) {
+  using Json = nlohmann::ordered_json;
+  return Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string address_lines(const real::Config::Member& machine) {
+  const auto line = [](const std::string& key, const std::optional<real::Address>& address) {
+    return address ? key + " = " + toml_text(address->text()) + "\n" : "";
+  };
+  return line("address", machine.address) + line("client_address", machine.client_address) +
+         line("http_address", machine.http_address) + line("grpc_address", machine.grpc_address);
+}
+
+SetupResult<std::vector<real::Config::Member>> members_in(
+    const real::ListOfMembers& list, const std::vector<real::Config::Member>& known) {
+  std::vector<real::Config::Member> members;
+  for (const real::ListedClient& listed : list.members) {
+    const auto old = std::ranges::find(known, listed.id, &real::Config::Member::id);
+    real::Config::Member member = old == known.end() ? real::Config::Member() : *old;
+    member.id = listed.id;
+    const auto take = [](const std::string& text, auto& address) {
+      if (const auto parsed = real::Address::parse(text)) address = *parsed;
+    };
+    take(listed.address, member.address);
+    take(listed.client_address, member.client_address);
+    // No command changes these two in the list, so the file knows better.
+    const bool has_moved = old == known.end() || old->address != member.address;
+    if (has_moved || !member.http_address) take(listed.http_address, member.http_address);
+    if (has_moved || !member.grpc_address) take(listed.grpc_address, member.grpc_address);
+    if (member.address.port == 0 || member.client_address.port == 0) {
+      return bad_usage(fmt::format(
+          "member {} is listed without a valid address; correct that with `holdfast member move`",
+          listed.id.value));
+    }
+    members.push_back(std::move(member));
+  }
+  return members;
+}
+
+ConfigText::ConfigText(const real::Config& config)
+    : config_(config),
+      lines_(split_lines(config.text)) {}
+
+ConfigText::Line ConfigText::header_of(std::string_view table) {
+  return std::ranges::find_if(lines_, [&](const std::string& line) {
+    const std::string bare = bare_line(line);
+    return bare == fmt::format("[{}]", table) || bare == fmt::format("[[{}]]", table);
+  });
+}
+
+ConfigText::Line ConfigText::line_of(std::string_view table, std::string_view key) {
+  Line line = header_of(table);
+  if (line == lines_.end()) missing_ = table;
+  while (line != lines_.end() && ++line != lines_.end() && !is_table_header(*line))
+    if (bare_line(*line).starts_with(fmt::format("{}=", key))) return line;
+  return lines_.end();
+}
+
+void ConfigText::set(std::string_view table, std::string_view key, const std::string& value) {
+  Line line = line_of(table, key);
+  if (!missing_.empty()) return;
+  if (line == lines_.end()) {
+    line = header_of(table) + 1;
+  } else {
+    Line last = line;
+    const bool is_list = bare_line(*line).starts_with(fmt::format("{}=[", key));
+    while (is_list && !bare_line(*last).ends_with(']') && last + 1 != lines_.end())
+      ++last;
+    line = lines_.erase(line, last + 1);
+  }
+  if (!value.empty()) lines_.insert(line, fmt::format("{} = {}", key, value));
+}
+
+void ConfigText::add(std::string_view table, std::string_view key, const std::string& value) {
+  if (header_of(table) == lines_.end())
+    lines_.insert(lines_.end(), {"", fmt::format("[{}]", table)});
+  set(table, key, value);
+}
+
+void ConfigText::replace_tables(std::string_view table, const std::string& text) {
+  const auto place = header_of(table) - lines_.begin();
+  for (Line first = header_of(table); first != lines_.end(); first = header_of(table)) {
+    Line end = std::find_if(first + 1, lines_.end(), is_table_header);
+    // A comment directly above the next header belongs to the next table, so it stays.
+    while ((end - 1)->starts_with('#'))
+      --end;
+    lines_.erase(first, end);
+  }
+  const std::vector<std::string> added = split_lines(text);
+  lines_.insert(lines_.begin() + place, added.begin(), added.end());
+}
+
+void ConfigText::set_members(const std::vector<real::Config::Member>& members) {
+  std::string text;
+  for (const real::Config::Member& member : members)
+    text += fmt::format("[[members]]\nid = {}\n{}\n", member.id.value, address_lines(member));
+  replace_tables("members", text);
+  std::vector<int> preferred;
+  for (const NodeId id : config_.node.preference)
+    if (std::ranges::count(members, id, &real::Config::Member::id) != 0)
+      preferred.push_back(id.value);
+  if (preferred.size() != config_.node.preference.size())
+    set("cluster", "preference", fmt::format("[{}]", fmt::join(preferred, ", ")));
+}
+
+SetupResult<File> ConfigText::as_file(const std::filesystem::path& path) const {
+  if (!missing_.empty()) {
+    return bad_usage(
+        fmt::format("{0}: write the keys of {1} under a line [{1}]; nothing was written",
+                    config_.file,
+                    missing_));
+  }
+  std::string text = fmt::format("{}\n", fmt::join(lines_, "\n"));
+  while (text.ends_with("\n\n"))
+    text.pop_back();
+  const auto parsed = real::parse_config(text, path);
+  if (parsed) return File{path, std::move(text)};
+  return bad_usage("nothing was written, because the result would be invalid: " +
+                   parsed.error().front().to_text());
+}
+
+}  // namespace holdfast::tools

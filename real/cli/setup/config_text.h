@@ -1,0 +1,64 @@
+#pragma once
+
+// Changes the text of a configuration, and keeps the rest of it with its comments.  It understands
+// tables under headers with a key on each line, so the caller has to parse the result.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "real/cli/setup/files.h"
+#include "real/config/config.h"
+
+namespace holdfast::tools {
+
+// Returns `text` as a string of TOML, whatever is in it.
+std::string toml_text(const std::string& text);
+
+// Returns a line for each address of the machine.
+std::string address_lines(const real::Config::Member& machine);
+
+// Returns the members of `list`.  Addresses that the list lacks come from the entry of `known` with
+// the same id, and so do the addresses for HTTP and gRPC unless the member has moved.  Fails if a
+// member is left without a valid address.
+SetupResult<std::vector<real::Config::Member>> members_in(
+    const real::ListOfMembers& list, const std::vector<real::Config::Member>& known);
+
+class ConfigText {
+ public:
+  // `config` must outlive this object.
+  explicit ConfigText(const real::Config& config);
+
+  bool has(std::string_view table, std::string_view key) {
+    return line_of(table, key) != lines_.end();
+  }
+
+  // Gives a key of an existing table this value, which is TOML.  An empty value removes the key.
+  void set(std::string_view table, std::string_view key, const std::string& value);
+
+  // Like set(), but starts the table if the text lacks it.
+  void add(std::string_view table, std::string_view key, const std::string& value);
+
+  // Puts `text`, which has its own headers, in the place of all tables with that name.
+  void replace_tables(std::string_view table, const std::string& text);
+
+  // Replaces [[members]], and drops the members that have left from cluster.preference.
+  void set_members(const std::vector<real::Config::Member>& members);
+
+  // Returns the text as the file `path`, if all changes were made and it is a valid configuration.
+  SetupResult<File> as_file(const std::filesystem::path& path) const;
+
+ private:
+  using Line = std::vector<std::string>::iterator;
+
+  Line header_of(std::string_view table);
+  // Returns the line of the key, or else the end of the lines.
+  Line line_of(std::string_view table, std::string_view key);
+
+  const real::Config& config_;
+  std::vector<std::string> lines_;
+  // A table whose header was not found.
+  std::string missing_;
+};
+
+}  // namespace holdfast::tools

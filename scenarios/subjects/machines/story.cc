@@ -1,0 +1,199 @@
+#include "scenarios/subjects/machines/story.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace holdfast::testing {
+namespace {
+
+using sim::FaultKind;
+
+// A timeline with more than kLinesMax lines is cut to the lines that concern the failure.
+constexpr std::size_t kLinesMax = 24;
+constexpr std::size_t kTailLines = 9;
+constexpr std::size_t kReasonMax = 200;
+
+std::string span_text(Duration span) {
+  const std::int64_t us = span.ns() / 1000;
+  return us < 1000 ? fmt::format("{} us", us) : fmt::format("{} ms", us / 1000);
+}
+
+// Returns the words with which the timeline says what the fault does to a member.  Returns an empty
+// string for faults whose notation in a plan file is clear enough to print.
+std::string_view plight_of(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kIsolate:
+      return "is cut off";
+    case FaultKind::kPause:
+      return "stands still";
+    case FaultKind::kSlow:
+      return "runs slowly";
+    case FaultKind::kDiskFull:
+      return "has a full disk";
+    case FaultKind::kDiskStall:
+      return "has a disk that hangs";
+    case FaultKind::kDiskSlow:
+      return "has a slow disk";
+    case FaultKind::kRestart:
+      return "is killed, and is down";
+    case FaultKind::kCrashLost:
+      return "loses power and all unsynced data, and is down";
+    case FaultKind::kCrashPrefix:
+    case FaultKind::kCrashTorn:
+    case FaultKind::kCrashInWrite:
+    case FaultKind::kCrashSectors:
+    case FaultKind::kCrashStretched:
+      return "loses power and some unsynced data, and is down";
+    case FaultKind::kWipe:
+      return "loses its disk, and is down";
+    default:
+      return "";
+  }
+}
+
+std::string_view trouble_of(sim::FaultClass family) {
+  switch (family) {
+    case sim::FaultClass::kCuts:
+      return "links are cut";
+    case sim::FaultClass::kFreezes:
+    case sim::FaultClass::kClogs:
+      return "messages are held up";
+    case sim::FaultClass::kBursts:
+      return "messages are lost, repeated or damaged";
+    case sim::FaultClass::kClocks:
+      return "a clock goes wrong";
+    case sim::FaultClass::kDisks:
+      return "a disk reports errors";
+    default:
+      return "a fault";
+  }
+}
+
+std::string fault_text(const sim::FaultNote& note) {
+  const std::string_view plight = plight_of(note.fault.kind);
+  if (!plight.empty()) {
+    return fmt::format(
+        "member {} {} for {}", note.node.value, plight, span_text(note.fault.duration));
+  }
+  sim::Fault resolved = note.fault;
+  if (note.node != NodeId{}) resolved.target = note.node;
+  return fmt::format(
+      "{}: {}", trouble_of(sim::info(note.fault.kind).fault_class), sim::to_string(resolved));
+}
+
+}  // namespace
+
+std::string in_quotes(std::string_view text, std::size_t bytes_max) {
+  constexpr std::size_t kJsonBytesMax = 240;
+  const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
+  const bool is_like_json = text.find('"') != std::string_view::npos;
+  if (is_like_json) bytes_max = std::max(bytes_max, kJsonBytesMax);
+  const char quote = is_like_json ? '\'' : '"';
+  const auto escaped = [&](std::string_view part) {
+    std::string out;
+    for (const char c : part) {
+      if (c == quote || c == '\\') out += '\\';
+      out += is_printable(c) ? std::string(1, c)
+                             : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    }
+    return out;
+  };
+  if (text.size() <= bytes_max) return quote + escaped(text) + quote;
+  return quote + escaped(text.substr(0, bytes_max / 2)) + "..." +
+         escaped(text.substr(text.size() - bytes_max / 2)) + quote;
+}
+
+std::string question_of(const Call& call) {
+  return call.name + (call.key.empty() ? "" : " " + call.key) +
+         (call.input.empty() ? "" : " " + in_quotes(call.input));
+}
+
+std::string answer_of(const Call& call) {
+  if (call.outcome != Outcome::kOk) return call.outcome == Outcome::kFailed ? "failed" : "unknown";
+  return call.role == Role::kRead || !call.output.empty() ? "ok " + in_quotes(call.output) : "ok";
+}
+
+std::size_t Story::add(Instant at, std::string text) {
+  return add_call(at, 0, false, std::move(text));
+}
+
+std::size_t Story::add_call(
+    Instant at, std::uint64_t call, bool is_last, std::string text, std::uint64_t client) {
+  lines_.push_back({at, std::move(text), call, is_last, client});
+  return lines_.size() - 1;
+}
+
+void Story::add_stop(Instant at, NodeId member, std::string_view reason) {
+  std::string text =
+      fmt::format("member {} stops: {}", member.value, in_quotes(reason, kReasonMax));
+  if (stops_.insert(text).second) add(at, std::move(text));
+}
+
+void Story::on_fault(const sim::FaultNote& note) {
+  const sim::FaultClass family = sim::info(note.fault.kind).fault_class;
+  const bool is_crash = family == sim::FaultClass::kCrashes || family == sim::FaultClass::kWipes;
+  if (note.moment != sim::FaultMoment::kBegan) return;
+  if (is_crash && note.fault.arg != 0) {
+    std::erase_if(crashes_, [&](const Crash& crash) { return crash.member == note.node; });
+    crashes_.push_back({note.node, fault_text(note)});
+  } else {
+    add(note.at, fault_text(note));
+  }
+}
+
+void Story::on_life(const sim::LifeNote& note) {
+  using Moment = sim::LifeMoment;
+  const auto crash = std::ranges::find(crashes_, note.node, &Crash::member);
+  if (crash == crashes_.end() || note.moment == Moment::kPaused || note.moment == Moment::kResumed)
+    return;
+  if (note.moment != Moment::kStopped && note.moment != Moment::kBooted) add(note.at, crash->text);
+  crashes_.erase(crash);
+}
+
+std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) const {
+  std::vector<const Line*> told;
+  for (const Line& line : lines_) {
+    const bool may_matter = line.at <= until && (!line.is_last || shown.empty());
+    if (shown.contains(line.call) || may_matter) told.push_back(&line);
+  }
+  const std::size_t all = told.size();
+  const auto is_shown = [&](const Line* line) { return shown.contains(line->call); };
+  if (until == Instant::never()) {
+    if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
+  } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
+    // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
+    // there is one.  The last kTailLines lines up to there are kept, and as many earlier ones of
+    // that call's client.
+    if (std::ranges::any_of(told, is_shown))
+      told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
+    const std::uint64_t client = is_shown(told.back()) ? told.back()->client : 0;
+    const auto is_of_others = [&](const Line* line) {
+      return client == 0 || line->client != client;
+    };
+    const auto tail = told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines});
+    told.erase(std::remove_if(told.begin(), tail, is_of_others), tail);
+    told.erase(told.begin(),
+               told.end() - std::min(std::ssize(told), std::ptrdiff_t{2 * kTailLines}));
+  }
+  std::string text;
+  for (const Line* line : told) {
+    const std::int64_t us = line->at.ns() / 1000;
+    text += fmt::format("{:3}.{:06}s {} {}\n",
+                        us / 1'000'000,
+                        us % 1'000'000,
+                        shown.contains(line->call) ? '*' : ' ',
+                        line->text);
+  }
+  if (all > told.size()) {
+    text += fmt::format("  ({} calls and faults are left out: {})\n",
+                        all - told.size(),
+                        until == Instant::never() ? "shrink the run to see which matter"
+                                                  : "replay --trace shows all");
+  }
+  return text;
+}
+
+}  // namespace holdfast::testing

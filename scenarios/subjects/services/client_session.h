@@ -1,0 +1,140 @@
+#pragma once
+
+// One client of a user's service in a simulated run.  It uses the real client library, and compares
+// each answer with the commands that the machines have applied.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "scenarios/cluster/client_calls.h"
+#include "scenarios/cluster/cluster.h"
+#include "scenarios/subjects/machines/story.h"
+#include "scenarios/subjects/services/checked_service.h"
+
+namespace holdfast::testing {
+
+inline constexpr std::string_view kSnapshotCall = "snapshot";
+inline constexpr std::string_view kBarrierCall = "barrier";
+inline constexpr std::string_view kTickCall = "tick";
+// The kind of the clients that the test starts by itself.
+inline constexpr const char* kOwnClient = "the test's own";
+inline constexpr std::string_view kWatches = "watches_see_changes";
+
+// Thrown to end a client's function.
+struct ClientEnd {};
+
+// Calls a client's function.  Returns an error if that throws a std::exception.
+std::optional<std::string> run_client(const std::function<void()>& body);
+
+// All clients of one run share these records.
+struct ClientRecords {
+  scenarios::Cluster& cluster;
+  Story& story;
+  // Reports a violation, which the request with the number `request` shows, unless that is 0.
+  std::function<void(std::string_view property, std::string text, std::uint64_t request, Site)>
+      object;
+
+  // Gets each answer that must be linearizable.
+  std::function<void(Position, const Tagged&)> answered;
+  // Returns the position of the command that stops the machines, once a machine has reached it.
+  std::function<Position()> poison_position;
+
+  // The longest sequence of commands that a machine has applied.
+  AppliedCommands commands = {};
+  // The highest number of commands that an answer has included.
+  std::uint64_t acknowledged = 0;
+  // The clients and sequence numbers of the commands that were reported as not applied.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> refused = {};
+  std::map<std::string, scenarios::CallCount> counts = {};
+  std::uint64_t clients = 0;
+  std::uint64_t requests = 0;
+  // When the faults have ended.
+  std::optional<Instant> healed_at = {};
+  // When each open request began, by its number.
+  std::map<std::uint64_t, Instant> open = {};
+  // The latest request of each client.
+  std::map<std::uint64_t, std::uint64_t> latest = {};
+  // The line in the story of each client's latest command.
+  std::map<std::uint64_t, std::size_t> submit_lines = {};
+
+  void count(std::string_view name, Outcome outcome);
+};
+
+class ClientSession final : public Session {
+ public:
+  // `first` is the machine that the client contacts first.  `arg` seeds draw(); with 1, the client
+  // neither forwards nor repeats commands late.
+  ClientSession(ClientRecords& records,
+                scenarios::ClientCalls& calls,
+                std::string kind,
+                NodeId first,
+                std::uint32_t arg);
+  ~ClientSession() override;
+
+  std::string submit(std::string command) override;
+  std::string query(std::string question) override;
+  std::string stale_query(std::string question) override;
+  std::string watch(std::string question, std::string previous) override;
+  std::uint32_t version() const override;
+  void sleep_for(Duration time) override;
+  std::uint64_t draw(std::uint64_t bound) override;
+
+  std::uint64_t number() const override { return number_; }
+
+  // Requests that do not reach the user's class: a command, a query at `machine`, watches, and a
+  // command that stops machines (programs.h).
+  void probe_submit(std::string_view bytes = {});
+  void probe_query(NodeId machine);
+  void probe_watch();
+  void submit_poison();
+
+  scenarios::ClientCalls& calls() { return calls_; }
+
+  // The number of the last request.
+  std::uint64_t request() const { return request_; }
+
+ private:
+  using Answer = protocol_client::ClientResult<protocol_client::Answered>;
+
+  [[noreturn]] void fail(std::string_view text, Site site) override;
+  // Returns true with a chance of one in `parts`.
+  bool chooses(std::uint64_t parts);
+  void begin_request(std::string_view name, const std::string& text);
+  void end_request(std::string_view name, Outcome outcome, const std::string& text);
+  Tagged send(Tagged command, const std::string& text);
+  void check_answer(const Tagged& command, const protocol_client::Answered& answered);
+  void repeat_late(const Tagged& command, Position after, protocol_client::Answered first);
+  Tagged ask(const Tagged& question,
+             protocol_client::Consistency consistency,
+             std::optional<NodeId> only_at);
+  Tagged await_change(const Tagged& question);
+
+  ClientRecords& records_;
+  scenarios::ClientCalls& calls_;
+  const std::string kind_;
+  const std::uint32_t arg_;
+  const std::uint64_t number_;
+  scenarios::SimClient writer_;
+  scenarios::SimClient reader_;
+  std::uint64_t sequence_ = 0;
+  std::uint64_t draws_ = 0;
+  std::uint64_t choices_ = 0;
+  std::uint64_t requests_after_faults_ = 0;
+  // The present request: its number, its number in the trace, its line in the story, and
+  // ClientRecords::acknowledged at its start.
+  std::uint64_t request_ = 0;
+  std::uint64_t traced_ = 0;
+  std::size_t line_ = 0;
+  std::uint64_t floor_ = 0;
+  // The last answer to a query or a watch, and its question.
+  protocol_client::Answered seen_;
+  std::optional<std::string> seen_for_;
+};
+
+}  // namespace holdfast::testing
