@@ -29,7 +29,8 @@ bool FaultBudget::allows(FaultKind kind, NodeId node) const {
     case FaultKind::kDirectoryError:
     case FaultKind::kDiskFull:
       return (broken_disks_ | self).size() <= broken_disks_max_;
-    // The NodeFactory decides about damage, and about an older copy when that is to be put back.
+    // The budget does not limit the faults below.  For damage to files and for kStaleCopy, the
+    // injector asks the NodeFactory instead (may_damage() and may_put_back()).
     case FaultKind::kBitFlip:
     case FaultKind::kOverwrite:
     case FaultKind::kCutFile:

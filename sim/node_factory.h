@@ -46,7 +46,8 @@ class NodeFactory {
   // files.
   virtual bool may_damage(NodeId, const Fault& /*fault*/) { return false; }
 
-  // Chooses where such damage strikes.  It follows at once, unless the result is nullopt.
+  // Chooses the byte that such a fault damages.  The simulator damages it at once, or does nothing
+  // if the result is nullopt.
   virtual std::optional<DamageSite> site_of_damage(NodeId, std::uint64_t /*key*/) {
     return std::nullopt;
   }

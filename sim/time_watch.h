@@ -12,7 +12,8 @@ namespace holdfast::sim {
 
 class TimeWatch {
  public:
-  // Call this at least once in every few ten thousand events.
+  // Samples the world's time and its count of events.  Call this at least once in every few ten
+  // thousand events, so that standstill() has recent samples.
   void look(const World& world) {
     if (world.events() - newer_.events < kEvents) return;
     older_ = newer_;

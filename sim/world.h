@@ -243,7 +243,7 @@ class World final : private DiskHost, private FaultHost {
   std::vector<WorldMachine> machines_;
   FaultInjector faults_;
 
-  // The nodes that were given to heal(); empty before that call.
+  // The nodes that were last given to heal(); nullopt before the first call.
   std::optional<NodeSet> healed_;
   // The scheduled actions.  An event names its action by the index here; free indexes are reused.
   std::vector<Action> actions_;

@@ -4,9 +4,9 @@
 
 namespace holdfast::sim {
 
-// Returns true if the directory change `later` is durable only if `earlier` is.  A file that has
-// durably moved or gone was durably there before.  Directories move in order, because two of them
-// could otherwise end up within each other.
+// Returns true if the directory change `later` can be durable only if `earlier` is.  That holds for
+// two changes of the same file, because a file must exist before it can be moved or removed.  It
+// also holds for two moves of directories, which could otherwise end up inside each other.
 template <typename Change>
 bool cannot_survive_without(const Change& later, const Change& earlier) {
   const auto moves_directory = [](const Change& change) {

@@ -6,9 +6,9 @@
 // Profile::kBeyond (sim/plan/options.h) exceed what the protocol promises to survive: they also
 // flip bits, and replace a disk's files with older copies.
 //
-// A disk runs jobs, which are functions that perform file operations.  The jobs wait in two
-// independent queues called lanes: `commit` for the writes of records, and `bulk` for reads and
-// deletions.
+// A disk runs jobs, which are functions that perform file operations.  The jobs wait in three
+// independent queues called lanes: `commit` for the writes of records, `bulk` for reads, and
+// Lane::kFree for deletions and compaction.  The third lane uses the settings of `bulk`.
 
 #include <array>
 #include <cstddef>

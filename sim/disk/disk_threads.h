@@ -67,7 +67,8 @@ class DiskThreads {
     return lane == Lane::kFree ? kFreeing : static_cast<std::size_t>(lane);
   }
 
-  // The thread for deletions takes turns only while it has a job.
+  // Returns how many threads take turns.  The last thread, which runs the deletions of Lane::kFree,
+  // counts only while it has a job.
   std::size_t taking_turns() const { return can_run(kFreeing) ? threads_.size() : kFreeing; }
 
   bool can_run(std::size_t who) const;

@@ -301,8 +301,8 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
 }
 
 void FileSystem::truncate(File& file, std::uint64_t bytes) {
-  // ext4 records the size of an append only when it writes the data out.  So a truncation that
-  // only takes appends back may leave it nothing to commit.
+  // ext4 records the size of an append only when it writes the data out.  So if a truncation only
+  // removes unsynced appends, the next sync() may find no change of size to commit.
   if (bytes < file.size()) file.grown_at = 0;
   if (bytes < size_before_appends(file)) file.resized_at = last_change_;
   set_reserved(file, std::min(file.reserved, bytes));
@@ -348,7 +348,8 @@ FileError FileSystem::sync_directory(std::string_view path) {
   const std::shared_ptr<Directory> directory = directory_at(path);
   if (!directory) return exists(path) ? FileError::kNotDirectory : FileError::kNotFound;
   if (model_ == DirectoryModel::kJournaled) {
-    // Recent versions of Linux commit everything here, but older ones do not.
+    // Only the changes up to this directory's last one become durable.  Recent versions of Linux
+    // commit all changes here, but older ones do not.
     commit_up_to(directory->changed_at);
     return FileError::kNone;
   }

@@ -59,11 +59,13 @@ struct File {
   // If `length` is greater than the size of `bytes`, the file ends with zeros that take no memory.
   std::uint64_t length = 0;
   std::uint64_t durable_length = 0;
-  // The file has space up to this offset, even if it is shorter.
+  // Disk space is reserved for the file up to this offset, even if the file is shorter.
   std::uint64_t reserved = 0;
   std::uint64_t durable_reserved = 0;
-  // How many changes of directories the file system had seen when the file was last created or
-  // given a size, when a write last made it longer, and when it last got or lost a name.
+  // On a journaled disk, syncing a file also commits earlier changes of directories.  These fields
+  // say how far: each is the number of the latest such change at some moment.  `resized_at` is from
+  // when the file was created or last given a size, `grown_at` from when a write last made it
+  // longer, and `named_at` from when it last got or lost a name.
   std::uint64_t resized_at = 0;
   std::uint64_t grown_at = 0;
   std::uint64_t named_at = 0;
@@ -72,7 +74,8 @@ struct File {
   std::string replaced;
   // The number of directory entries that refer to the file.
   std::uint32_t links = 1;
-  // The user of the file system may keep modes and times here.  They are durable at once.
+  // Code that uses the file system can store the file's mode and times here.  They are durable at
+  // once.
   std::string attributes;
   // The offset of a sector that cannot be read until it is written.
   std::optional<std::uint64_t> bad_sector;
@@ -95,7 +98,7 @@ struct Directory {
 
   Entries entries;
   Entries durable;
-  // As in File.
+  // See File::attributes.
   std::string attributes;
   // Like File::named_at, but a change of the directory's entries counts too.
   std::uint64_t changed_at = 0;
@@ -193,8 +196,9 @@ class FileSystem {
   // Returns that file's path, or nullopt if those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
-  // Damages a bit, the block of 512 or 4096 bytes, the sector, or all bytes from `site` on.  `key`
-  // seeds the random choices.  Requires: the file has that byte.
+  // Damages the file at `site`.  kBit flips one bit.  kBlock overwrites the surrounding 512 or 4096
+  // bytes.  kSector makes the sector unreadable.  kEnd cuts the file off there, or at the start of
+  // that block.  `key` seeds the random choices.  Requires: the file has the byte at `site`.
   enum class Damage : std::uint8_t { kBit, kBlock, kSector, kEnd };
   void damage(const DamageSite& site, Damage how, std::uint64_t key);
   void mend_sectors();

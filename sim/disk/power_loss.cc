@@ -163,7 +163,8 @@ std::vector<std::uint64_t> possible_sizes(std::uint64_t size, std::span<const Un
 // reached the disk.
 using Moments = std::map<std::uint64_t, std::size_t>;
 
-// A truncation writes zeros into the rest of its block.
+// Returns the offset at which the bytes end that the change touches.  For a truncation that is the
+// end of a block, because it writes zeros into the rest of the block.
 std::uint64_t end_of(const Undone& change) {
   return is_cut(change) ? (change.at + kBlockBytes - 1) / kBlockBytes * kBlockBytes
                         : change.at + change.written.size();
@@ -180,7 +181,7 @@ Moments draw_moments(const std::vector<Undone>& undone, UnsyncedData kind, std::
       at->second = undone.size();
     return moments;
   }
-  // Many devices write whole blocks.
+  // Many devices write whole blocks, so in a quarter of the cases a block's sectors share one fate.
   const std::uint64_t together = draw(key, Draw::kPages) % 4 == 0 ? kBlockBytes / kSectorBytes : 1;
   for (auto& [sector, moment] : moments) {
     const std::uint64_t own_key = mix(key, sector / together);
@@ -200,7 +201,8 @@ void redo_sectors(File& file,
   const std::size_t lost = draw_lost_truncation(undone, key);
   const auto sizes = possible_sizes(file.bytes.size(), std::span(undone).first(lost));
   const Moments moments = draw_moments(undone, kind, key);
-  // After a truncation, writes beyond this offset go to new blocks, which are lost with it.
+  // Once a truncation is lost, so are later writes beyond this offset: they went to new blocks,
+  // which the file on the disk never got.
   std::uint64_t reach = UINT64_MAX;
   for (std::size_t i = 0; i < undone.size(); ++i) {
     const Undone& change = undone[i];
@@ -337,7 +339,8 @@ void FileSystem::adopt_durable(Directory& directory,
     const std::uint64_t synced = file.unsynced.empty() ? 0 : file.unsynced.front().size_before;
     const bool tears = model_ == DirectoryModel::kJournaled && loss.data == UnsyncedData::kPrefix;
     if (settle(file, tears ? UnsyncedData::kTorn : loss.data, own_key)) ++report.files_hurt;
-    // A truncation that has survived has removed the zeros at the end too.
+    // If a truncation has survived, it has also removed the zeros at the file's end (File::length),
+    // so the old length must not come back.
     const bool keeps_length = file.bytes.size() < synced ||
                               (loss.data != UnsyncedData::kLost && coin(own_key, Draw::kHole));
     file.length = file.durable_length = keeps_length ? file.length : file.durable_length;

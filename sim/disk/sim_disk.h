@@ -113,7 +113,8 @@ class SimDisk final : public Disk {
   // those files contain no bytes.
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
-  // Changes through the result bypass the faults of the disk, and its digest.
+  // Gives direct access to the files.  Changes made this way suffer no injected faults, and do not
+  // affect digest().
   FileSystem& file_system() { return files_; }
 
   FileSystemImage snapshot() const { return files_.snapshot(); }

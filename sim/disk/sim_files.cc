@@ -276,7 +276,8 @@ std::shared_ptr<File> SimFiles::keep_open(std::shared_ptr<File> file) {
   std::erase_if(open_files_, [](const std::weak_ptr<File>& open) { return open.expired(); });
   for (const std::weak_ptr<File>& open : open_files_)
     if (open.lock() == file) return open.lock();
-  // The result has a count of its own, because directories point to the file too.
+  // The result gets a reference count of its own.  The count of `file` cannot tell whether the file
+  // is open, because directories point to it too.
   const auto owner = std::make_shared<std::shared_ptr<File>>(std::move(file));
   std::shared_ptr<File> open(owner, owner->get());
   open_files_.push_back(open);

@@ -23,7 +23,8 @@ constexpr int kPortShift = 24;
 
 }  // namespace
 
-// A frame consists of any number of segments of the kind kPart, and then one of the kind kData.
+// A frame that the user of a connection sends is split into segments: any number of the kind kPart,
+// and then one of the kind kData.
 enum class SegmentKind : std::uint16_t { kOpen, kData, kFinish, kAck, kProbe, kReset, kPart };
 
 struct Streams::Head {
@@ -266,8 +267,8 @@ class Streams::End final : public protocol_link::Connection,
   bool reads_ = false;
   bool is_finishing_ = false;
   bool is_over_ = false;
-  // The segments that are not acknowledged yet.  The first has the number `first_`, and `sent_` of
-  // them, with `sent_bytes_`, are in flight.
+  // The segments that are not acknowledged yet.  The first has the number `first_`.  The first
+  // `sent_` of them are in flight, and have `sent_bytes_` bytes in total.
   std::deque<Segment> out_;
   std::uint32_t first_ = 0;
   std::size_t sent_ = 0;
@@ -276,7 +277,7 @@ class Streams::End final : public protocol_link::Connection,
   // The segments that the reader has not taken yet, by number.  All segments below `received_` have
   // arrived.
   std::map<std::uint32_t, Segment> in_;
-  // The segments of the next frame that the reader has taken.
+  // The bytes so far of a frame that was split into several segments and is not complete yet.
   std::string partial_;
   std::uint32_t received_ = 0;
   std::uint32_t handed_over_ = 0;
@@ -301,7 +302,8 @@ Streams::Tuning Streams::tuned_to(const NetworkOptions& network) {
   std::size_t window_bytes = carried + kQueuedBytes;
   if (network.send_buffer_bytes != 0)
     window_bytes = std::min(window_bytes, static_cast<std::size_t>(network.send_buffer_bytes));
-  // Only a segment that has waited behind the windows of several connections counts as lost.
+  // Several connections can share a link.  The time before a segment is resent allows for waiting
+  // behind their queued bytes, so that a segment which is merely late is not taken for lost.
   const Duration resend =
       Duration::milliseconds(200) + trip * 2 + time_to_carry(network, kQueuedBytes) * 6;
   return {.segment_bytes = std::clamp<std::size_t>(carried / 8, 5 << 10, 64 << 10),

@@ -111,7 +111,8 @@ struct FaultInfo {
 inline constexpr std::size_t kFaultKindCount = 37;
 extern const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue;
 
-// The default profile has these faults only where NodeFactory::may_damage() allows them.
+// Returns true for the faults that damage stored files.  With Profile::kDefault, they happen only
+// where NodeFactory::may_damage() allows them.
 constexpr bool is_damage(FaultKind kind) {
   return kind == FaultKind::kBitFlip || kind == FaultKind::kOverwrite ||
          kind == FaultKind::kCutFile || kind == FaultKind::kBadSector;

@@ -34,9 +34,10 @@ enum class Faults : std::uint8_t {
   kClocks,      // Clocks that drift or jump.
   kDiskErrors,  // Failed disk operations, and full or slow disks.
   kWipes,       // Disks that lose all their data.
-  // Only for a service: damaged copies of its commands and questions, and old commands once more.
+  // Only for a service: damaged copies of its commands and questions, and repetitions of old
+  // commands.
   kBadRequests,
-  // Only for a service: the versions below ServiceInfo::newest, and the way up from them.
+  // Only for a service: running at a version below ServiceInfo::newest, and upgrading from it.
   kUpgrades,
 };
 
@@ -46,8 +47,8 @@ struct CallKind {
   To to = To::kAnyMember;
   // Performs the call.  It runs on a fiber of the member that received the call.
   std::function<void(StateMachine&, Call&)> body;
-  // Replaces `body` for a client of a service, which makes several requests.  It calls the function
-  // that it gets between two requests, where the model checker then lets anything else happen.
+  // Replaces `body` for a client of a service, which makes several requests.  The client calls
+  // `pause` between two requests, and the model checker lets any other event happen there.
   std::function<void(StateMachine&, Call&, const std::function<void()>& pause)> client = {};
 };
 
@@ -101,7 +102,7 @@ struct Definition {
   std::size_t calls_at_a_time = 0;
   // See Simulation::client_for_each_write().
   bool has_client_for_each_write = false;
-  // See Simulation::eventually().  Those of a service are in `service`.
+  // See Simulation::eventually().  A service keeps its end conditions in `service` instead.
   std::vector<Invariant> end_conditions = {};
 };
 

@@ -39,9 +39,10 @@ struct Call {
   std::string input = {};
 
   // Returns an idempotency key that is the same for all attempts of this call, and differs from
-  // that of every other call.  Writes may share its `client`.  Such a client counts `sequence` up
-  // from 1, and makes its next write only after the previous one was acknowledged.  But a copy of
-  // an earlier write may still arrive late.  To make further keys for one call, use `number`.
+  // that of every other call.  Several writes can have the same `client` in their keys.  Such a
+  // client counts `sequence` up from 1, and makes its next write only after the previous one was
+  // acknowledged.  But a copy of an earlier write may still arrive late.  To make further keys for
+  // one call, use `number`.
   IdempotencyKey id() const {
     return given_id == IdempotencyKey{} ? IdempotencyKey{number, 1} : given_id;
   }

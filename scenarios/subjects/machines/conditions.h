@@ -1,7 +1,8 @@
 #pragma once
 
 // Calls the conditions and checks of a user's test.  An exception in one of them is a mistake of
-// the test, so it becomes an objection that names the condition's place.
+// the test, so it becomes an objection that says where in the test's source the condition was
+// added.
 
 #include <functional>
 #include <optional>

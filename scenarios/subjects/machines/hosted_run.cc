@@ -76,7 +76,7 @@ std::string HostedRun::story() const {
   const bool is_cut = shown_.empty() || ends_at_violation_;
   const Instant until = is_cut ? std::max(seen, objected_at_) : Instant::never();
   if (!ends_at_violation_ || !shown_.empty()) return story_.tell(until, shown_);
-  // No request shows the failure, so it gets a line of its own.
+  // No client's request demonstrates the failure, so the failure gets a line of its own.
   constexpr std::uint64_t kFailure = ~std::uint64_t{0};
   Story story = story_;
   story.add_call(until, kFailure, false, std::string(first.property) + " fails");
@@ -92,7 +92,8 @@ void HostedRun::on_life(const sim::LifeNote& note) {
   story_.on_life(note);
   // `rooms_` has an entry for each member, but none for the simulated machine of the clients.
   if (!rooms_.contains(note.node)) return;
-  // First boots happen before `cluster_` is set, and no disk has failed by then.
+  // The first boot is skipped, because disk_errors() needs `cluster_`, which is not set yet.  No
+  // disk has failed by then, so the initial count of 0 is right.
   if (note.moment == Moment::kBooted && note.life > 1)
     rooms_.at(note.node).errors_at_boot = disk_errors(note.node);
   if (note.moment != Moment::kPowerLost && note.moment != Moment::kKilled) return;
@@ -150,7 +151,8 @@ std::uint64_t HostedRun::disk_errors(NodeId id) const {
   return errors;
 }
 
-// A state machine may stop only if its disk has reported an error since the member's last boot.
+// Reports a violation if the state machine has stopped itself without a reason.  Valid reasons are
+// a disk error since the member's last boot, and those that expects_stop() accepts.
 void HostedRun::on_stop(const sim::TraceEvent& event) {
   const bool is_own = event.bytes.starts_with(kUserStop);
   const std::string_view reason = event.bytes.substr(is_own ? kUserStop.size() : 0);

@@ -1,7 +1,8 @@
 #pragma once
 
 // HostedRun is the base of all simulated runs of users' code on the members.  It hosts that code,
-// cuts the power at its crash points, objects when it stops for no reason, and keeps the timeline.
+// and cuts the power at the crash points that the code marks with Host::moment().  It reports a
+// violation if the code stops for no reason, and it keeps the timeline of the run.
 
 #include <cstdint>
 #include <functional>
@@ -36,10 +37,12 @@ class DeterminismGuard {
 
   virtual void after_event() = 0;
 
-  // A check of the history may compute for longer than a step, since it searches each key.
+  // Announces a check of the history of calls.  The check searches each of `keys` keys, so the
+  // guard must allow it more time than an event handler.
   virtual void before_check(std::size_t keys) = 0;
 
-  // Describes the latest call of a service for the report of a crash, which has no timeline.
+  // Remembers a description of the latest call of the user's service.  If the test's process
+  // crashes, the report shows this description, because it has no timeline.
   virtual void set_last_call(std::string call) = 0;
 };
 
@@ -72,16 +75,18 @@ class HostedRun : public scenarios::StateMachines {
   // Called on the fiber that has reached a crash point.
   virtual void on_moment(NodeId, std::string_view /*name*/) {}
 
-  // Returns true if the run has made the member stop for this reason.
+  // Returns true if the test itself has caused the member to stop with this `reason`, so that the
+  // stop is no violation.
   virtual bool expects_stop(NodeId, std::string_view /*reason*/) const { return false; }
 
   // Requires: create_host() has returned `host`.
   NodeId id_of(const Host& host) const;
 
-  // Performs an operation of the kind kStrike.
+  // Performs an operation of the kind kStrike: the member will lose power at the next crash point
+  // that the operation's `arg` selects.
   void aim(const scenarios::Operation& strike);
 
-  // Returns null unless the member is ready.
+  // Returns the member's state machine, or null if the member is down or not ready yet.
   StateMachine* machine_of(NodeId id) const;
 
   std::uint64_t disk_errors(NodeId id) const;
@@ -96,9 +101,9 @@ class HostedRun : public scenarios::StateMachines {
   std::set<std::uint64_t> shown_;
   // If true, the timeline ends at the violation even if some calls show it.
   bool ends_at_violation_ = false;
-  // The machines whose faults have ended.
+  // The machines whose faults have ended (see World::heal()).  Nullopt while the faults go on.
   std::optional<sim::NodeSet> core_;
-  // The number of the last call of the log that was recorded.
+  // The members' calls to their logs are numbered for the trace.  This is the last number used.
   std::uint64_t log_calls_ = 0;
 
  private:
@@ -115,9 +120,9 @@ class HostedRun : public scenarios::StateMachines {
 
     HostedRun& run;
     const NodeId id;
-    // Null while it is down.
+    // Null while the member is down.
     Host* host = nullptr;
-    // The `arg` of the strike that waits for a moment; 0: none does.
+    // Selects the crash points at which the member will lose power (see aim()).  0 means none.
     std::uint32_t strike = 0;
     std::uint64_t errors_at_boot = 0;
   };

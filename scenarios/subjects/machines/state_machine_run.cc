@@ -189,7 +189,8 @@ void StateMachineRun::next_round() {
   if (!is_over_) world.at(world.now() + kRound, [this] { next_round(); });
 }
 
-// Returns false while the run has to wait for a condition of eventually().
+// Checks the conditions of Simulation::eventually().  Returns false if one does not hold yet but
+// still has time.  After the deadline, such a condition is reported as a violation.
 bool StateMachineRun::judge_end() {
   find_instances(*core_);
   for (const Invariant& condition : definition_.end_conditions) {

@@ -165,8 +165,8 @@ std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) con
     if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
   } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
     // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
-    // there is one.  The last kTailLines lines up to there are kept, and as many earlier ones of
-    // that call's client.
+    // there is one.  The last kTailLines lines up to there are kept.  So are up to kTailLines
+    // earlier lines of the client that made the cited call.
     if (std::ranges::any_of(told, is_shown))
       told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
     const std::uint64_t client = is_shown(told.back()) ? told.back()->client : 0;

@@ -48,7 +48,8 @@ std::optional<Violation> CallHistory::check(const Protocol& protocol,
       if (!objection) continue;
       if (!objection->is_undecided)
         return Violation{.judge = check.name, .text = objection->text, .calls = objection->calls};
-      // The objection of linearizable() advises the settings of a state machine's test.
+      // The text from linearizable() recommends settings that only a state machine's test has, so
+      // it is replaced by advice that suits a protocol.
       undecided =
           fmt::format("the check {} could not decide: {}",
                       check.name,

@@ -1,6 +1,7 @@
 #pragma once
 
-// The history of the calls to a user's protocol, in a simulated run or a schedule.
+// The history of the calls to a user's protocol, in a simulated run or in one execution of the
+// model checker.
 
 #include <cstdint>
 #include <optional>
@@ -19,12 +20,12 @@ class CallHistory {
  public:
   explicit CallHistory(History history = {});
 
-  // Adds a new call and returns true, or else stores the first outcome of a known call.  Times are
-  // raised so that no two are equal.
+  // If the call is new, adds it and returns true.  Otherwise stores its outcome, unless it already
+  // has one, and returns false.  `now` is raised if necessary, so that no two times are equal.
   bool update(const Call& call, Instant now);
 
-  // Returns the first violation of the protocol's checks, without its event.  A check that cannot
-  // decide sets `undecided`.
+  // Returns the first violation of the protocol's checks.  The caller must fill in the violation's
+  // event, time and node.  If a check cannot decide, the reason is stored in `undecided`.
   std::optional<Violation> check(const Protocol& protocol, std::string& undecided) const;
 
   const History& history() const { return history_; }

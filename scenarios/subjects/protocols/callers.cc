@@ -165,7 +165,7 @@ void Callers::make_last_calls(const Servers* servers, std::function<void()> done
 
 void Callers::next_last_call() {
   if (last_calls_.empty() && !unfinished()) {
-    // The requests that follow may stop the servers.
+    // The servers are not checked any more, because the requests that `done_` makes can stop them.
     servers_ = {};
     return done_();
   }

@@ -20,15 +20,17 @@ namespace holdfast::testing::user {
 
 inline constexpr std::string_view kNodesServe = "nodes_serve";
 
-// The nodes that run a server.  Each must work again after the faults, because a cluster that has
-// lost one for good still answers its clients.
+// The nodes that run a server.  Each server is checked separately after the faults have ended,
+// because a cluster that has lost one for good still answers its clients.
 struct Servers {
-  // Returns the node that a last call must ask, or 0 if the call may choose.
+  // Returns the node that one of the final calls (Callers::make_last_calls()) must ask, or 0 if the
+  // call is free to ask any node.
   static int asked_by(const Call& call) { return static_cast<int>(call.seed >> 32); }
 
   // The servers are the nodes from 1 to this number.
   int count = 0;
-  // The kinds of calls that obey asked_by().  Unless there are none, one must succeed at each node.
+  // The names of the calls that go to the node which asked_by() returns.  One of these calls must
+  // succeed at each server.  If the list is empty, that is not checked.
   std::vector<std::string> calls = {};
   std::function<bool(NodeId, Instant now)> stays_up = {};
 };
@@ -45,17 +47,20 @@ class Callers {
   // Schedules the operation if it is a call, and says whether it is.
   bool schedule(const scenarios::Operation& operation);
 
-  // Reads every key, makes each other kind of call, reads again, and asks each of `servers`, which
-  // may be null.  Each call is repeated until it succeeds, and `done` is called after the last one.
+  // Makes the final calls, which check that the protocol works after the faults.  They read every
+  // key, make each other kind of call, and read again.  Then each of `servers` is asked, unless
+  // that is null.  Each call is repeated until it succeeds, and `done` is called after the last
+  // one.
   void make_last_calls(const Servers* servers, std::function<void()> done);
 
-  // Returns a violation if one of the last calls has not succeeded yet, a server does not stay up,
-  // or a call without a limit on its patience is open.
+  // Returns a violation if one of the final calls has not succeeded yet, or a server does not stay
+  // up.  It is also a violation if a call without a timeout (ProtocolCall::patience is 0) is still
+  // unanswered.
   std::optional<Violation> unfinished() const;
 
   void on_reply(NodeId node, const Call& call, std::optional<NodeId> elsewhere);
 
-  // The node's earlier process will not answer any more.
+  // Retries the calls that were sent to `node`, because its earlier process cannot answer any more.
   void on_boot(NodeId node);
 
   std::vector<scenarios::CallCount> counts() const;
@@ -68,7 +73,7 @@ class Callers {
     Instant deadline;
     // The number of attempts that have ended.
     std::uint64_t attempt = 0;
-    // True while a node has the present attempt.
+    // True from the time that the present attempt has reached a node until that attempt ends.
     bool is_delivered = false;
     // True if an earlier attempt may still take effect.
     bool is_in_doubt = false;
@@ -77,9 +82,9 @@ class Callers {
   struct LastCall {
     const ProtocolCall* kind = nullptr;
     std::string key;
-    // The node that must answer, or 0.
+    // The node that must answer, or 0 if any node will do.
     int server = 0;
-    // The numbers of the calls that were made for it.
+    // The numbers of the calls that have been made so far to get this final call to succeed.
     std::vector<std::uint64_t> tried = {};
   };
 
@@ -94,7 +99,8 @@ class Callers {
   void retry(OpenCall& open, NodeId hint = {});
   void end(OpenCall& open, Outcome outcome);
   void next_last_call();
-  // Returns what a server still lacks, or an empty string.
+  // Describes a server that has not answered its final call or does not stay up.  Returns an empty
+  // string if there is none.
   std::string lack_of_servers() const;
   Duration latency(const OpenCall& open) const;
 

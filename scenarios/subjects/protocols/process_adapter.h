@@ -31,11 +31,13 @@ namespace holdfast::testing::user {
 inline constexpr EventKind kSaid = EventKind::kNoted;
 inline constexpr EventKind kRemarked = EventKind::kMoment;
 inline constexpr EventKind kThrown = EventKind::kStopped;
-// The texts of NodeContext::note() and role(), and of a ProcessFailure.
+// These events carry the text of NodeContext::note(), of NodeContext::role() and of a
+// ProcessFailure, in this order.
 inline constexpr EventKind kUserNote = EventKind::kRestored;
 inline constexpr EventKind kNewRole = EventKind::kElected;
 inline constexpr EventKind kProcessFailed = EventKind::kBooted;
-// The model checker's record of a call that begins or ends, as a history of one call.
+// The model checker records this event when a call begins or ends.  Its text is the call, formatted
+// as a history (history_text.h).
 inline constexpr EventKind kCallState = EventKind::kAsked;
 
 // An exception with which a process reports the violation of a built-in property.
@@ -48,8 +50,8 @@ struct ProcessFailure : std::runtime_error {
 struct Variant {
   const Protocol& protocol;
   std::set<std::string, std::less<>> switches = {};
-  // False if the processes never call save().  A boot then leaves the disk alone; the search for
-  // saved state would sync directories, and so hide a missing sync.
+  // False if the processes never call save().  A boot then does not look for saved state, because
+  // doing so syncs directories, which would hide a sync that the user's code has forgotten.
   bool has_saves = true;
   // Null unless the nodes run the servers of `holdfast-sim exec` (callers.h).
   const struct Servers* servers = nullptr;
@@ -156,7 +158,8 @@ class ProcessAdapter final : private NodeContext,
   void guard(const std::function<void()>& code);
   void begin_save(Save save);
   void end_save(bool written);
-  // These act at once, or when no save blocks the process.  `kind` and `text` describe the action.
+  // These run `act` at once or, while save_and_wait() blocks the process, queue it until the save
+  // has completed.  `kind` and `text` identify a queued action in the state's hash.
   void input(char kind, std::string_view text, std::function<void()> act);
   void output(char kind, std::string_view text, std::function<void()> act);
   void fire_earliest_timer();

@@ -81,7 +81,8 @@ class NodeContext {
   // the client chooses.
   virtual void redirect(const Call& call, NodeId to);
 
-  // Sets the node's role, one word, until the next call or crash.  Faults aim at Protocol::roles.
+  // Sets the node's role, one word, until role() is called again or the node crashes.  The
+  // simulator aims faults at the nodes whose role is listed in Protocol::roles.
   virtual void role(std::string_view /*name*/) {}
 
   // Adds a line to the timeline, such as "commits entry 3".  Judges do not see it.
@@ -172,7 +173,7 @@ struct ProtocolCall {
   // True if the client repeats the call after an unknown outcome.  The nodes must then recognise
   // the repetition by Call::id().  Reads are always repeated.
   bool repeats = false;
-  // As in ProtocolRequest.
+  // `nodes` and `explored` mean the same as in ProtocolRequest.
   std::vector<int> nodes = {};
   int explored = 1;
   // The client waits for an answer for this many times Protocol::timeout.  With 0 it waits
@@ -239,9 +240,11 @@ struct Protocol {
   std::vector<std::string> keys = {"a", "b", "c"};
   // The checks of the history of calls, such as linearizable(register_model).
   std::vector<Check> checks = {};
-  // Up to four of the names given to NodeContext::role(), at which faults aim; most at the first.
+  // Up to four of the names given to NodeContext::role().  The simulator aims faults at nodes with
+  // these roles, most often at the first role.
   std::vector<std::string> roles = {};
-  // Observations and roles without which the seeds have tested too little (exit code 15).
+  // Observations and roles that must occur in at least one seed.  If one never does, the seeds have
+  // tested too little, and the test ends with the exit code 15.
   std::vector<std::string> must_occur = {};
   // For timelines: the names of the values of an observation.
   std::map<std::string, std::vector<std::string>> value_names = {};
@@ -250,9 +253,9 @@ struct Protocol {
   std::vector<EndCondition> end_conditions = {};
 
   // Adds a condition that must hold within `settle` after the last requests and calls of a seed,
-  // when no fault is left.  `find` gets the processes of all nodes in the order of their ids, which
-  // must be of the class Node.  It returns what is wrong, or an empty string.  The model checker
-  // does not judge it.
+  // when no fault is left.  `find` gets the processes of all nodes, in the order of the nodes' ids.
+  // Each process must be of the class Node.  `find` returns what is wrong, or an empty string.  The
+  // model checker does not check the condition.
   template <typename Node>
   Protocol& eventually(std::string condition_name,
                        std::function<std::string(const std::vector<const Node*>&)> find) {

@@ -100,20 +100,22 @@ class RunRecorder final : public sim::Observer, public sim::EventSink {
   // Records that a call begins or, the second time, how it ends.
   void record_call(Instant at, const Call& call);
 
-  // Applies the protocol's checks to the calls so far.  A violation cuts the timeline after the
-  // last answer that it names.
+  // Applies the protocol's checks to the calls so far.  After a violation, the timeline ends with
+  // the last answer among the calls that the violation names.
   void check_calls();
 
-  // `notice` is called before the checks, which may take longer than a step.
+  // `notice` is called before the checks of the history, so that a watch for hangs can allow them
+  // more time than a step.
   void before_checks(std::function<void()> notice) { before_checks_ = std::move(notice); }
 
   // Records a violation as an event of its own, which is shown as `text`.
   void object(Violation violation, std::string_view text);
 
-  // Returns the summary of a run whose process dies in the present step.
+  // Returns the summary of the run so far, for the case that the test's own process crashes in the
+  // present step.
   RunSummary summary_at_crash() const;
 
-  // Says who runs the present step.
+  // Records the time and the node of the step that begins now.
   void begin_step(Instant at, NodeId node) { step_ = {at, node}; }
 
   // Returns the world's time in the present step.

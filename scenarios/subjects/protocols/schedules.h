@@ -17,8 +17,8 @@ namespace holdfast::testing::user {
 // A violation that begins with this prefix is not a bug: a check could not decide.
 inline constexpr std::string_view kUndecidedPrefix = "undecided: ";
 
-// Replaces the serial number of an operation, so that calls can begin in any order of their
-// numbers.
+// Changes the serial number of an operation, from which the number of its call follows.  Normally
+// the calls of one kind begin in the order of their numbers; this allows other orders.
 using Renumbering = std::function<explore::Operation(explore::Operation)>;
 
 // Returns a model of the protocol, limited by Protocol::bounds.  The protocol must outlive the

@@ -104,7 +104,7 @@ void note_losses(const sim::FileSystemImage& before,
       note(fmt::format(
           "has lost the directory {}, because {} was not synced", path, parent_of(path)));
   }
-  // Lost files share a line, because a short timeline has room for only one.
+  // All lost files are named in one line, because a shortened timeline has room for only one.
   std::vector<std::string> lost;
   for (const auto& [path, bytes] : before.files) {
     const auto kept = after.files.find(path);
@@ -356,7 +356,8 @@ class Run final : private sim::NodeFactory {
     return life;
   }
 
-  // Copying the disk is slow, and only a timeline or a trace needs the copy.
+  // Copies the node's files, so that the next boot can report what the loss of power has destroyed.
+  // Copying is slow, so it is done only if a timeline or a trace is wanted.
   void power_failed(NodeId id) override {
     if (!variant_.has_saves && (run_recorder_.wants_frames() || hooks_.watcher != nullptr))
       files_at_crash_[id] = world_.disk(id).snapshot();

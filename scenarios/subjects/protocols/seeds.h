@@ -17,7 +17,8 @@ RunSummary play(const Variant& variant,
                 Telling telling,
                 const scenarios::RunHooks& hooks = {});
 
-// The same with the caller's recorder, which the caller can still read if the process dies.
+// Like the function above, but records into `recorder`, which the caller can still read if the
+// test's process crashes during the run.
 RunSummary play(const Variant& variant,
                 const scenarios::RunPlan& plan,
                 RunRecorder& recorder,

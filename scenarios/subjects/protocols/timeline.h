@@ -9,10 +9,11 @@
 
 namespace holdfast::testing::user {
 
-// Returns at most 40 lines.  They begin with '*' for the events and calls that the violation names,
-// with '>' for the steps that led to those, and else with a space.  The remaining room goes to the
-// lines near the named ones: first to crashes and faults, then to observations and notes, and last
-// to frames and timers, whose repetitions are shown once.  Requires: `summary` has a violation.
+// Returns at most 40 lines.  A line begins with '*' for an event or call that the violation names,
+// with '>' for a step that led to such an event, and otherwise with a space.  The rest of the 40
+// are lines near the named ones.  Crashes and faults are preferred, then observations and notes,
+// and last frames and timers, whose repetitions are shown once.  Requires: `summary` has a
+// violation.
 std::vector<std::string> timeline_of(const RunSummary& summary);
 
 }  // namespace holdfast::testing::user

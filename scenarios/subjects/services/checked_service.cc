@@ -20,7 +20,8 @@ using protocol_service::ServiceCall;
 
 constexpr std::uint64_t kInventedStartMs = 1'800'000'000'000;
 
-// Calls tick() at `time_ms`, with the other values of `like`.
+// Calls tick() with a Leader that equals `like` except for the time `time_ms`.  Returns that
+// Leader, which holds the submitted commands.
 Leader tick_of(ServiceObject& object, const Leader& like, std::uint64_t time_ms) {
   Leader leader(time_ms, like.version(), like.resumed_ms());
   object.tick(leader);
@@ -106,8 +107,9 @@ CheckedService::CheckedService(const ServiceDefinition& service,
       earlier_(service.earlier ? std::make_unique<UserObject>(*service.earlier) : nullptr),
       version_(service.type.info.oldest) {}
 
-// The library blames `function` for any exception of `body`, which also calls other functions.  So
-// their exceptions are reported here first.
+// Runs `body`, which calls the user's `function` and, for the comparisons, other functions of the
+// user's class.  The library would blame `function` for any exception, so an exception of another
+// function is first reported here under the right name.
 void CheckedService::blaming(std::string_view function, const std::function<void()>& body) const {
   try {
     body();
@@ -226,7 +228,8 @@ void CheckedService::check_order(const AppliedCommand& applied) const {
   }
 }
 
-// `answer` is that of the served release.
+// Applies the command to the model of the release that this machine does not run.  Reports a
+// violation unless it gives `answer`, the answer of the release that the machine runs.
 void CheckedService::apply_to_other_release(const AppliedCommand& applied,
                                             const std::string& answer) {
   if (earlier_ == nullptr) return;
@@ -244,7 +247,8 @@ void CheckedService::apply_to_other_release(const AppliedCommand& applied,
       Site::here());
 }
 
-// Returns an object of the release `reader` that is restored from the model of `writer`, or null.
+// Returns an object of the release `reader`, restored from a snapshot of the model of the release
+// `writer`.  Reports a violation and returns null if that fails or gives another state.
 std::unique_ptr<UserObject> CheckedService::restored_by(Release reader, Release writer) const {
   const auto name = [](Release release) {
     return release == Release::kEarlier ? "earlier" : "later";
@@ -274,7 +278,9 @@ std::unique_ptr<UserObject> CheckedService::restored_by(Release reader, Release 
              : std::move(copy);
 }
 
-// A later class without `info` may change its layout in two releases, so only its restore() counts.
+// Checks that the two releases save the same values, and restore each other's snapshots.  A later
+// class without `info` is allowed to change its layout over two releases, so for such a class only
+// the restores are checked.
 void CheckedService::compare_snapshots(const std::string& after) const {
   if (service_.type.has_info &&
       differ(kUpgrades,
@@ -442,7 +448,8 @@ void CheckedService::save(Sink& out) const {
   out.write(commands_, served_);
 }
 
-// A static variable may have changed since these commands were first applied.
+// Rebuilds the models after a restore, by applying all commands again.  The answers are compared
+// with the original ones, because a static variable may have changed them since.
 void CheckedService::replay_commands() {
   for (const AppliedCommand& applied : commands_) {
     enter_version(applied.version);

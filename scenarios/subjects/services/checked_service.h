@@ -9,8 +9,9 @@
 //   the unsaved one  gets nothing but the commands;
 //   a copy           is restored from the model before each call.
 //
-// Its snapshots include all commands, from which a restore builds the model again.  If the test has
-// two releases of the class, each has a model, and the two are compared as well.
+// The snapshots of a CheckedService include all commands, from which a restore builds the model
+// again.  If the test has two releases of the class, each has a model, and the two are compared as
+// well.
 
 #include <cstdint>
 #include <functional>
@@ -47,10 +48,10 @@ std::optional<std::string> objection_of(const ServiceDefinition::Condition& cond
                                         const AppliedCommands& commands,
                                         std::string_view if_false);
 
-// A request or an answer of a CheckedService: a user's bytes behind two numbers.  For a request
-// these are its client and its sequence number; one with the client 0 does not reach the user's
-// class.  For an answer, `first` is the number of commands that are applied.  With invented times,
-// a command from tick() has the time of its tick in `second`.
+// A request or an answer of a CheckedService: two numbers, followed by the user's bytes.  In a
+// request, `first` is the client and `second` the sequence number.  A request of the client 0 does
+// not reach the user's class.  In an answer, `first` is the number of commands applied so far.
+// With Observer::invents_time, a command from tick() has the time of its tick in `second`.
 struct Tagged {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
@@ -68,24 +69,27 @@ class CheckedService final : public ServiceObject {
     std::function<void(std::string_view property, std::string text, Site site)> object;
     // Called after each command, which is the last of `commands`.
     std::function<void(const AppliedCommands& commands)> applied = {};
-    // Called before each call of the user's class, with its client or 0, and the call in words.
+    // Called before each call of the user's class.  It gets the client that caused the call, or 0,
+    // and a description of the call.
     std::function<void(std::uint64_t client, const std::string& call)> serves = [](auto&&...) {};
     // If true, a command's time does not come from the log.  A client's command is then a
     // millisecond later than the last command, and one from a tick has the time of that tick.
     bool invents_time = false;
-    // For the invented time of a tick: true while a client waits for a command at this machine.
+    // Returns true while a client waits for a command at this machine.  Only used to choose the
+    // time of a tick if `invents_time` is set.
     std::function<bool()> has_open_command = [] { return false; };
     // Returns true if no machine has applied this number of commands yet.  The slow checks run only
     // then.
     std::function<bool(std::size_t commands)> is_new = [](std::size_t) { return true; };
     // Collects the questions of the clients of all machines, unless it is null.
     std::vector<std::string>* questions = nullptr;
-    // If true, another object gets each call first, with other arguments.  A static variable that
-    // keeps something of the first call then differs from that of a process without this.
+    // If true, each call is first rehearsed, with other arguments, on an object that is thrown
+    // away.  A class that keeps something of its first call in a static variable then behaves
+    // differently than in a process without rehearsals, which reveals that variable.
     bool rehearses = false;
   };
 
-  // Both must outlive this object.
+  // `service` and `observer` must outlive this object.
   CheckedService(const ServiceDefinition& service,
                  const Observer& observer,
                  Release release = Release::kLater);
@@ -105,7 +109,7 @@ class CheckedService final : public ServiceObject {
     SavedValues state = {};
   };
 
-  // A call that changes nothing, in words, and its result.
+  // The description and the result of a call that must not change the state: query() or tick().
   struct Reading {
     std::string call;
     std::string result;
@@ -115,10 +119,10 @@ class CheckedService final : public ServiceObject {
 
   SavedValues saved(const ServiceObject& object) const { return saved_of(object, version_); }
 
-  // The model of the served class.
+  // Returns the model of the release that this machine runs.
   UserObject& model() const { return release_ == Release::kEarlier ? *earlier_ : *later_; }
 
-  // checked_service.cc
+  // These functions are defined in checked_service.cc.
   void blaming(std::string_view function, const std::function<void()>& body) const;
   void enter_version(std::uint32_t version);
   std::unique_ptr<UserObject> copy_of_model() const;
@@ -138,7 +142,7 @@ class CheckedService final : public ServiceObject {
   std::uint64_t last_time() const;
   std::uint64_t invented_time_of_tick() const;
 
-  // checked_service_trials.cc
+  // These functions are defined in checked_service_trials.cc.
   void disturb(const AppliedCommand& like) const;
   void rehearse(const std::string& call, const std::function<void(UserObject&)>& body) const;
   void rehearse_apply(const AppliedCommand& applied) const;
@@ -178,7 +182,8 @@ class CheckedService final : public ServiceObject {
   const Release release_;
   UserObject served_;
   UserObject unsaved_;
-  // The models.  The earlier one is null unless its release supports the version.
+  // The models of the two releases.  `earlier_` is null if the test has no earlier release, or if
+  // that release does not support `version_`.
   std::unique_ptr<UserObject> later_;
   std::unique_ptr<UserObject> earlier_;
   MetricRules metric_rules_;
@@ -188,8 +193,9 @@ class CheckedService final : public ServiceObject {
   bool was_restored_ = false;
 };
 
-// Returns the user's class.  An earlier one without `info` gets the name of the later one, because
-// a test has to rename it to have both.  The library does not call report(); CheckedService does.
+// Returns the user's class of this release.  An earlier class without `info` gets the service name
+// of the later one, because a test has to rename that class to contain both.  The result claims to
+// have no report(), because CheckedService calls that function instead of the library.
 ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release);
 
 ServiceType checked_type(const ServiceDefinition& service,

@@ -26,11 +26,12 @@ namespace holdfast::testing {
 namespace {
 
 constexpr std::uint64_t kDamagedCopies = 8;
-// The costly trials follow only one command in so many.
+// Each costly trial is made after only one command in this many.
 constexpr std::uint64_t kLongCommandOneIn = 256;
 constexpr std::uint64_t kLongQuestionOneIn = 64;
 constexpr std::uint64_t kLackOfMemoryOneIn = 4;
-// A rehearsal is later by this much, which changes the day, hour, minute, second and millisecond.
+// A rehearsal (see rehearse()) gets a time that is this much later than the real call's, so that
+// the day, hour, minute, second and millisecond all differ.
 constexpr std::uint64_t kRehearsalMs = 90'061'001;
 constexpr std::uint64_t kRehearsalPositions = 1'000'003;
 constexpr std::size_t kTickCommandsMax = 4;
@@ -59,8 +60,8 @@ std::string damaged_copy(const AppliedCommand& applied, std::string_view other, 
   return larger ? std::move(*larger) : damaged_command(applied.bytes, other, seed);
 }
 
-// Returns a command with the time of `like` that a client sends.  A client can send any bytes, also
-// those that tick() submits.
+// Returns a copy of `like` that has these `bytes` and comes from a client.  A client can send any
+// bytes, also those that tick() submits.
 AppliedCommand of_client(AppliedCommand like, std::string bytes) {
   like.bytes = std::move(bytes);
   like.client = std::max<std::uint64_t>(like.client, 1);
@@ -74,7 +75,8 @@ Leader leader_at(const AppliedCommand& last, std::uint64_t later_ms) {
 }  // namespace
 
 // Gives an earlier command to another object.  That has no effect on the objects that are compared,
-// unless the class keeps state in a static variable.  try_bad_commands() reports exceptions.
+// unless the class keeps state in a static variable.  Exceptions are ignored here, because
+// try_bad_commands() reports them.
 void CheckedService::disturb(const AppliedCommand& like) const {
   if (commands_.empty() || release_ == Release::kEarlier || !service_.gets_bad_requests()) return;
   const AppliedCommand old = of_client(like, commands_[seed_of(like, 0) % commands_.size()].bytes);
@@ -83,7 +85,8 @@ void CheckedService::disturb(const AppliedCommand& like) const {
     thrown_by([&] { other->apply(command_of(old)); });
 }
 
-// Calls `body` with an object that is thrown away.  Other trials report exceptions.
+// Calls `body` with a copy of the model, which is then thrown away (see Observer::rehearses).
+// Exceptions are ignored here, because other trials report them.
 void CheckedService::rehearse(const std::string& call,
                               const std::function<void(UserObject&)>& body) const {
   observer_.serves(0, call);
@@ -119,14 +122,16 @@ void CheckedService::rehearse_tick(const Leader& like) const {
   rehearse("tick()", [&](UserObject& object) { object.tick(leader); });
 }
 
-// A search applies each command thousands of times, so it gets no long requests.
+// Returns true if a very long request is to be tried after `command`, which is so for one command
+// in `one_in`.  The model checker gets none, because it applies each command thousands of times.
 bool CheckedService::stretches(const AppliedCommand& command, std::uint64_t one_in) const {
   return service_.gets_bad_requests() && !observer_.invents_time &&
          mix(seed_of(command, 0), one_in) % one_in == 0;
 }
 
-// Restores an object from `state`, applies `applied` and saves the object, with one allocation that
-// fails.  A member stops at an exception, which is safe.  Going on with another result is not.
+// Restores an object from `state`, applies `applied` and saves the object, while one allocation
+// fails.  The class is allowed to throw, because a member then stops, which is safe.  It is a
+// violation if the class goes on and gets another result than with enough memory.
 void CheckedService::try_lack_of_memory(const SavedValues& state,
                                         const AppliedCommand& applied) const {
   const std::uint64_t seed = mix(seed_of(applied, 0), kLackOfMemoryOneIn);
@@ -149,7 +154,7 @@ void CheckedService::try_lack_of_memory(const SavedValues& state,
     for (std::size_t i = 0; i < calls.size(); ++i)
       allocations[i] = allocations_of([&] { step(i, first, expected); });
   };
-  // Other checks report that a state cannot be restored.
+  // If the state cannot be restored, this trial is skipped, because other checks report that.
   if (thrown_by(count)) return;
   for (std::size_t failing = 0; failing < calls.size(); ++failing) {
     if (allocations[failing] == 0) continue;
@@ -161,7 +166,8 @@ void CheckedService::try_lack_of_memory(const SavedValues& state,
     Effect effect;
     Ending ending = Ending::kReturns;
     for (std::size_t i = 0; i < calls.size() && ending == Ending::kReturns; ++i) {
-      // The command could overwrite what restore() has lost.
+      // After a restore() with a failed allocation, apply() is left out, because the command could
+      // overwrite what restore() has lost, and so hide the loss.
       if (failing == kRestore && i == kApply) continue;
       ending =
           with_failing_allocation(i == failing ? number : 0, [&] { step(i, *object, effect); });
@@ -176,7 +182,8 @@ void CheckedService::try_lack_of_memory(const SavedValues& state,
   }
 }
 
-// The question may throw, but it must not crash, for example by overflowing the stack.
+// Sometimes asks a very long question.  query() is allowed to throw, but it must not crash, for
+// example by overflowing the stack.
 void CheckedService::try_long_question(const UserObject& copy,
                                        const AppliedCommand& last,
                                        const std::string& when) const {
@@ -186,7 +193,8 @@ void CheckedService::try_long_question(const UserObject& copy,
   thrown_by([&] { copy.query(question); });
 }
 
-// `state` is that of the later model before `applied`.
+// Tries an old command and damaged copies of `applied` in the place of `applied`.  `state` is the
+// state that the model of the later release had before `applied`.
 void CheckedService::try_bad_commands(const SavedValues& state,
                                       const AppliedCommand& applied) const {
   if (!service_.gets_bad_requests()) return;
@@ -216,7 +224,7 @@ bool CheckedService::try_command(const SavedValues& state,
     state.restore_into(clean);
     state.restore_into(dirty);
   };
-  // Other checks report that a state cannot be restored.
+  // If the state cannot be restored, this trial is skipped, because other checks report that.
   if (thrown_by(restore_both)) return false;
   observer_.serves(command.client, call);
   const std::string after = "after " + call;
@@ -240,8 +248,9 @@ bool CheckedService::try_command(const SavedValues& state,
   return false;
 }
 
-// `last` has left `object` in a state that the run does not have.  This calls the other functions
-// in that state, and compares them with those of a restored object.
+// The trial command `last` has left `object` in a state that the run itself does not reach.  This
+// calls the class's other functions in that state, and compares their results with those of an
+// object that was restored from it.  Returns false after a violation.
 bool CheckedService::try_sequel(UserObject& object,
                                 const AppliedCommand& last,
                                 std::string_view property,
@@ -293,14 +302,15 @@ std::vector<std::string> CheckedService::questions_for(const AppliedCommand& las
   if (const auto* const asked = observer_.questions; asked != nullptr && !asked->empty())
     questions = {asked->back(), (*asked)[seed_of(last, 1) % asked->size()]};
   if (!service_.gets_bad_requests()) return questions;
-  // A test may have no questions at all.
+  // If the test's clients have asked nothing, two substitutes are tried and damaged instead.
   if (questions.empty()) questions = {"", last.bytes};
   for (const std::uint64_t i : {0, 1})
     questions.push_back(damaged_command(questions[i], last.bytes, seed_of(last, i)));
   return questions;
 }
 
-// An exception of query() is one of its results, because in production it only fails that query.
+// Returns the results of query() for each question, and of tick() at several times.  An exception
+// of query() counts as a result, because in production it only fails that query.
 std::vector<CheckedService::Reading> CheckedService::readings_of(
     UserObject& object,
     const std::vector<std::string>& questions,
@@ -314,7 +324,8 @@ std::vector<CheckedService::Reading> CheckedService::readings_of(
     if (thrown_by([&] { reading.result = object.query(question); }))
       reading.result = "(an exception)";
   }
-  // A wrong deadline shows only between it and the right one.
+  // tick() is tried at random times too, because a wrong deadline changes the result only at times
+  // between the wrong deadline and the right one.
   const std::uint64_t seed = seed_of(last, 6);
   for (const std::uint64_t later_ms :
        {std::uint64_t{0}, kDayMs, some_delay_ms(seed), some_delay_ms(mix(seed, 2))}) {
@@ -346,7 +357,8 @@ bool CheckedService::readings_differ(std::string_view property,
                                       {second->result});
 }
 
-// `copy` is restored from the model.
+// Checks that query() and tick() leave the state unchanged, and give the same results when they are
+// repeated.  They must also give these results on `copy`, an object restored from the model.
 void CheckedService::try_readings(UserObject& copy,
                                   const AppliedCommand& last,
                                   const std::string& when) {
@@ -365,7 +377,9 @@ void CheckedService::try_readings(UserObject& copy,
         kRestores, when, kRestoredPair, first, readings_of(copy, questions, last, when));
 }
 
-// The metrics of two objects may differ, because they need not be part of the state.
+// Checks that report() gives valid metrics, throws nothing and leaves the state unchanged.  The
+// metrics of `copy` are not compared with the original's, because they need not be part of the
+// state.
 void CheckedService::try_reports(const UserObject& copy,
                                  const AppliedCommand& last,
                                  const std::string& when) {
@@ -388,7 +402,8 @@ void CheckedService::try_reports(const UserObject& copy,
          {"", saved(served_)});
 }
 
-// A run is too short for most deadlines, so their commands are tried here.
+// A run ends before most of a service's deadlines.  So this calls tick() as if a day had passed,
+// and tries the commands that it submits.
 void CheckedService::try_later_tick(const AppliedCommand& last, const std::string& when) {
   Leader leader = leader_at(last, kDayMs);
   served_.tick(leader);
@@ -405,7 +420,8 @@ void CheckedService::try_later_tick(const AppliedCommand& last, const std::strin
   }
 }
 
-// `last` gives the time and the version, and `when` describes the state.
+// Tries report(), query() and tick() in the present state.  They get the time and the version of
+// the command `last`.  `when` describes the state for messages.
 void CheckedService::try_other_calls(const AppliedCommand& last, const std::string& when) {
   if (release_ == Release::kEarlier) return;
   const std::unique_ptr<UserObject> copy = copy_of_model();

@@ -199,7 +199,8 @@ void ClientSession::repeat_late(const Tagged& command,
                       fmt::format("client {} repeats {}", key.client, in_quotes(command.bytes)));
     const Answer again = calls.connect(calls.any_machine(), Certificate::kWriter)
                              .submit_again(command.encode(), calls.timeout(), key, after);
-    // A machine with a flaw (programs.h) may have given one of the two answers.
+    // Only the position and the user's bytes are compared.  The numbers in an answer can differ,
+    // because a machine with a flaw (programs.h) may have given one of the two answers.
     const auto essence = [](const protocol_client::Answered& one) {
       return std::pair(one.position, Tagged::decode(one.answer).bytes);
     };
@@ -228,8 +229,8 @@ std::uint32_t ClientSession::version() const {
   return records_.commands.empty() ? 1 : records_.commands.back().version;
 }
 
-// The answer that the library compares also has the number of commands, so it changes more often
-// than that of the user's class.
+// The library's watch returns whenever the whole Tagged answer changes, and that includes the
+// number of applied commands.  So this watches repeatedly, until the user's own bytes change.
 std::string ClientSession::watch(std::string question, std::string previous) {
   std::string answer = seen_for_ == question ? Tagged::decode(seen_.answer).bytes : query(question);
   if (answer != previous) return answer;
@@ -247,7 +248,8 @@ void ClientSession::probe_watch() {
     await_change({});
 }
 
-// Ends the client if nothing changes after the faults have ended.
+// Waits until the answer to `question` differs from `seen_`, and returns it.  Once the faults have
+// ended, a watch that sees no change ends the client, so that the run can end.
 Tagged ClientSession::await_change(const Tagged& question) {
   for (;; calls_.machine().scheduler.sleep_for(kRetryPause)) {
     const bool is_last = records_.healed_at.has_value();
@@ -281,7 +283,8 @@ Tagged ClientSession::ask(const Tagged& question,
   const std::string_view name = only_at ? "" : is_stale ? "stale_query" : "query";
   begin_request(is_stale ? "stale query" : "query",
                 only_at ? fmt::format("at machine {}", only_at->value) : in_quotes(question.bytes));
-  // That command is in the log, so the answer must cover its position, whichever one it names.
+  // A poison command (programs.h) that a machine has reached is already in the log.  So a
+  // linearizable answer is judged as covering that position, even if the answer names a lower one.
   const Position poison = records_.poison_position();
   Answer answer;
   for (;; calls_.machine().scheduler.sleep_for(kRetryPause)) {

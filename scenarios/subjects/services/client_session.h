@@ -36,13 +36,14 @@ std::optional<std::string> run_client(const std::function<void()>& body);
 struct ClientRecords {
   scenarios::Cluster& cluster;
   Story& story;
-  // Reports a violation, which the request with the number `request` shows, unless that is 0.
+  // Reports a violation.  `request` is the number of the request that demonstrates it, or 0.
   std::function<void(std::string_view property, std::string text, std::uint64_t request, Site)>
       object;
 
   // Gets each answer that must be linearizable.
   std::function<void(Position, const Tagged&)> answered;
-  // Returns the position of the command that stops the machines, once a machine has reached it.
+  // Returns the position of the poison command (programs.h), which stops the machines.  Returns 0
+  // until a machine has reached that command.
   std::function<Position()> poison_position;
 
   // The longest sequence of commands that a machine has applied.
@@ -60,7 +61,7 @@ struct ClientRecords {
   std::map<std::uint64_t, Instant> open = {};
   // The latest request of each client.
   std::map<std::uint64_t, std::uint64_t> latest = {};
-  // The line in the story of each client's latest command.
+  // For each client, the index of the timeline's line about its latest command.
   std::map<std::uint64_t, std::size_t> submit_lines = {};
 
   void count(std::string_view name, Outcome outcome);
@@ -68,8 +69,9 @@ struct ClientRecords {
 
 class ClientSession final : public Session {
  public:
-  // `first` is the machine that the client contacts first.  `arg` seeds draw(); with 1, the client
-  // neither forwards nor repeats commands late.
+  // `first` is the machine that the client contacts first.  `arg` seeds draw() and the client's own
+  // random choices.  With an `arg` of 1, the client uses no forwarding, and sends no late copies of
+  // its commands.
   ClientSession(ClientRecords& records,
                 scenarios::ClientCalls& calls,
                 std::string kind,
@@ -87,8 +89,8 @@ class ClientSession final : public Session {
 
   std::uint64_t number() const override { return number_; }
 
-  // Requests that do not reach the user's class: a command, a query at `machine`, watches, and a
-  // command that stops machines (programs.h).
+  // These make requests that test only the library, and do not reach the user's class.  In order: a
+  // command, a query at `machine`, a series of watches, and a poison command (programs.h).
   void probe_submit(std::string_view bytes = {});
   void probe_query(NodeId machine);
   void probe_watch();
@@ -126,8 +128,8 @@ class ClientSession final : public Session {
   std::uint64_t draws_ = 0;
   std::uint64_t choices_ = 0;
   std::uint64_t requests_after_faults_ = 0;
-  // The present request: its number, its number in the trace, its line in the story, and
-  // ClientRecords::acknowledged at its start.
+  // These describe the present request: its number, its number in the trace, the index of its line
+  // in the timeline, and the value of ClientRecords::acknowledged when it began.
   std::uint64_t request_ = 0;
   std::uint64_t traced_ = 0;
   std::size_t line_ = 0;

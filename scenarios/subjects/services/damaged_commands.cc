@@ -9,7 +9,7 @@
 namespace holdfast::testing {
 namespace {
 
-// Each may replace a word or a number.
+// damage() replaces a word or a number of a command with one of these.
 constexpr std::array<std::string_view, 14> kOddWords{"",
                                                      "0",
                                                      "-1",
@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 14> kOddWords{"",
                                                      "\xff\xfe",
                                                      std::string_view("\0", 1)};
 
-// The bits of integers with and without a sign, and those that a float and a double keep.
+// The numbers of value bits in signed and unsigned integers, and in a float and a double.
 constexpr std::array<unsigned, 9> kWidths{7, 8, 15, 16, 24, 31, 32, 53, 63};
 
 constexpr std::size_t kCommandBytesMax = (1 << 20) - 48;
@@ -66,7 +66,8 @@ void damage(std::string& text, std::string_view other, std::uint64_t seed) {
   } else if (kind == 4) {
     text.insert(at, repeated(text.substr(at, 1 + below(8)), 1 + below(200)));
   } else if (kind <= 6) {
-    // A cut at any length may split one of these characters.
+    // The word becomes a long series of two-byte UTF-8 characters, at an even or an odd offset.  So
+    // code that shortens the text to a fixed number of bytes can split a character.
     text.replace(from, to - from, repeated("a", below(2)) + repeated("\xc3\xa9", 1 + below(200)));
   } else {
     text.replace(from, to - from, kOddWords[below(kOddWords.size())]);

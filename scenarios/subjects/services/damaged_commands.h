@@ -13,8 +13,9 @@ namespace holdfast::testing {
 // another command, from which a part may be taken.
 std::string damaged_command(std::string command, std::string_view other, std::uint64_t seed);
 
-// Returns `command` with one of its numbers just above a power of 2 at which a narrow type ends.
-// Such a number may pass a range check that refuses extreme ones.  Returns nullopt without a digit.
+// Returns `command` with one of its numbers replaced by one that is just too large for a narrow
+// type, such as 16 bits.  Such a number can pass a range check that refuses only extreme ones.
+// Returns nullopt if the command has no digit.
 std::optional<std::string> with_larger_number(std::string command, std::uint64_t seed);
 
 // Returns `command` with one of its bytes repeated, so that a word stays valid but is very long.

@@ -84,7 +84,8 @@ class ExploredService final : public StateMachine {
   }
 
  private:
-  // A client notes its own commands, but those of tick() have no client.
+  // Adds a note to the report if the last command came from tick().  Other commands are noted by
+  // the client that sent them.
   void note_tick(const AppliedCommands& commands) {
     const AppliedCommand& last = commands.back();
     if (last.client != 0 || !host_.node().coordinating()) return;

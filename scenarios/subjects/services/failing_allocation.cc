@@ -40,7 +40,8 @@ class Countdown {
   Countdown& operator=(const Countdown&) = delete;
 };
 
-// While it exists, std::terminate() jumps to `place`.  It then resets what the jump has left set.
+// While this object exists, std::terminate() jumps to `place`.  The jump skips destructors, so this
+// object restores `running_code`, and forget_exceptions() the thread's exception state.
 class TerminateScope {
  public:
   explicit TerminateScope(std::jmp_buf& place)
@@ -77,7 +78,8 @@ std::uint64_t allocations_of(const std::function<void()>& code) {
   return kNever - allocations_left;
 }
 
-// Correct code may allocate under `noexcept`; the destructor of nlohmann::json does.
+// std::terminate() is intercepted and not treated as a crash, because even correct code can
+// allocate in a `noexcept` function.  The destructor of nlohmann::json does.
 Ending with_failing_allocation(std::uint64_t number, const std::function<void()>& code) {
   std::jmp_buf place;
   const TerminateScope scope(place);

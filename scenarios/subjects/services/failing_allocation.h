@@ -18,7 +18,8 @@ enum class Ending : std::uint8_t {
   kTerminates,
 };
 
-// Calls `code`, in which the class's allocation with this number, from 1, throws std::bad_alloc.
+// Calls `code`, and makes one allocation of the service's class throw std::bad_alloc.  `number`
+// says which, counting from 1.
 Ending with_failing_allocation(std::uint64_t number, const std::function<void()>& code);
 
 }  // namespace holdfast::testing

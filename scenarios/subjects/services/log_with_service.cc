@@ -81,7 +81,8 @@ testing::Definition chain_definition(testing::Simulation<Chain>& chain) {
   return chain;
 }
 
-// The test of a user's service has no invalid requests, and no entries that are not commands.
+// The test of a user's service makes no invalid requests, and appends no entries other than
+// commands.  These operations add both, in order to test the library.
 constexpr scenarios::Share kOwnOperations[] = {{scenarios::OperationKind::kBadRequest, 50, 4, 1000},
                                                {scenarios::OperationKind::kAppend, 15, 4, 1}};
 
@@ -101,7 +102,7 @@ class LogWithService final : public scenarios::LogSubject {
 
   std::span<const scenarios::Scenario> scenarios() const override { return scenarios_; }
 
-  // A judge that both have is listed once.
+  // Returns the properties of the log and of the service.  One that both have is listed once.
   std::vector<const properties::PropertyInfo*> properties() const override {
     std::vector<const properties::PropertyInfo*> all = LogSubject::properties();
     for (const properties::PropertyInfo& info : properties_) {
@@ -154,7 +155,8 @@ class LogWithService final : public scenarios::LogSubject {
     if (!has_service(plan)) return LogSubject::run(plan, stacks, hooks);
     scenarios::RunResult result =
         testing::run_service({*definition_.service, properties_}, plan, stacks, hooks);
-    // A summary of the swarm would demand that each kind of call succeeds, also among a few seeds.
+    // The counts of calls are dropped in the swarm (the default mix of runs).  Its summary would
+    // demand that each kind of call succeeds, even if only a few seeds had a service.
     if (plan.scenario != kServiceScenario) result.calls.clear();
     return result;
   }
@@ -164,7 +166,7 @@ class LogWithService final : public scenarios::LogSubject {
   testing::Simulation<Chain> chain_{"chain"};
   const testing::Definition definition_ = chain_definition(chain_);
   const std::vector<properties::PropertyInfo> properties_ = properties_of(*definition_.service);
-  // Draws and validates plans.  It runs none, and so needs no guard.
+  // This only draws and validates plans, and runs none.  So it needs no DeterminismGuard.
   const testing::SimulatedService service_{definition_, nullptr, 0};
 };
 

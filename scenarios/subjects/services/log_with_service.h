@@ -1,6 +1,7 @@
 #pragma once
 
-// The subject of holdfast-sim: the log, and in some seeds of the default run a service on it.
+// The system that holdfast-sim tests: the replicated log.  In some seeds of the default run, a
+// service runs on top of the log.
 
 #include "scenarios/plan/subject.h"
 

@@ -11,7 +11,8 @@
 namespace holdfast::testing {
 namespace {
 
-// `signs` are allowed beside letters and digits.
+// Returns true if Prometheus accepts `name`.  `signs` lists the characters that are allowed besides
+// letters and digits.
 bool is_prometheus_name(std::string_view name, std::string_view signs) {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   const auto is_allowed = [&](char c) {

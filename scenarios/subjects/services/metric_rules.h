@@ -1,7 +1,8 @@
 #pragma once
 
-// Judges the results of one object's report().  A real member leaves out a sample whose names are
-// not allowed, and Prometheus misreads a counter that falls.
+// Checks the metrics from one object's report().  Names must be valid, because a real member leaves
+// out a sample with an invalid name.  Counters must not fall, because Prometheus would misread
+// them.
 
 #include <map>
 #include <string>

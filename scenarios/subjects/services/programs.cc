@@ -17,7 +17,8 @@ constexpr std::string_view kStrangerName = "another service";
 constexpr std::string_view kPlainText = "the operator stops holdfastd";
 constexpr Duration kPlainLife = Duration::milliseconds(600);
 
-// The bits of Tagged::second in answers.  The number of stirs follows them.
+// The flags in Tagged::second of an answer.  The bits above them count the applied kStirProbe
+// commands.
 constexpr std::uint64_t kIsFlawed = 1;
 constexpr std::uint64_t kHasPoison = 2;
 constexpr std::uint64_t kOneStir = 4;
@@ -37,7 +38,8 @@ protocol_service::ReplicatorSettings settings_of(const scenarios::ClientSettings
   return settings;
 }
 
-// Stands for holdfastd on a machine of the service, until the operator notices the mistake.
+// Stands for a plain holdfastd that was started by mistake on a machine of the service.  It stops
+// after kPlainLife, as if the operator had noticed the mistake.
 class NoService final : public StateMachine {
  public:
   NoService(Host& host, std::function<void(std::string)> object)
@@ -61,7 +63,7 @@ class NoService final : public StateMachine {
 
 }  // namespace
 
-// Adds the mishaps to a CheckedService.
+// Wraps a CheckedService, and adds the run's mishap (see programs.h) to its behaviour.
 class Programs::Program final : public ServiceObject {
  public:
   Program(Programs& all, NodeId id)
@@ -75,7 +77,8 @@ class Programs::Program final : public ServiceObject {
     const Tagged request = command.is_from_tick ? Tagged{1} : Tagged::decode(command.bytes);
     if (request.first == 0 && request.bytes == kPoisonProbe) take_poison(command);
     if (request.first == 0 && request.bytes == kStirProbe) marks_ += kOneStir;
-    // What a machine applies without the poison never counts if another machine has applied that.
+    // If one machine has applied the poison, its state is the one that will be kept.  So later
+    // commands on a machine that has skipped the poison are not passed to the user's class.
     if (all_.lacks_poison(Position{command.position}, marks_)) return Tagged{0, marks_}.encode();
     ++commands_;
     if (id_ == all_.flawed_ && all_.flaw_ != Flaw::kRestore &&
@@ -131,7 +134,8 @@ class Programs::Program final : public ServiceObject {
                  fmt::format("the program of another service gets a call of {}", function));
   }
 
-  // The operator takes the flag from the machine's log.
+  // Stops the machine at the poison command, unless it is the one that survives it.  The machine's
+  // next start gets the flag --skip, which a real operator would copy from its log output.
   void take_poison(const Command& command) {
     const Position position{command.position};
     all_.poison_at_ = std::min(position, all_.poison_at_.value_or(position));
@@ -179,7 +183,8 @@ std::unique_ptr<StateMachine> Programs::make_plain(NodeId id, Host& host) {
   return std::make_unique<NoService>(host, std::bind_front(object_, kRightProgram, id));
 }
 
-// Reads each entry once, at the machine that learns it first.
+// Reads the service's log for install() and judge_status().  Each entry is read once, at the
+// machine that learns it first.
 void Programs::read_log(Host& host) {
   for (Follower follower(host.node(), read_upto_);; follower.seek(read_upto_)) {
     const Follower::Batch batch = follower.next();
@@ -196,7 +201,8 @@ void Programs::read_log(Host& host) {
   }
 }
 
-// A new log takes the version of the programs that it finds, so the upgrade waits for that.
+// A new log takes its version from the programs that run when it begins.  So no other release is
+// installed until the log has recorded that version (`has_identity_`).
 bool Programs::install(NodeId id, Release release) {
   if (!service_.earlier || options_.clients.upgrades == 0 || is_way_back_closed_ || !has_identity_)
     return false;

@@ -31,8 +31,9 @@ inline constexpr std::string_view kNotSuspended = "correct_machine_serves";
 inline constexpr std::string_view kSkipDecides = "skip_loses_nothing";
 inline constexpr std::string_view kRightProgram = "right_program";
 
-// The bytes of requests that do not reach the user's class.  A stir changes the answer to an empty
-// question, and the answer to a slow query is held back.
+// The bytes of special requests, which do not reach the user's class.  kPoisonProbe is the poison
+// command.  kStirProbe is a command that changes the answer to an empty question, so that a watch
+// has a change to see.  kSlowProbe is a query whose answer the machine delays.
 inline constexpr std::string_view kPoisonProbe = "poison";
 inline constexpr std::string_view kStirProbe = "stir";
 inline constexpr std::string_view kSlowProbe = "slow";
@@ -51,7 +52,7 @@ class Programs {
 
   // Creates the service of a machine that boots.
   std::unique_ptr<StateMachine> make(NodeId id, Host& host);
-  // Creates what runs instead on a machine that has been started without the service.
+  // Creates the stand-in for a plain holdfastd, for a machine that was started without the service.
   std::unique_ptr<StateMachine> make_plain(NodeId id, Host& host);
 
   // --- The operator's actions, which take effect at the machine's next start.  Each returns false,
@@ -60,21 +61,25 @@ class Programs {
   bool install(NodeId id, CheckedService::Release release);
   bool install_stranger(NodeId id);
   bool allow_plain();
-  // Returns false unless all `machines` have the later release.  There is no way back afterwards.
+  // Returns false unless all `machines` have the later release.  Once it has returned true,
+  // install() refuses to go back to the earlier release.
   bool close_way_back(int machines);
-  // A mishap needs a quorum of other members, so it excludes some changes of the members.
+  // These return true if a member may be removed or replaced now.  Some mishaps rule that out, and
+  // are ruled out by it, because recovering from them needs a quorum of the other members.
   bool allow_removal();
   bool allow_replacement();
 
-  // Gives the machine a flaw from its command with this number on: once, or at every start until
-  // the faults end.  The number 0 means the next command, or for kRestore the next restore.
+  // Gives the machine a flaw, which begins at its `number`-th command, and does so again after each
+  // restart until the faults end.  If `number` is 0, the flaw begins only once: at the next command
+  // or, for Flaw::kRestore, at the next restore.
   bool plant_flaw(NodeId id, Flaw flaw, std::uint64_t number);
-  // `survivor` applies the poison, unless it is 0.
+  // Prepares for a poison command, which stops every machine except `survivor`.  If `survivor` is
+  // 0, it stops all.
   bool plant_poison(NodeId survivor);
 
   void end_faults() { flawed_from_ = 0; }
 
-  // Returns true if the machine's program must stop for this reason.
+  // Returns true if `reason` is a stop that the run has caused on purpose at this machine.
   bool expects_stop(NodeId id, std::string_view reason) const;
 
   NodeId flawed() const { return flawed_; }
@@ -86,7 +91,7 @@ class Programs {
   // The machines that have run the slow query.
   const std::set<NodeId>& slowed() const { return slowed_; }
 
-  // Returns true once after the machine has run the slow query.
+  // Returns true if the machine has run the slow query (kSlowProbe) since the last call.
   bool take_slow_call(NodeId id) { return std::exchange(machines_[id].is_slow, false); }
 
   // --- Judges.
@@ -126,7 +131,7 @@ class Programs {
   bool has_removal_ = false;
   bool has_replacement_ = false;
   Mishap mishap_ = Mishap::kNone;
-  // The machine with the flaw, its kind, and the number of the command at which it begins.
+  // The machine with the flaw, the kind of flaw, and the number of the command at which it begins.
   NodeId flawed_;
   Flaw flaw_ = Flaw::kNone;
   std::uint64_t flawed_from_ = 0;
@@ -134,12 +139,14 @@ class Programs {
   NodeId survivor_;
   std::optional<Position> poison_at_;
   std::set<NodeId> slowed_;
-  // The log as far as any machine has read it: whether it has an identity, and for each check that
-  // another one records, the position of that other check.
+  // What read_log() has found below `read_upto_`.  `has_identity_` is true once an entry has named
+  // the service's version.  A check is an entry at which the machines compare their answers, and a
+  // later check records the agreed result.  `recorded_at_` maps the position of a check to that of
+  // the later one.
   Position read_upto_;
   bool has_identity_ = false;
   std::map<Position, Position> recorded_at_;
-  // The marks of the snapshots whose ends have a hash of the state.
+  // The positions at which those snapshots begin that include a hash of the state.
   std::set<Position> hashed_snapshots_;
 };
 

@@ -14,11 +14,12 @@ struct RunningCode {
     kOfTest,
     // A function that must give the same result on every machine.
     kDeterministic,
-    // report(), which may look at its machine.
+    // report(), which is allowed to read facts of the machine that it runs on.
     kReport,
   };
 
-  // Such as "apply()".  It is empty outside the class and the conditions.
+  // The name of the running function, such as "apply()".  It is empty unless the user's class or
+  // one of the test's conditions is running.
   std::string_view name = {};
   Kind kind = Kind::kOfTest;
   // The byte with which new memory is filled for the class.

@@ -26,10 +26,10 @@ class SavedValues final : public Sink {
 
   bool operator==(const SavedValues& other) const { return values_ == other.values_; }
 
-  // All values, without any ambiguity.
+  // Serialises all values.  Different values give different bytes.
   std::string bytes() const;
 
-  // The values around the first one that differs from `other`, for people.
+  // Formats, for a human reader, the values around the first one that differs from `other`.
   std::string text_beside(const SavedValues& other) const;
 
  private:

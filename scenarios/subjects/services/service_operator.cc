@@ -129,7 +129,8 @@ ClientResult<MemberStatus> ServiceOperator::snapshot(ClientCalls& calls,
 }
 
 void ServiceOperator::repair() {
-  // The first attempt is a mistake, which the members must refuse.
+  // If a machine has a flaw, the operator first asks on purpose to accept that machine's state.
+  // The members must refuse this mistake.
   if (const NodeId flawed = run_.programs.flawed();
       flawed != NodeId{} && !std::exchange(has_erred_, true)) {
     return run_.start({.at = {}, .node = NodeId{1}},
@@ -153,8 +154,10 @@ bool ServiceOperator::experiment() {
   return true;
 }
 
-// The answer changes while a watch waits: by a command, or because the machine has a flaw and
-// restores a snapshot.  The watch is one request, because a renewal would also see the change.
+// Checks that a waiting watch notices a change of its answer.  The change comes from a command, or
+// from a snapshot that a machine with a flaw restores.  The watch is sent as a single request, not
+// through the client library.  The library would send it again after a timeout, and the new request
+// would see the change even if the waiting one had missed it.
 void ServiceOperator::watch_last(ClientSession& session, const Operation& operation) const {
   ClientCalls& calls = session.calls();
   const NodeId at = operation.node;
@@ -209,7 +212,8 @@ void ServiceOperator::ask_slowly(ClientCalls& calls, NodeId first) const {
         kOneMember, fmt::format("one slow query has run on {} machines", members), 0, Site::here());
 }
 
-// Only the store in memory writes a mark without using up the few free bytes.
+// Checks that no snapshot is written into the reserve of a nearly full disk.  This needs the store
+// that keeps the log in memory, because any other store would use up the few free bytes itself.
 void ServiceOperator::tighten_disk(ClientCalls& calls) const {
   const NodeId id = run_.coordinator();
   if (id == NodeId{} || run_.options.store != scenarios::StoreKind::kMemory) return;

@@ -1,7 +1,8 @@
 #pragma once
 
-// The operator of a simulated service: rolls, going back, the finish, snapshots, and the mishaps of
-// programs.h.  A plan names these actions as calls that begin with `holdfast_`.
+// The operator of a simulated service.  It upgrades the machines one by one, goes back to the
+// earlier release, finishes the upgrade, asks for snapshots, and causes the mishaps of programs.h.
+// A plan names these actions as calls that begin with `holdfast_`.
 
 #include <array>
 #include <cstdint>
@@ -23,18 +24,19 @@ inline constexpr std::string_view kKeepsReserve = "snapshot_keeps_reserve";
 // Installs the later or the earlier release at the operation's node, and restarts it.
 inline constexpr std::string_view kUpgradeCall = "holdfast_upgrade";
 inline constexpr std::string_view kGoBackCall = "holdfast_go_back";
-// `holdfast upgrade --finish`, and `holdfast service snapshot`, which accepts the node if `arg` is
-// even.
+// These run the commands `holdfast upgrade --finish` and `holdfast service snapshot`.  If the
+// operation's `arg` is even, the second gets `--accept` with the operation's node.
 inline constexpr std::string_view kFinishCall = "holdfast_finish";
 inline constexpr std::string_view kSnapshotNowCall = "holdfast_snapshot";
-// The mishaps.  `arg` picks the variant.
+// These cause the mishaps of programs.h.  The operation's `arg` picks the variant.
 inline constexpr std::string_view kFlawCall = "holdfast_flaw";
 inline constexpr std::string_view kPoisonCall = "holdfast_poison";
 inline constexpr std::string_view kStrangerCall = "holdfast_stranger";
 inline constexpr std::string_view kPlainCall = "holdfast_plain";
 // A client watches the number of commands for a while.
 inline constexpr std::string_view kWatchCall = "holdfast_watch";
-// These three are experiments, which wait until the faults have ended.
+// These three are experiments: checks that need a healthy cluster, and so are postponed until the
+// faults have ended.
 inline constexpr std::string_view kLastWatchCall = "holdfast_last_watch";
 inline constexpr std::string_view kSlowQueryCall = "holdfast_slow_query";
 inline constexpr std::string_view kTightDiskCall = "holdfast_tight_disk";
@@ -59,7 +61,7 @@ class ServiceOperator {
     const scenarios::ClusterOptions& options;
     ClientRecords& records;
     Programs& programs;
-    // Starts a client, for which the run's end waits.
+    // Starts a client.  The run does not end until that client has finished.
     std::function<void(const scenarios::Operation&, std::function<void(ClientSession&)>)> start;
     // Returns 0 if no machine coordinates.
     std::function<NodeId()> coordinator;

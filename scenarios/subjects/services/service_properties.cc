@@ -9,7 +9,8 @@
 namespace holdfast::testing {
 namespace {
 
-// The name, the statement and the impact of properties that no class can break.
+// The name, the statement and the impact of each property that only a bug in the library can
+// violate, not one in the user's class.
 constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
     {kNoticed,
      "a machine that contradicts a check is not ready, and a snapshot has the state of a quorum",
@@ -99,7 +100,7 @@ std::vector<properties::PropertyInfo> properties_of(const ServiceDefinition& ser
         "apply() answers damaged commands, and no function throws after them",
         "one bad command stops every member");
   }
-  // A test may have given one of these names to a condition of its own.  Both then share it.
+  // If a condition of the test already has one of these names, that entry stands for both.
   for (const auto& [name, statement, impact] : kLibraryProperties) {
     if (std::ranges::count(all, name, &properties::PropertyInfo::name) == 0)
       add(name, statement, impact);

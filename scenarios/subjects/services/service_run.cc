@@ -37,24 +37,26 @@ using scenarios::ClientCalls;
 using scenarios::OperationKind;
 
 constexpr Duration kLook = Duration::milliseconds(50);
-// A time without a coordinator counts as an outage if it exceeds the setting by this much.
+// A time without a coordinator counts as an outage if it exceeds the service's setting for outages
+// (`outage_ms`) by this much.
 constexpr std::uint64_t kOutageMarginMs = 60;
-// Where a log begins that release 0.4.0 has restored with --raise-positions.
+// The first position of a log that release 0.4.0 has restored with --raise-positions.
 constexpr std::uint64_t kRaisedBegin = 900'000'000'000'000;
 // The operator repeats a repair after this time.
 constexpr Duration kRepairPause = Duration::seconds(3);
 // Once the faults have ended, the run fails if a request or the log's compaction takes longer than
 // this.
 constexpr Duration kAnswerMax = Duration::seconds(30);
-// The first words of the library's notes, and their names in the summary.
+// The library's notes that begin with one of these words are counted in the run's summary, under
+// the name beside the word.
 constexpr std::pair<std::string_view, std::string_view> kCountedNotes[] = {
     {"wrote", kSnapshotCall}, {"restored", "restore"}, {"skips", "skipped command"}};
 // Calls that a member makes to its own log are numbered from this value on, so that their numbers
 // differ from those of the simulated clients' calls.
 constexpr std::uint64_t kFirstLogCall = 1'000'000;
 
-// Returns true if the entries have a whole snapshot, or all commands.  The library's own restore
-// checks the pieces.
+// Returns true if the backup has a whole snapshot, or all commands from the first on.  It only
+// looks for a snapshot's first and last entry, because the library's restore checks those between.
 bool has_state(const scenarios::Backup& backup) {
   using Kind = protocol_service::ServiceRecord::Kind;
   std::set<Position> marks;
@@ -66,7 +68,8 @@ bool has_state(const scenarios::Backup& backup) {
   return backup.range.begin == Position{} || backup.entries.empty();
 }
 
-// Moves the entries as release 0.4.0 could, because such logs and their backups must stay readable.
+// Moves the backup's entries to higher positions, as a restore by release 0.4.0 could.  This tests
+// that such logs and their backups stay readable.
 void raise_positions(scenarios::Backup& backup) {
   const std::uint64_t distance = kRaisedBegin - backup.range.begin.value;
   bool is_first = backup.range.begin == Position{};
@@ -86,7 +89,8 @@ void raise_positions(scenarios::Backup& backup) {
 // What is left of the cluster from whose backup a run is restored.
 struct FormerCluster {
   scenarios::Backup backup;
-  // The commands in the backup, the position of the last command of all, and the number of clients.
+  // The commands that the backup contains.  `last_position` is the position of the cluster's last
+  // command, even if the backup lacks it, and `clients` counts the cluster's clients.
   AppliedCommands commands;
   std::uint64_t last_position = 0;
   std::uint64_t clients = 0;
@@ -127,7 +131,8 @@ class ServiceRun final : public HostedRun {
     return former_ == nullptr ? nullptr : &former_->backup;
   }
 
-  // Returns nullopt if the run has taken no backup with a command.
+  // Returns what a later run needs to restore a cluster from this run's backup.  Returns nullopt if
+  // this run has taken no backup that contains a command.
   std::optional<FormerCluster> remains() const;
 
   void begin(scenarios::Cluster& cluster) override;
@@ -208,8 +213,8 @@ class ServiceRun final : public HostedRun {
   std::optional<ServiceOperator> operator_;
   // The first complete backup that has a command.
   std::optional<scenarios::Backup> backup_;
-  // The last look at which a machine coordinated, and the start of the last long time without one,
-  // by its end.  All are Unix times in milliseconds.
+  // `led_ms_` is the last time at which a coordinator was seen.  `outages_` maps the end of each
+  // long period without a coordinator to its start.  All are Unix times in milliseconds.
   std::uint64_t led_ms_ = scenarios::kWallAtZeroMs;
   std::map<std::uint64_t, std::uint64_t> outages_;
   // This maps the number of each simulated operator command, such as `holdfast truncate`, to its
@@ -225,7 +230,7 @@ class ServiceRun final : public HostedRun {
   Instant repaired_at_;
   bool is_over_ = false;
   std::string why_undecided_;
-  // The acknowledged entries that are no commands.  Absent if no such entry was attempted.
+  // The positions of the acknowledged entries from append_plain().  Nullopt until it has tried one.
   std::optional<std::set<Position>> plain_;
   // The highest position to which the operator has asked to truncate.
   Position truncated_;
@@ -255,7 +260,8 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     records_->clients = former_->clients;
     records_->count("restored cluster", Outcome::kOk);
     story_.add({}, "the log is restored from a backup with " + last_of(records_->commands));
-    // The run's clocks start over, so the log's time is ahead of them for a while.
+    // The check of the log's times is turned off.  This run's clocks start over, so the times in
+    // the restored log are ahead of them for a while.
     cluster.judge_set().times()->stop_watching();
   }
   cluster.world().at(Instant(), [this] { check_machines(); });
@@ -356,7 +362,8 @@ bool ServiceRun::needs_repair() const {
   for_each_node(sim::NodeSet::first(cluster_->members()), [&](NodeId id) {
     if (service_at(id) == nullptr) return;
     const protocol_client::ServiceStatus status = service_at(id)->status();
-    // If all members skip a command, the snapshot needs no operator.
+    // A suspended machine needs the operator only if some member has applied the poison command
+    // (programs.h).  If all have skipped it, they write a snapshot and resume by themselves.
     is_needed |= status.differs || (status.is_suspended && programs_.survivor() != NodeId{});
   });
   return is_needed;
@@ -412,7 +419,9 @@ void ServiceRun::start_client(const std::string& kind,
   });
 }
 
-// A later snapshot would hide that one has failed without a reason.
+// Reports a violation if the coordinator could not use the temporary file for a snapshot, although
+// its disk had no error.  This is checked after each command, because a later snapshot that
+// succeeds would hide the failure.
 void ServiceRun::check_spool() {
   const NodeId id = coordinator();
   if (id == NodeId{} || disk_errors(id) != 0) return;
@@ -431,7 +440,8 @@ void ServiceRun::compact() {
   });
 }
 
-// A log has such entries from the time before it had a service.  Only an operator may delete them.
+// Appends an entry that is not a command, like those that a log has from the time before it had a
+// service.  The service must keep such entries until an operator truncates them.
 void ServiceRun::append_plain() {
   const NodeId id = coordinator();
   if (id == NodeId{}) return;
@@ -459,7 +469,7 @@ void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
   const std::uint64_t op = calls.asked("holdfast backup");
   scenarios::Backup backup;
   std::vector<protocol_client::ReadEntry>& entries = backup.entries;
-  // The log goes on between the requests of a backup.
+  // The backup pauses after this request, so that the log can change before the next one.
   const auto catch_up = [&](const auto& at) {
     auto upto = client.catchup(at, calls.timeout());
     calls.machine().scheduler.sleep_for(kLook * static_cast<std::int64_t>(calls.below(8)));
@@ -496,7 +506,8 @@ void ServiceRun::back_up(ClientCalls& calls, NodeId first) {
 
 void ServiceRun::on_event(const sim::TraceEvent& event) {
   HostedRun::on_event(event);
-  // A member may coordinate only between two calls of check_machines().
+  // A coordinator is noted here too, because check_machines() only polls, and would miss a member
+  // that coordinates just briefly between two of its calls.
   if (event.kind == EventKind::kElected ||
       (event.kind == EventKind::kProposed && cluster_->node(event.node) != nullptr &&
        cluster_->node(event.node)->coordinating()))
@@ -555,7 +566,8 @@ void ServiceRun::look() {
 
 void ServiceRun::judge_end() {
   const std::string lack = lack_of_compaction();
-  // After a violation the class is known to be wrong, and may not even get through the commands.
+  // The end conditions are skipped after a violation, because the user's class is then known to be
+  // wrong, and might fail while it applies the commands again.
   const bool is_sound = cluster_->judge_set().verdict().clean();
   const auto unmet = is_sound ? end_conditions_.first_unmet(records_->commands) : std::nullopt;
   is_over_ = lack.empty() && !unmet;
@@ -621,11 +633,12 @@ std::optional<FormerCluster> ServiceRun::remains() const {
   return former;
 }
 
-// The former cluster has the first third of the plan's calls, no faults, and backups among them.
+// Returns the plan for the former cluster, whose backup the run of `plan` restores.  It has the
+// calls from the first third of `plan` except the operator's, no faults, and one backup.
 scenarios::RunPlan former_plan(scenarios::RunPlan plan) {
   plan.cluster.clients.restored_entries = 0;
   plan.world.length = plan.world.length / 3;
-  // With the same seed, its clients would draw the same ids as those of the restored cluster.
+  // The seed is changed, because otherwise the clients of both clusters would draw the same ids.
   plan.world.seed = mix(plan.world.seed, 1);
   plan.faults.clear();
   std::erase_if(plan.operations, [&](const scenarios::Operation& operation) {

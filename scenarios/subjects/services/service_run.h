@@ -17,9 +17,9 @@ struct ServiceRunning {
   const ServiceDefinition& service;
   // The result of properties_of().
   std::span<const properties::PropertyInfo> properties;
-  // May be left empty.
+  // Creates the guard against non-determinism (hosted_run.h).  If this is empty, there is no guard.
   std::function<std::unique_ptr<DeterminismGuard>()> make_guard = {};
-  // See CheckedService::Observer.
+  // See CheckedService::Observer::rehearses.
   bool rehearses = false;
 };
 

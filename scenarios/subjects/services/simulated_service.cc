@@ -66,7 +66,9 @@ constexpr std::pair<std::string_view, std::int64_t> kSingleCalls[] = {{kSnapshot
                                                                       {kSlowQueryCall, 4},
                                                                       {kTightDiskCall, 4}};
 
-// A roll may be taken back part of the way before it is completed.  The finish follows it.
+// Adds the calls of kSingleCalls, and an upgrade of one machine after the other.  In some runs a
+// few machines are first upgraded and then go back to the earlier release.  Up to three attempts to
+// finish the upgrade are added too.
 void draw_releases(scenarios::RunPlan& plan) {
   const sim::KeyedRandom key = sim::KeyedRandom(plan.world.seed).at("releases");
   const Duration length = plan.world.length;

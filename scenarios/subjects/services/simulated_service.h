@@ -33,7 +33,7 @@ class SimulatedService final : public Simulated {
                            const scenarios::RunHooks& hooks) const override;
 
  private:
-  // See CheckedService::Observer.
+  // See CheckedService::Observer::rehearses.
   const bool rehearses_;
 };
 

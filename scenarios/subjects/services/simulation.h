@@ -66,11 +66,12 @@ struct AppliedCommand {
   std::string bytes;
   std::uint64_t position = 0;
   std::uint64_t time_ms = 0;
-  // Session::number(), or 0 for a command from tick(); and the command's number within its client.
+  // `client` is the sender's Session::number(), or 0 for a command from tick().  `sequence` numbers
+  // the commands of that client.
   std::uint64_t client = 0;
   std::uint64_t sequence = 0;
   std::string answer = {};
-  // As in Command.
+  // The next three fields mean the same as in Command.
   std::uint32_t version = 1;
   std::uint64_t resumed_ms = 0;
   std::string caller = {};
@@ -183,9 +184,9 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
   }
 
   // Tests the upgrade from the class of the earlier release, whose objects are constructed as
-  // Earlier(arguments...).  Most runs begin with that class, and have a roll, going back and the
-  // finish.  At the versions that both classes support, they must answer alike, and restore each
-  // other's snapshots.
+  // Earlier(arguments...).  Most runs begin with that class.  They upgrade the machines one by one,
+  // sometimes go back, and finish the upgrade.  At the versions that both classes support, the
+  // classes must answer alike, and restore each other's snapshots.
   template <ServiceClass Earlier, typename... Arguments>
   Simulation& upgrades_from(Arguments... arguments) {
     service_.earlier = service_type<Earlier>(arguments...);

@@ -40,7 +40,7 @@ UserObject::~UserObject() {
   inner_.reset();
 }
 
-// The dirty byte is 1, because that is also a valid `bool`.
+// Memory::kDirty fills memory with the byte 1, so that an uninitialised `bool` is still valid.
 RunningCode UserObject::code_of(std::string_view function) const {
   using Kind = RunningCode::Kind;
   return {function,
@@ -57,8 +57,8 @@ void UserObject::call(std::string_view function, const std::function<void()>& bo
   if (thrown) throw CallFailed(function, *thrown);
 }
 
-// The copies are not freed at once, so that a class which keeps a view of one fails in the same way
-// in every replay.
+// Each copy is kept for a while after its call.  So a class that wrongly keeps a view of the copy
+// reads known bytes instead of freed memory, and fails in the same way in every replay.
 void UserObject::lend(std::string_view bytes,
                       const std::function<void(std::string_view)>& body) const {
   for (; lent_bytes_ > kLentBytesMax; lent_.pop_front())

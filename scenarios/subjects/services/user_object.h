@@ -1,8 +1,9 @@
 #pragma once
 
-// Every call of a user's service in a test goes through a UserObject.  It tells the guard which
-// function runs, names that function if it throws, and decides what the function finds in memory
-// that it must not read.
+// Every call of a user's service in a test goes through a UserObject.  It tells the guard against
+// non-determinism which function runs (running_code.h), and names that function if it throws.  It
+// also decides what the function finds in memory that it must not read, such as uninitialised
+// variables.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +20,7 @@
 
 namespace holdfast::testing {
 
-// Replaces any exception of the user's class, and has its message.
+// A UserObject throws this in place of any exception of the user's class, with the same message.
 struct CallFailed : std::runtime_error {
   CallFailed(std::string_view its_function, const std::string& what)
       : std::runtime_error(what),
@@ -33,7 +34,8 @@ struct CallFailed : std::runtime_error {
 
 class UserObject final : public ServiceObject {
  public:
-  // A correct class behaves alike with both.
+  // What the class finds in memory that it must not read.  A correct class behaves alike with both
+  // values.
   enum class Memory : std::uint8_t {
     // Uninitialised variables are 0, and the bytes of a request outlast its call.
     kClean,

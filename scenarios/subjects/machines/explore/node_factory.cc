@@ -70,7 +70,8 @@ NodeOptions options_of(const Setup& setup, explore::Node node) {
   // The table of idempotency keys is kept small, because allocating it is the most expensive part
   // of starting a member.
   options.key_positions = 64;
-  // Marks would multiply the states with every restart, and a state machine cannot see them.
+  // Marks, by which members notice that a directory was replaced by an older copy, are turned off.
+  // They would multiply the states with every restart, and a state machine cannot see them.
   options.keeps_marks = false;
   return options;
 }

@@ -58,8 +58,8 @@ struct Setup {
   bool slow_files = true;
   // If true, the clients of a service pause between two requests (CallKind::client).
   bool slow_clients = false;
-  // Replaces the serial number of an operation, so that calls can begin in any order of their
-  // numbers.
+  // Changes the serial number of an operation, from which the number of its call follows.  Normally
+  // the calls of one kind begin in the order of their numbers; this allows other orders.
   std::function<explore::Operation(explore::Operation)> renumbered = std::identity();
   // The number of offsets at which a power failure may cut a write short.
   std::size_t tears = 1;
@@ -74,8 +74,9 @@ struct Setup {
   // really lead to the same behaviour.
   bool audit = false;
 
-  // Returns the kinds of operations that no call needs, if clients pause.  The i-th of them resumes
-  // the i-th of the clients that have paused at a member, in the order of their numbers.
+  // If clients pause (`slow_clients`), returns the kinds of operations that resume them.  These are
+  // the kinds that `calls` leaves unused.  The i-th kind resumes the i-th of the clients that have
+  // paused at a member, in the order of the clients' numbers.
   std::vector<std::uint8_t> resumes() const;
 
   // Returns `bounds` plus the budget for the first election and the script, and an unlimited budget

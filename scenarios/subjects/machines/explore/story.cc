@@ -84,8 +84,9 @@ class Teller {
     }
   }
 
-  // The input and the output of a service's calls belong to the checker.  What a client really asks
-  // and hears is in its notes.
+  // Returns true if the call stands for a client of a service.  The input and the output of such a
+  // call are only the checker's bookkeeping, so the report shows the client's notes instead, which
+  // have its real requests and answers.
   bool is_client(const testing::Call& call) const {
     return setup_.definition->service && call.role == testing::Role::kWrite;
   }
