@@ -114,7 +114,7 @@ class Run {
     run_last_commands();
   }
 
-  // The migration of the member list needs only the quorum that is healed now.
+  // Checks that the healed quorum alone can convert the member list to the current format.
   void check_migration() {
     const auto late = [&] { return cluster_.coordinator_with_older_list(core_); };
     if (run_until([&] { return !late(); }, plan_.liveness_events_max) || !late()) return;
@@ -391,7 +391,7 @@ class Run {
     // It needs the help of the others, so all members are healed.
     const ClusterClients* const clients = cluster_.clients();
     const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
-    // So are they after damage, because any of them may have the last copy of an entry.
+    // All are healed after damage too, because any member may have the last copy of an entry.
     const bool needs_all = was_renumbered || !core_.empty() || !cluster_.damaged().empty();
     const NodeSet core = needs_all ? all_members() : draw_core(plan_, cluster_);
     std::vector<NodeId> ids;

@@ -16,7 +16,8 @@ using protocol_client::ReadEntry;
 
 // Each restored entry's idempotency key has this client number, which no simulated machine uses.
 constexpr std::uint64_t kFormerClient = 1000;
-// The Unix time of every restore, and the position at which an earlier restore has gone on.
+// The Unix time of every simulated restore.  Some backups come from a log that was itself restored;
+// such a log skips a gap of positions, and continues at kEarlierResume.
 constexpr std::uint64_t kRestoredAtSeconds = 1'800'000'000;
 constexpr Position kEarlierResume{std::uint64_t{1} << 50};
 
@@ -25,7 +26,8 @@ Position resume_of(const protocol_client::BackupRange& backup) {
   return protocol_server::resume_position(backup.end, kRestoredAtSeconds - 60, ticks);
 }
 
-// Returns the first and the last word of an event that is a position of a call.
+// Some words of an event about a call are log positions.  Returns the indexes of the first and the
+// last such word, or nullopt if events of this kind have none.
 std::optional<std::pair<std::size_t, std::size_t>> position_words(EventKind kind) {
   using enum EventKind;
   const auto is_among = [kind](std::initializer_list<EventKind> kinds) {

@@ -18,7 +18,8 @@ struct Backup {
   std::vector<protocol_client::ReadEntry> entries;
 };
 
-// The cluster of a backup has used this many positions after the end of that backup.
+// The cluster from which a backup was taken went on to use this many positions after the backup's
+// end.
 inline constexpr std::uint64_t kLostPositions = 50;
 
 // Draws the backup of a log that no run has written.  It has `entries` entries from `begin` on,
@@ -32,8 +33,9 @@ Retention promised_retention(const protocol_client::BackupRange& backup);
 // The gaps of a cluster that is restored from `backup`.
 RestoreGaps promised_gaps(const protocol_client::BackupRange& backup);
 
-// The judges know the slots of a log (protocol/model/restore_gaps.h), but calls and their results
-// have positions.  Returns the words of an event with slots in their place.
+// In a restored log, members store entries under other numbers (slots) than the positions that
+// clients see (protocol/model/restore_gaps.h).  The judges work with slots, so this function
+// returns the words of an event with each position replaced by its slot.
 std::vector<std::uint64_t> with_slots(const RestoreGaps& gaps,
                                       EventKind kind,
                                       std::vector<std::uint64_t> words);

@@ -89,14 +89,17 @@ std::optional<sim::DamageSite> DamagedDisk::choose_site(std::uint64_t key) {
     before_damage();
     return sim::DamageSite{path, mix(key, 3) % used};
   }
-  // A flipped bit must be found without the help of SYNCED, above all in the last write.
+  // The store must find a flipped bit in a write-ahead log even if the file SYNCED is out of date,
+  // so SYNCED is not synced here.  The log's last write is the hardest case, so half of the flips
+  // go there.
   note_damage();
   const std::uint64_t last = mix(key, 6) % 2 == 0 ? used : std::min(used, storage::kLogSectorBytes);
   return sim::DamageSite{.path = path, .at = used - 1 - mix(key, 3) % last, .only_flips = true};
 }
 
 void DamagedDisk::before_damage() {
-  // A real member syncs this file once a second, and the damage strikes older writes.
+  // A real member syncs the file SYNCED once a second, and real damage mostly strikes writes that
+  // are older than that.  So SYNCED is made durable before the damage.
   if (const auto synced = files_.find(directory_ + "/" + storage::kSyncedName))
     files_.sync(*synced);
   note_damage();

@@ -13,9 +13,10 @@ namespace holdfast::scenarios {
 
 class DamagedDisk {
  public:
-  // `files` must outlive this object.  `key` decides whether the logs may lose sectors, or the file
-  // SYNCED may be damaged.  Both together look like an unfinished write, which is a documented
-  // limit.  A bit of a log may always flip.
+  // `files` must outlive this object.  The file SYNCED records how much of the write-ahead logs is
+  // durable.  `key` decides which of two kinds of damage this disk can suffer: lost sectors in
+  // those logs, or damage to SYNCED.  It never suffers both, because together they look like an
+  // unfinished write, which is a documented limit.  A flipped bit in a log is always possible.
   DamagedDisk(sim::FileSystem& files, std::string directory, std::uint64_t key);
 
   // Chooses a kind of file, a file, and a byte of it that is in use.  Returns nullopt if the store
@@ -27,12 +28,12 @@ class DamagedDisk {
   void on_wiped();
   void on_put_back();
 
-  // A power failure can take the last writes of SYNCED, so the logs keep their sectors until the
-  // next opening.
+  // A power failure can undo the last writes to SYNCED.  Lost sectors of a write-ahead log could
+  // then go unnoticed, so no such damage is chosen until the store has been opened again.
   void on_power_failed() { may_synced_be_old_ = true; }
 
-  // Call at each boot.  If `keeps_state_file`, on_opened() puts the file STATE back, as if the
-  // store had failed to remove it.
+  // Call at each boot.  The file STATE keeps what a stopped member knew of its store.  If
+  // `keeps_state_file`, on_opened() puts that file back, as if the store had failed to remove it.
   void on_boot(bool keeps_state_file);
 
   // Call when the store has been opened.  Returns true if it has been rebuilt since the last call.

@@ -50,8 +50,9 @@ class AuditedCopy {
     return store_->open();
   }
 
-  // Returns a store as a member has it, whose clock shows `wall_ms`.  It must end before this
-  // object.  If `files` is given, the store reaches port() through it.
+  // Returns the kind of store that a member uses, with a clock that shows `wall_ms`.  The store
+  // must be destroyed before this object.  If `files` is given, the store reaches port() through
+  // it.
   std::unique_ptr<storage::RepairingStore> members_store(std::uint64_t wall_ms = 0,
                                                          Files* files = nullptr) {
     storage::LevelDbOptions options;
@@ -213,8 +214,10 @@ std::optional<AuditFinding> audit_scrub(AuditedCopy& copy,
                       "a scrub has found a flipped bit in " + *path + ", but the next start works"};
 }
 
-// Random damage hardly ever strikes the very block that replaces a vote.  So the copy gets two
-// votes for different values at one position, and then the mark, each in a table of its own.
+// Checks that the salvage reader does not call a replaced vote learned when damage hides the vote
+// that replaced it.  Random damage hardly ever strikes that very block.  So this function writes
+// two votes for different values at one position, and then marks the position as learned, each in a
+// LevelDB table of its own.  Then it damages the second vote.
 std::optional<AuditFinding> audit_replaced_vote(AuditedCopy& copy,
                                                 const Restored& restored,
                                                 std::uint64_t key) {
@@ -272,8 +275,9 @@ std::string take_away(AuditedCopy& copy,
   return path + " is replaced by an older copy";
 }
 
-// A file is taken away between two writes.  The member's next look or its stop must notice that,
-// and it must start again with all that it had, except for the entries of a table.
+// Takes a file away from the open store, between two writes.  The store must notice that in
+// look_at_files(), and when it is closed.  Unless the file was a LevelDB table, the store must then
+// open again with all that it had.
 std::optional<AuditFinding> audit_taken_file(AuditedCopy& copy, std::uint64_t key) {
   constexpr std::array<std::string_view, 8> kKinds = {
       ".log", ".log", ".log", ".log", ".ldb", "MANIFEST", "CURRENT", storage::kSyncedName};
@@ -283,7 +287,8 @@ std::optional<AuditFinding> audit_taken_file(AuditedCopy& copy, std::uint64_t ke
   if (!before) return against_stored(before.error().text);
   if (!before->end) return std::nullopt;
   Position next = std::max(before->end->next(), before->begin.position);
-  // The store writes whole pages, so a smaller entry could make an emptied log whole again.
+  // The store writes whole pages, so writing a smaller entry could refill an emptied write-ahead
+  // log, and leave nothing to detect.
   const auto entry = std::make_shared<const std::string>(storage::kLogPageBytes, 'e');
   const auto append = [&] {
     const Action action{std::exchange(next, next.next()), {1}, {1}, true, Value::append(entry, {})};
@@ -298,7 +303,7 @@ std::optional<AuditFinding> audit_taken_file(AuditedCopy& copy, std::uint64_t ke
     return AuditFinding{&properties::kDurability, what + " while the store is open, " + text};
   };
   HOLDFAST_CHECK(append().has_value());
-  // That write has made an emptied SYNCED whole again.
+  // If SYNCED was emptied, that write has filled it again, so there is nothing left to detect.
   if (kind == storage::kSyncedName && mix(key, 4) % 3 == 0) return std::nullopt;
   if (mix(key, 5) % 2 == 0 && store->look_at_files()) return against("but a look misses that");
   if (!store->close()) return against("but the stop misses that");
@@ -362,7 +367,8 @@ std::optional<AuditFinding> audit_fixed_folder(AuditedCopy& copy, std::uint64_t 
   return against("and entries are gone after a repair on an ordinary file system");
 }
 
-// Flips a bit in the last kilobyte that the log has written.  SYNCED says nothing of these writes.
+// Flips a bit in the last kilobyte that was written to the write-ahead log `log`.  Also removes the
+// file SYNCED, so that the store cannot learn from it that those bytes were durable.
 void flip_last_write(AuditedCopy& copy, const std::string& log, std::uint64_t key) {
   const std::size_t written = copy.intact_bytes(log);
   const std::size_t end = written + storage::kLogSectorBytes +

@@ -90,7 +90,8 @@ void Rescuer::add_damaged(NodeId machine,
   storage::FileEnv env(port);
   const auto salvage = storage::Salvage::open(env, directory).value();
   Disk disk{.survivor = storage::survey_damaged(*salvage, "").value().survivor, .records = {}};
-  // In production the file `identity` then says whose log this is.
+  // If damage has destroyed the metadata, it is made up here.  In production, the file `identity`
+  // would say to which log and member the disk belongs.
   if (Metadata& metadata = disk.survivor.metadata; metadata.cluster == 0)
     metadata = {.status = Status::kRecovering,
                 .promised = {},
@@ -184,8 +185,9 @@ RescueCheck Rescuer::merge() const {
   if (check.wrong.empty()) check.wrong = check_retention(survivors, *backup.range.retention);
   if (check.wrong.empty() && lost && (check.has_quorum || check.is_complete))
     check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
-  // A disk that recovers may not know the beginning yet.  Its rescue then begins at 0, and a
-  // restore would fill the billions of positions below the simulated log's first one.
+  // The disk of a recovering member may not record yet where the log begins.  If no disk does, the
+  // merged log begins at 0, and a restore would fill the billions of positions below the simulated
+  // log's first one.  So the restore is not checked then.
   const bool knows_begin = std::ranges::any_of(
       survivors, [&](const storage::Survivor& each) { return each.begin.position >= first_; });
   if (check.wrong.empty() && rescue.end() >= rescue.begin() && knows_begin) {

@@ -20,7 +20,7 @@
 namespace holdfast::scenarios {
 
 struct RescueCheck {
-  // The first false statement of the rescue, or "".
+  // Describes the first thing that the rescue has got wrong, or is empty.
   std::string wrong;
   // False if the disks were empty.
   bool has_merged = false;

@@ -13,8 +13,9 @@ namespace {
 constexpr NodeId kBehind{3};
 constexpr Duration kMillisecond = Duration::milliseconds(1);
 
-// A restored log begins with entries that have no time.  Returns when a member loses its disk, so
-// that it has no later entries while clients begin to follow the log there since a later time.
+// For a run with a restored log, returns the time at which member kBehind loses its disk.  Such a
+// log begins with entries that have no timestamp.  Just after the loss, clients ask that member to
+// follow the log from a later time on, while it does not have the later entries yet.
 std::optional<Duration> loss_before_tails(const RunPlan& plan, Aim aim) {
   if (aim != Aim::kNone || plan.cluster.clients.restored_entries == 0 ||
       members_in(plan.world, plan.cluster) - plan.cluster.newcomers < kBehind.value)
@@ -26,7 +27,7 @@ std::optional<Duration> loss_before_tails(const RunPlan& plan, Aim aim) {
 
 Aim aim_of(const sim::KeyedRandom& run) {
   using enum Aim;
-  // An aim appears twice if it has several variants.
+  // An aim that has several variants is listed twice, so that it is drawn twice as often.
   constexpr std::array kAims{kMinority,
                              kMinority,
                              kRivalCopies,

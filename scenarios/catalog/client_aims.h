@@ -1,6 +1,7 @@
 #pragma once
 
-// The aims of runs with clients.  In all functions, `run` is the key of the run's random choices.
+// Steers runs with clients into rare situations, called aims.  In all functions, `run` is the key
+// from which the run's random choices are drawn.
 
 #include <cstdint>
 #include <vector>
@@ -11,8 +12,9 @@
 
 namespace holdfast::scenarios {
 
-// Situations that some judge needs, and that other faults usually spoil.  Any run may have several.
-// An *aimed* run has exactly one, no random faults, and few other operations.
+// Situations that some judge needs in order to check anything, and that other faults usually spoil.
+// An ordinary run can meet several by chance.  An *aimed* run is built around exactly one: it has
+// no random faults, and few other operations.
 enum class Aim : std::uint8_t {
   kNone,
   kMinority,
@@ -44,7 +46,7 @@ Aim aim_of(const sim::KeyedRandom& run);
 // Returns true if the run aims at `aim`, and for `percent` of the runs without an aim.
 bool meets(const sim::KeyedRandom& run, Aim aim, std::int64_t percent);
 
-// Changes the settings without which the situation cannot arise.
+// Changes the settings that would keep the situation `aim` from arising.
 void adapt_to_aim(ClusterOptions& options, Aim aim);
 
 // These two add the situations that only aimed runs have.

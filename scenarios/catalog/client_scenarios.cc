@@ -36,7 +36,8 @@ std::int64_t draw_newcomers(const KeyedRandom& key) {
              : 0;
 }
 
-// Some judges apply only when no fault has begun or ended for twice ClientSettings::bound.
+// Draws the length of the run's first phase.  That phase is long, because some judges apply only
+// when no fault has begun or ended for twice ClientSettings::bound.
 Duration draw_length(const KeyedRandom& key, std::uint64_t seed) {
   using enum Aim;
   const Aim aim = aim_of(key);
@@ -48,12 +49,14 @@ Duration draw_length(const KeyedRandom& key, std::uint64_t seed) {
          length_factor(seed);
 }
 
-// In these runs old entries are read from a slow disk, so that much happens while a request reads.
+// Returns true for the runs in which old entries are read from a slow disk, so that much happens
+// while a request reads.
 bool reads_slowly(const KeyedRandom& key) {
   return meets(key, Aim::kSlowReads, 15);
 }
 
-// In these runs the members cannot read each other's clocks, and the coordinator's is far off.
+// Returns true for the runs in which the members cannot read each other's clocks, and the
+// coordinator's clock is far off.
 bool hides_clocks(const KeyedRandom& key) {
   return meets(key, Aim::kHiddenClocks, 2);
 }
@@ -234,7 +237,8 @@ std::optional<Outage> draw_outage(const RunPlan& plan, const KeyedRandom& client
   const Duration length = plan.cluster.clients.bound / 2;
   if (plan.world.length < length * 2 || !meets(clients, Aim::kOutage, 15)) return std::nullopt;
   const std::int64_t founders = members_in(plan.world, plan.cluster) - plan.cluster.newcomers;
-  // In an aimed run, member 1 coordinates.
+  // A run that aims at an outage prefers member 1 (index 0) as its coordinator, and the clients
+  // reach that member.
   const auto reached = aim_of(clients) == Aim::kOutage ? 0 : sim::below(key.draw(2), founders);
   return Outage{.at = sim::uniform(key.draw(1), length / 2, plan.world.length - length),
                 .length = length,
@@ -481,8 +485,10 @@ void add_member_commands(std::vector<Operation>& operations,
   }
 }
 
-// Links are made again when a member restarts, so that is when a mute port matters.  Runs that hide
-// the clocks, or read slowly, change the limits of retention and search by time often.
+// Adds kMute operations, during which a member accepts new connections but never reads them.  That
+// matters only while connections are being made, so a single muted member is also restarted.  In
+// runs with hidden clocks or slow reads, this function also adds many changes of the retention
+// limits and many searches by time.
 void add_mutes_and_limits(std::vector<Operation>& operations,
                           const RunPlan& plan,
                           const KeyedRandom& run) {
@@ -589,7 +595,8 @@ std::vector<Operation> draw_client_operations(const RunPlan& plan) {
   add_streams_at_changes(operations, plan, key.at("changes"));
   add_operations_of_script(operations, plan, aim_of(run));
   if (const auto outage = draw_outage(plan, run)) {
-    // The stream is longer than the window, so only its first appends are written.
+    // The stream has more appends than the coordinator keeps in flight (its window), so only the
+    // first ones are written during the outage.
     const bool is_native = sim::chance(run.at("outage").draw(4), 400'000);
     operations.push_back({.at = outage->at + ms(1),
                           .node = outage->reached,

@@ -59,15 +59,17 @@ class Timetable {
     alone_until = ms(to + 1000);
   }
 
-  // The coordinator refuses a request of a stream, and has room again when the next one arrives.
+  // Overloads the coordinator, so that it refuses one request of a stream, but has room again when
+  // the next request arrives.
   void overload_with_streams() {
     for (std::int64_t at = 1000; at <= 4000; at += 1000)
       for (std::int64_t i = 0; i < 4; ++i)
         perform(at + i, kFirst, kStream, 40);
   }
 
-  // While the others pause, the coordinator's send queues drop the middle of a stream.  It sends
-  // the end, and crashes before it repeats anything, so its successor finds a hole among the votes.
+  // While the other members are paused, the coordinator's send queues overflow and drop the middle
+  // of a stream.  The coordinator sends the end of the stream, and crashes before it resends
+  // anything, so its successor finds a hole among the votes.
   void drop_entries_of_stream() {
     for (const std::int64_t at : {1000, 3000}) {
       for_each_node(machines_ - sim::NodeSet::of(kFirst),
@@ -92,14 +94,16 @@ class Timetable {
     }
   }
 
-  // A large entry is stored under a raised limit.  After the limit is set back, a disk is lost.
+  // A large entry is stored while the limit on the size of entries is raised.  After the limit is
+  // set back, member 3 loses its disk, and so has to fetch an entry that exceeds its limit.
   void lower_limit() {
     use_file(MemberFile::kWithLargeEntries, 300, 2500);
     perform(2000, kFirst, kAppendLarge, kLargeEntryKibibytes);
     strike(4000, 4001, kThird, sim::FaultKind::kWipe);
   }
 
-  // A restart moves the entries into tables, and then the files of all machines are damaged.
+  // Restarts all machines, which moves their entries into LevelDB's table files, and then damages
+  // the files of all of them.
   void damage_all_copies() {
     for_each_node(machines_, [&](NodeId id) {
       strike(800, 801, id, sim::FaultKind::kRestart);
@@ -136,7 +140,7 @@ void adapt_to_script(ClusterOptions& options, Aim aim) {
     options.clients.link_window_bytes = 4 << 10;
   }
   if (aim == Aim::kDroppedEntry || aim == Aim::kUnheardList) options.preferred = 1;
-  // A restored log has the roles of its backup.
+  // A restored log has the roles of its backup, so a run without roles cannot begin with one.
   if (aim == Aim::kNoRoles) options.clients.restored_entries = 0;
   if (aim == Aim::kLoweredLimit) options.clients.link_window_bytes = 16 << 10;
   if (aim == Aim::kLostEntries) {

@@ -1,7 +1,8 @@
 #pragma once
 
-// The aims of runs with clients whose situation needs several steps at fixed times.  The functions
-// do nothing for other aims, and add nothing to a run that is too short or too small for the steps.
+// Some of the situations at which a run with clients can aim (client_aims.h) need several steps at
+// fixed times.  These functions add those steps.  They do nothing for other aims, and add nothing
+// to a run that is too short or has too few machines for the steps.
 
 #include <vector>
 

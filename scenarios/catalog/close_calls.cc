@@ -238,7 +238,8 @@ RunPlan draw_late_fill(std::uint64_t seed, sim::Profile profile) {
   ClusterOptions& cluster = s.plan().cluster;
   cluster.fetch_positions_max = static_cast<std::size_t>(s.number("fetch", 1, 2));
   cluster.fetches_in_flight = 1;
-  // The members check each other's boots at the start, which the cuts would prevent later.
+  // A starting member asks the others whether its disk is an older copy.  The members do that at
+  // the start of the run, because the cuts would prevent it later.
   cluster.witness_deadline = s.hops(4);
   const NodeId first = s.cast_one();
   const NodeId filler = s.cast_one();

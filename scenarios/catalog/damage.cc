@@ -34,10 +34,12 @@ sim::Target draw_damaged(int members, const sim::KeyedRandom& key) {
       static_cast<unsigned>(sim::below(key.draw(4), static_cast<std::uint64_t>(members))));
 }
 
-// Damages several members at once.  If they also crashed, they would lose their states, and mostly
-// the quorum with them, so the crashes of that time are left out.  The members restart before,
-// which moves their entries into tables.  If the one that is spared is cut off, lost positions
-// last, and meet elections, rescues and further damage.
+// Damages the files of several members at once.  Each of them restarts first, which moves its
+// entries into LevelDB's table files.  Other crashes and disk faults around that time are removed,
+// because a damaged member that crashes loses its state, and mostly the quorum would be lost too.
+//
+// One member may be spared, and is then often cut off.  The others cannot fetch their lost
+// positions from it, so those are still lost during elections, rescues and further damage.
 void add_damage_at_several(RunPlan& plan, const sim::KeyedRandom& key) {
   using enum sim::FaultKind;
   const Duration length = plan.world.length;
@@ -94,7 +96,7 @@ void add_damage(RunPlan& plan) {
     const Duration at = sim::uniform(own.draw(5), length / 10, length - ms(1));
     const sim::Target target = draw_damaged(members, own);
     plan.faults.push_back(draw_damage_at(at, target, own));
-    // Further damage follows, so that some strikes during the repair.
+    // The same target is often damaged again soon, so that some damage strikes during a repair.
     const Duration again = at + sim::log_uniform(own.draw(6), ms(50), kTimeToFind);
     if (again < length && sim::chance(own.draw(7), 500'000))
       plan.faults.push_back(draw_damage_at(again, target, own.at("again")));

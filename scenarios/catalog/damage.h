@@ -11,8 +11,9 @@ namespace holdfast::scenarios {
 // Returns true if the default run damages disks with this seed.
 bool swarm_has_damage(std::uint64_t seed, sim::Profile profile);
 
-// Does nothing if the plan's members have no files or behave as in Mesos, or if the run times
-// its links.
+// Does nothing if the plan has fewer than three members, or if they have no files or behave as in
+// Mesos.  Nor does it change a run with the settings of production, such as one that measures slow
+// links.
 void add_damage(RunPlan& plan);
 
 }  // namespace holdfast::scenarios

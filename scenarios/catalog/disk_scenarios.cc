@@ -48,7 +48,8 @@ RunPlan draw_broken_disks(std::uint64_t seed, sim::Profile profile) {
   ClusterOptions& cluster = plan.cluster;
   cluster.store = StoreKind::kLevelDb;
   cluster.write_buffer_bytes = 64 << 10;
-  // A reused log file keeps the size of its largest batch.  So that limit shrinks with the buffer.
+  // A write-ahead log file that is reused keeps the size of its largest batch.  So the limit on the
+  // size of reused files is lowered along with the write buffer.
   cluster.limits.at(static_cast<std::size_t>(Limit::kSpareLog)) = 256 << 10;
   cluster.compact_after_erased = number("compact_after_erased", 10, 10'000);
   cluster.compact_after_bytes = number("compact_after_bytes", 4 << 10, 256 << 10);

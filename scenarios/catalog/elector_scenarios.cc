@@ -95,9 +95,10 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
   return fault;
 }
 
-// Returns how long three members may be without a coordinator, even if no survivor sees the
-// connection end.  The timeout and the longest pause pass on the slowest clock.  The last heartbeat
-// and the canvass then take two round trips, and the election five and some writes to disk.
+// Returns how long three members are allowed to be without a coordinator, even if no survivor sees
+// its connection to the coordinator end.  A survivor waits for the election timeout, and then for a
+// random pause of up to the same length, both on the slowest clock.  The last heartbeat and the
+// canvass take two round trips.  The election takes five more, and some writes to disk.
 Duration bound_for_three(const RunPlan& plan) {
   const Duration round_trip = (plan.world.network.delay_base + plan.world.network.delay_spread) * 2;
   const std::int64_t slowest_per_mille = 999 - plan.world.clock.drift_max_ppm / 1000;
@@ -177,7 +178,8 @@ RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile) {
   for (std::uint64_t i = 1; i < 6; ++i) {
     const auto at = life * static_cast<std::int64_t>(i);
     const bool killed = sim::chance(key.at(i).draw(3), 500'000);
-    // Of three members, each must be back before the next one fails.
+    // With three members, the crashed one must be back before the next crash, or no quorum would be
+    // left.  So it stays down for a shorter time.
     plan.faults.push_back(
         {.kind = killed ? FaultKind::kRestart : FaultKind::kCrashLost,
          .at = at + sim::uniform(key.at(i).draw(1), Duration(), plan.cluster.election_timeout),
@@ -194,8 +196,9 @@ RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile) {
   const NodeId preferred{static_cast<std::uint8_t>(plan.cluster.preferred)};
   constexpr std::int64_t kFailures = 3;
   plan.world.length = s(15 * (kFailures + 1));
-  // Each crash of the preferred member may cause three elections: of any successor, of the second
-  // member in the order of preference, and of the preferred member once it is healthy again.
+  // Each crash of the preferred member can cause three elections.  First, any survivor takes over.
+  // Then the member that is second in the order of preference takes over from it.  Finally, the
+  // preferred member returns and takes the role back.
   plan.cluster.elections_max = 1 + 3 * kFailures;
   plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   append_anywhere(plan, ms(50));

@@ -84,7 +84,8 @@ class LinkPlan {
     at_ = at_ + ms(8000) + trip() * 80;
   }
 
-  // The disks of both followers stall.  Two entries overload them, so they drop the later ones.
+  // The disks of members 2 and 3 stall while member 1 coordinates.  Two large entries exceed their
+  // limit on unwritten bytes, so these members drop the later entries.
   void add_overload() {
     plan_.cluster.preferred = 1;
     ++plan_.cluster.elections_max;
@@ -106,7 +107,8 @@ class LinkPlan {
     if (plan_.cluster.newcomers != 0 && has("through_listener", 60)) add_call_through_listener();
     if (has("readers", 35)) add_readers();
     if (has("sudden", trip() < ms(10) ? 60 : 10)) {
-      // The link's window has grown on an unlimited link when the limit begins.
+      // The bandwidth is unlimited at first, and a large entry makes the link's window grow.  So
+      // that window is far too large when the limit suddenly begins.
       add(at_, OperationKind::kAppendLarge, largest_kib());
       at_ = at_ + ms(10) + trip() * 25;
       plan_.world.network.bandwidth_from = at_;
@@ -120,12 +122,14 @@ class LinkPlan {
   // cause elections and traffic that the judges of links do not expect.
   void add_commands() {
     plan_.cluster.judges_links = plan_.cluster.elections_max = 0;
-    // One step checks a limit of 1 MiB on the log's size, with entries of the largest size.
+    // One of the commands fills the log with entries of the largest size, to test a limit of 1 MiB
+    // on the log's size.  So that size is kept small.
     plan_.cluster.entry_bytes_max = 16 << 10;
     if (has("listener", 50)) add_listener();
     add(at_, OperationKind::kCall, 2);
     add(at_ + ms(1000), OperationKind::kRetain, 1);
-    // A call may take as long as this phase, so it gets the default of --deadline.
+    // A call is allowed to take as long as the run's first phase.  So that phase lasts 10 s, the
+    // default of --deadline.
     at_ = ms(10'000);
   }
 

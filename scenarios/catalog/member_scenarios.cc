@@ -34,7 +34,8 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
                                    sim::below(one.draw(1), static_cast<std::uint64_t>(nodes)))),
                                .kind = OperationKind::kChange,
                                .members = any_of(one.draw(2))});
-    // A disk that is lost now may have confirmed the log for the next list.
+    // Sometimes a disk is lost just after the change begins.  Its member may already have confirmed
+    // that it has the whole log, which a quorum must do before the next member list is written.
     const Duration lost = plan.operations.back().at + sim::log_uniform(one.draw(6), ms(1), ms(300));
     if (lost < plan.world.length && sim::chance(one.draw(7), 150'000)) {
       plan.faults.push_back({.kind = sim::FaultKind::kWipe,
@@ -53,8 +54,9 @@ void let_members_change(RunPlan& plan, std::int64_t changes_max) {
   std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
 }
 
-// A stalled disk keeps the coordinator waiting for a confirmation of the log.  Meanwhile another
-// member, which has confirmed already, loses its disk and comes back.
+// Before the member list changes, a quorum must confirm that it has the whole log.  Here a stalled
+// disk keeps the coordinator waiting for one such confirmation.  Meanwhile another member, which
+// has confirmed already, loses its disk and comes back.
 void add_losses_at_confirmations(RunPlan& plan, const sim::KeyedRandom& key) {
   const auto nodes = static_cast<std::uint64_t>(plan.world.nodes);
   for (const Operation& change : plan.operations) {

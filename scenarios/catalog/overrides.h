@@ -13,13 +13,15 @@ namespace holdfast::scenarios {
 struct Overrides {
   // Writes the user's settings into a plan.  Faults and operations are drawn after that.
   std::function<void(RunPlan&)> apply = [](RunPlan&) {};
-  // Runs with clients, those of `wipes` and the scripted ones have timeouts and faults that are
-  // made for each other.  If this refuses such a plan, the seed gets an ordinary run.
+  // Some runs have timeouts and faults that are tuned to each other: runs with clients, runs of the
+  // scenario `wipes`, and scripted runs.  If this function returns false for such a plan, the seed
+  // gets an ordinary run instead.
   std::function<bool(const RunPlan&)> suit = [](const RunPlan&) { return true; };
 };
 
-// Returns true if all kinds of runs can have this setting, whatever value they have drawn.  That is
-// not so for times, rates of faults, and settings that say who the members are and how they start.
+// Returns true if this setting can be forced on every kind of run, whatever value the run has drawn
+// for it.  That is not so for times, rates of faults, and settings that say who the members are and
+// how they start.
 bool suits_every_run(std::string_view name, std::string_view value);
 
 // As draw_swarm() (catalog.h).  The caller must apply the settings to the result once more.

@@ -318,7 +318,7 @@ RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile) {
   const Duration turn = ms(700);
   plan.world.length = turn * kTurns;
   plan.cluster.write_deadline = ms(200);
-  // Voters then hear late, or never, that their votes were chosen.
+  // With these long intervals, voters hear late, or never, that their votes were chosen.
   plan.cluster.chosen_interval = plan.cluster.fetch_delay = Duration::seconds(1);
   for (std::int64_t i = 0; i < kTurns; ++i) {
     const sim::KeyedRandom one = key.at(static_cast<std::uint64_t>(i));
@@ -329,7 +329,8 @@ RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile) {
     const Duration at = turn * i;
     add_rare_operation(plan, at + ms(10), writer, OperationKind::kElect);
     add_rare_operation(plan, at + ms(100), writer, OperationKind::kElect);
-    // Some disks are copied between the promises and the votes of the election's fills.
+    // Many rescues follow each election, so that some copy the disks in the middle of a fill (the
+    // Paxos round that decides an open position), between its promises and its votes.
     for (std::uint64_t k = 0; k < 12; ++k) {
       const Duration later =
           ms(k % 2 == 0 ? 10 : 100) + sim::uniform(one.draw(10 + k), ms(1), ms(25));
@@ -337,7 +338,8 @@ RunPlan draw_differing_votes(std::uint64_t seed, sim::Profile profile) {
     }
     if (number(0, 0, 3) != 0)
       add_rare_operation(plan, at + ms(200), writer, OperationKind::kAppend, number(1, 1, 3));
-    // The writer stays cut off during the next election, which so does not adopt its votes.
+    // The writer stays cut off during the next election, so the next coordinator does not adopt the
+    // writer's votes.
     suffer(plan, at + ms(300), at + turn + ms(300), FaultKind::kIsolate, writer);
     add_rare_operation(plan, at + ms(300) - ms(number(2, 0, 4)), writer, OperationKind::kAppend);
     add_rare_operation(plan, at + ms(320), writer, OperationKind::kAppend, number(3, 1, 4));

@@ -26,22 +26,24 @@ RunPlan draw_restored_backup(std::uint64_t seed, sim::Profile profile);
 // sim::Profile::kBeyond (no limits on faults), regardless of `profile`.
 RunPlan draw_older_copy_unseen(std::uint64_t seed, sim::Profile profile);
 
-// A disk is replaced by a copy that lacks only a few votes.  The copy may be cut off
-// at its start, and restart several times.
+// A disk is replaced by a copy that lacks only a few votes.  In some runs the member that starts on
+// the copy is cut off from the others, or restarts several times.
 RunPlan draw_recent_copy(std::uint64_t seed, sim::Profile profile);
 
 // An empty machine recovers in the place of a member that still runs, and is switched off.  The
 // original must find out that its directory is outdated, and recover too.
 RunPlan draw_stand_in(std::uint64_t seed, sim::Profile profile);
 
-// A run of a replaced coordinator arrives late, at a member that has voted for its successor in the
-// middle of that run.
+// A batch of entries from a replaced coordinator arrives late at a member.  For positions in the
+// middle of that batch, the member has already voted for the successor's entries.
 RunPlan draw_late_run(std::uint64_t seed, sim::Profile profile);
 
-// A member learns in its election that the log now begins inside a run that it has fetched.
+// While it is being elected, a member learns that the log now begins in the middle of a batch of
+// entries that it has fetched.
 RunPlan draw_truncated_run(std::uint64_t seed, sim::Profile profile);
 
-// A member fetches a run that covers both a gap and its own votes of an earlier ballot.
+// A member fetches a batch of entries that covers both positions for which it has no record, and
+// positions at which it has voted in an earlier ballot.
 RunPlan draw_run_over_votes(std::uint64_t seed, sim::Profile profile);
 
 // Members lose power, or meet errors of their disks, again and again while they start.

@@ -160,8 +160,8 @@ void tell_wiped_again(RecoveryPlanBuilder& t) {
 }
 
 // The coordinator reaches only one other member, which votes and then loses its disk.  Either the
-// coordinator gets these votes, and hears later that their disk is lost; or the votes are held, and
-// arrive when the member votes again.
+// coordinator gets these votes, and hears later that the disk which held them is lost.  Or the
+// votes are delayed, and arrive only when the member has recovered.
 void tell_dead_votes(RecoveryPlanBuilder& t) {
   const int victim = t.members();
   t.act(1, 1, OperationKind::kElect);

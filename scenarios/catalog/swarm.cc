@@ -92,7 +92,8 @@ void add_steady_load(RunPlan& plan, const sim::KeyedRandom& key) {
   std::ranges::stable_sort(plan.faults, {}, &Fault::at);
 }
 
-// Judge a change of the shares by the time until the mutants are found (./dev mutants --cost).
+// How often the swarm picks each special kind of run, in parts per million.  If you change these
+// numbers, measure how long it then takes to find the mutants (./dev mutants --cost).
 constexpr std::int64_t kServicePpm = 100'000;
 constexpr std::int64_t kLinksPpm = 60'000;
 constexpr std::int64_t kClientsPpm = 250'000;
@@ -156,7 +157,8 @@ RunPlan draw_with_sound_files(std::uint64_t seed,
                               const Overrides& overrides) {
   if (profile == sim::Profile::kDefault &&
       sim::chance(swarm_key(seed, "links").draw(), kLinksPpm)) {
-    // The bounds of such a run hold only for its own settings.
+    // The limits on time and traffic in such a run hold only for its own settings, so the run is
+    // used only if the user's overrides change nothing in it.
     RunPlan links = sim::chance(swarm_key(seed, "commands").draw(), 80'000)
                         ? draw_distant_commands(seed, profile)
                         : draw_slow_links(seed, profile);

@@ -51,12 +51,13 @@ class AddressBook {
   // True if the machine is or was renumbered.
   bool is_renumbered(NodeId machine) const { return renumbered_ == machine || renumbered_ == kAll; }
 
-  // Stands for all machines, whose files get the new names at once.
+  // Pass this as `machine` to renumber all machines.  The configuration files then get the new
+  // names at once, and not only in finish_renumbering().
   static constexpr NodeId kAll{255};
 
   // Returns false, and does nothing, if a machine was renumbered before.
   bool begin_renumbering(NodeId machine);
-  // The files get the new name, unless the renumbering was undone.
+  // The configuration files get the machine's new name, unless the renumbering was undone.
   void finish_renumbering();
   // The machine answers under both names again, unless the renumbering was finished.
   void undo_renumbering();

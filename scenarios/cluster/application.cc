@@ -143,12 +143,13 @@ bool Application::get_writer() {
 }
 
 std::size_t Application::largest_entry() const {
-  // An entry begins with the number of its operation.
+  // An entry begins with the number of its operation, so it needs room for that text.
   constexpr std::size_t kLeast = 24;
   return std::min(settings_.entry_bytes_max, std::max(node_.options().entry_bytes_max, kLeast));
 }
 
-// The entry has at least `length` bytes, and is longer only within largest_entry().
+// Returns an entry of at least `length` bytes.  It can be longer, but then does not exceed
+// largest_entry().
 Payload Application::make_entry(std::uint64_t op, std::uint64_t draw, std::size_t length) const {
   auto bytes = std::make_shared<std::string>("op" + std::to_string(op) + " ");
   while (bytes->size() < length) {

@@ -115,9 +115,9 @@ class Application {
   // kAwait in its place.  Must be called inside a step.
   void persist_until_read(Position end, ReadLevel level);
 
-  // These two make one attempt, and pass its result to `done`.  The append requires that this node
-  // coordinates.  The read goes to `end`, or as far as catchup() has come.  Both must be called
-  // inside a step.
+  // These two make one attempt, and pass its result to `done`.  append_once() requires that this
+  // node coordinates.  read_once() reads up to `end`, or as far as catchup() has come.  Both must
+  // be called inside a step.
   void append_once(std::function<void(const WriteResult&)> done);
   void read_once(Position end, ReadLevel level, Duration patience, std::function<void(bool)> done);
 

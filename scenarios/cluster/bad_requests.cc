@@ -192,7 +192,8 @@ bool is_no_verdict(ErrorKind kind, const BadRequest& bad) {
                        kind == ErrorKind::kUnreachable || kind == ErrorKind::kRefused ||
                        kind == ErrorKind::kStopping || kind == ErrorKind::kOverloaded;
   // A member checks the client's permissions first.  So if the request must fail with kNotAllowed,
-  // only an error in `is_lost` may come instead, or that of a machine that lacks the roles.
+  // the only other acceptable errors are those in `is_lost`, and kNotReady from a machine that does
+  // not know the clients' roles yet.
   if (is_lost || bad.error == ErrorKind::kNotAllowed)
     return is_lost || kind == ErrorKind::kNotReady;
   return is_temporary_error(kind) || kind == ErrorKind::kNoQuorum ||

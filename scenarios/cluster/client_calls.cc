@@ -112,8 +112,9 @@ std::optional<Ballot> ClientCalls::term() const {
   return highest;
 }
 
-// Only a new coordinator, or another client with a key of the stream, may put later entries into a
-// log that lacks an earlier one.  A stream must overcome a mere refusal.
+// Reports a stream whose entry is missing from the log although later ones are in it.  That is
+// acceptable only if the coordinator has changed, or if another client has repeated one of the
+// stream's appends.  A request that was merely refused is no excuse.
 void ClientCalls::check_not_overtaken(std::span<const Notebook::Attempt> stream,
                                       std::optional<Ballot> first_term,
                                       const protocol_client::Failed& failed) {

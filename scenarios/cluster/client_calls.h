@@ -110,8 +110,9 @@ class ClientCalls {
   Append called(const Notebook::Attempt& entry);
   void returned(const Append& append, const protocol_client::ClientResult<Position>& result);
 
-  // Notes that an earlier append is sent again, whose entry may then land before a stream sends it.
-  // Returns the `after` for the repeat, or nullopt if it goes without one.
+  // Notes that an earlier append is sent again.  If that append belongs to a stream, its entry can
+  // then enter the log out of the stream's order.  Returns the position to send as `after` (see
+  // Append::after), or nullopt if the repeat is to be sent without one.
   std::optional<Position> repeat(const IdempotencyKey& key);
 
   // Notes that an append with this key is sent without `after`.
@@ -123,7 +124,8 @@ class ClientCalls {
   // Returns the highest ballot with which a member coordinates now.
   std::optional<Ballot> term() const;
 
-  // Checks the failure of a stream's entry.  The stream began during `first_term`.
+  // Checks that an entry of `stream` was allowed to fail with `failed`.  `first_term` is what
+  // term() returned when the stream began.
   void check_not_overtaken(std::span<const Notebook::Attempt> stream,
                            std::optional<Ballot> first_term,
                            const protocol_client::Failed& failed);
@@ -142,8 +144,8 @@ class ClientCalls {
   using CatchUpResult = protocol_client::ClientResult<std::optional<Position>>;
   std::optional<Position> barrier(const std::function<CatchUpResult()>& catch_up);
 
-  // Records that a read from `from` has returned `page`, and moves `from` behind that page. Reports
-  // name `caller`, which is the command or call that the read belongs to.
+  // Records that a read from `from` has returned `page`, and moves `from` past that page.  Reports
+  // of violations name `caller`, which is the command or call that the read belongs to.
   void record_page(std::string_view caller,
                    std::optional<Position>& from,
                    const protocol_client::Entries& page);

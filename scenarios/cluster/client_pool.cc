@@ -182,8 +182,8 @@ bool ClientPool::append_by(SimClient& client,
   return result.has_value();
 }
 
-// Uses the key of another client's append, while that is in flight or later.  At most one of the
-// two entries may be acknowledged.
+// Appends different bytes under the idempotency key of another client's append, during or after
+// that append.  At most one of the two entries may be acknowledged.
 void ClientPool::append_other_bytes(NodeId first, IdempotencyKey key) {
   calls_.leave_unprotected(key);
   if (calls_.below(2) == 0)
@@ -238,7 +238,8 @@ void ClientPool::probe() {
     const NodeId first = calls_.any_machine();
     const bool acknowledged = append(first, calls_.new_entry(), forward);
     std::vector<ClientResult<protocol_client::MemberStatus>> all;
-    // If readers compete for the connections, a status gets as much time to get in as the append.
+    // If readers compete for the members' connections, a status request can take long to get one.
+    // So it then has the same timeout as the append.
     const bool is_crowded = std::cmp_greater(readers_ - std::min(readers_, readers_gone_),
                                              options_.clients.connections_max);
     const Duration patience = is_crowded ? calls_.timeout() : pause;

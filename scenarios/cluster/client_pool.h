@@ -104,7 +104,7 @@ class ClientPool final : public Process {
   Operator operator_;
   LastCommands last_commands_;
   bool is_closed_ = false;
-  // The first entry with a sure time that find() has seen.
+  // The first entry that find() has seen whose timestamp is present and not flagged as unsure.
   std::optional<protocol_client::ReadEntry> oldest_seen_;
   // Readers are numbered in the order in which they start.  Those with a number below
   // `readers_gone_` must stop.

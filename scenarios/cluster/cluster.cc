@@ -192,7 +192,8 @@ class Cluster::Member final : public Process {
   std::shared_ptr<ReplicaStore> make_store(Files& files) {
     auto store = cluster_.make_store(id_, files);
     store_ = dynamic_cast<storage::RepairingStore*>(store.get());
-    // Without syncs of directories, a power loss may take what the store has called durable.
+    // Without syncs of directories, a power loss can destroy what the store has reported as
+    // durable.  So the store's durable state is not checked in such runs.
     if (cluster_.options_.directory_sync == 0) return store;
     return cluster_.machine(id_).durable.watch(
         store, cluster_.options_of(id_).key_positions, [this] {
@@ -427,10 +428,13 @@ std::shared_ptr<ReplicaStore> Cluster::make_store(NodeId id, Files& files) {
     durable = {.log_zeros = world_->disk(id).log_padding(),
                .syncs_directories = options_.directory_sync != 0};
   }
-  // `holdfast init` also leaves the file STATE, which matters only where files are damaged.
+  // The RepairingStore below also writes the file STATE, as `holdfast init` does.  That file
+  // matters only in runs that damage files, so other runs initialise the disk (boot 0) with a plain
+  // store.
   if (life(id) == 0 && options_.repairs == 0)
     return storage::make_durable_store(files, kDirectory, options, durable);
-  // A run has more findings than a device may have in a day.
+  // In production, a store refuses to repair itself once it has found damage a few times in one
+  // day.  A run causes damage more often than that, so the limit is lifted.
   const storage::RepairOptions repair{.rebuilds = rebuilds(id), .findings_max = SIZE_MAX};
   return std::make_shared<storage::RepairingStore>(files, kDirectory, options, durable, repair);
 }

@@ -131,11 +131,11 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // inside a step.
   RescueCheck rescue(sim::NodeSet machines);
 
-  // Call when lost disks have left a list without a quorum.  That can follow from a change of the
-  // members, and the remaining disks must then have every chosen entry.
+  // Call when lost disks have left a member list without a quorum, which can happen after a change
+  // of the members.  Checks that a rescue of the remaining disks finds every chosen entry.
   void demand_complete_rescue();
 
-  // Damages a chosen place.  Requires: ClusterOptions::repairs is set.
+  // Flips a bit at `site` on the machine's disk.  Requires: ClusterOptions::repairs is set.
   void flip_bit(NodeId id, const sim::DamageSite& site);
 
   // Returns the machines that may find damage, or are repairing it.
@@ -145,8 +145,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   bool was_damaged(NodeId id);
   bool has_lost_data(NodeId id);
 
-  // Returns a machine whose scrub has yet to find its damage, and one that has yet to fetch or to
-  // recover after a rebuild.
+  // with_unfound_damage() returns a machine whose scrub has yet to find its damage.  in_repair()
+  // returns one that has rebuilt its store, and has yet to fetch its lost entries or to recover.
   std::optional<NodeId> with_unfound_damage();
   std::optional<NodeId> in_repair();
 
@@ -154,7 +154,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   // can decide again.
   bool has_lost_for_good();
 
-  // Returns a coordinator among `machines` that has yet to migrate the member list.
+  // Returns a coordinator among `machines` that has yet to convert the member list to the current
+  // format.
   std::optional<NodeId> coordinator_with_older_list(sim::NodeSet machines);
 
   const DurableState& durable(NodeId id) { return machine(id).durable; }
@@ -180,7 +181,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
     // Present in runs whose members repair damage.
     std::optional<DamagedDisk> damage;
     RecallRate recalls;
-    // What the last openings of the store have shown, until the judges are told.
+    // Whether the store was rebuilt when it was last opened, and what was wrong with that repair.
+    // Both are kept until check_rebuild() passes them on to the judges.
     bool is_rebuilt = false;
     std::string wrong_repair;
     bool catching_up = false;

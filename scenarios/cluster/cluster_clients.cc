@@ -121,7 +121,8 @@ ClusterClients::ClusterClients(Host host)
                                         kNsPerMs);
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
-  // The members' files act like a command that may take effect at any time.
+  // The roles in the members' configuration files can enter the log at any time.  So the judge
+  // `settings` is told of a command that sets these roles and never ends.
   if (judge_set_.settings() != nullptr) {
     judge_set_.settings()->began(
         std::numeric_limits<std::uint64_t>::max(),
@@ -204,11 +205,13 @@ void ClusterClients::check_clocks_of(sim::NodeSet members) {
     judge_set_.times()->stop_watching();
 }
 
-// The restart counts as a lasting fault, because the addresses in the member list are now wrong.
+// Restarts all machines after their addresses have changed.  This is recorded as a fault that never
+// ends, because the addresses in the member list are now wrong.
 void ClusterClients::restart_all() {
   host_.faults.add(NodeId{}, Instant::never());
-  // A list without addresses leaves them to the files, and any later change may store those.  The
-  // edit of the files then acts like a command that may take effect at any time.
+  // If the member list has no addresses, those in the configuration files apply, and any later
+  // change of the list can store them.  So the judge `settings` is told of a command that sets the
+  // new addresses and never ends.
   bool do_files_decide = true;
   properties::SettingsJudge::Values in_files;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
@@ -235,8 +238,8 @@ bool ClusterClients::is_mute(NodeId id) const {
 }
 
 sim::Streams::Tuning ClusterClients::tuning() const {
-  // With the default values, the answer to a keepalive comes too late on a longer link, so a sound
-  // connection would end.
+  // On a distant link, the answer to a keepalive would come too late for the default timeouts, and
+  // a sound connection would end.  So the timeouts are then tuned to the network.
   constexpr Duration kNearRoundTripMax = Duration::milliseconds(100);
   const sim::NetworkOptions& network = world_.options().network;
   const bool is_near = sim::round_trip_of(network) < kNearRoundTripMax;
@@ -289,8 +292,8 @@ void ClusterClients::check_links(const Node& node) {
   }
 }
 
-// True if all members have run and voted for long without a fault and without a coordinator, and
-// damage has taken a position from one of them that no other has.
+// True if damage has destroyed a member's entry that no other member has.  In addition, all members
+// must be voters, no member may coordinate, and no fault may have begun or ended for a long time.
 bool ClusterClients::is_entry_lost_everywhere() const {
   if (host_.options.repairs == 0 || !conditions_ || !conditions_->overdue(world_.now()) ||
       !host_.coordinators().empty())
@@ -312,8 +315,8 @@ bool ClusterClients::is_entry_lost_everywhere() const {
          std::ranges::any_of(images, has_lost_last_copy);
 }
 
-// Only a rescue helps then, so `holdfast status` must not send the operator elsewhere, unless a
-// member does not answer or has trouble with its disk.
+// When every copy of an entry is lost, only `holdfast rescue` helps.  Checks that `holdfast status`
+// recommends it, unless a member does not answer or has trouble with its disk.
 void ClusterClients::ask_about_lost_entries() {
   has_asked_about_loss_ = true;
   start([this](ClientCalls& calls) {
@@ -546,8 +549,9 @@ void ClusterClients::check_encoding(NodeId member, const protocol_client::Respon
                       "a client would decode another response than this member has made");
 }
 
-// A machine that has entries from after a change of the roles, but not the change, is mostly told
-// of it within a round trip.  No random read would come in time, so this one comes at once.
+// A machine can learn entries from after a change of the clients' roles before it knows of that
+// change, and must not give them out then.  That state mostly ends within a round trip, so a random
+// read would hardly ever meet it.  This function therefore sends a read at once.
 void ClusterClients::read_if_roles_are_old(const Node& node) {
   if (access_versions_.empty() || node.members().version() >= access_versions_.rbegin()->second)
     return;
@@ -572,8 +576,9 @@ void ClusterClients::read_if_roles_are_old(const Node& node) {
   });
 }
 
-// A machine may give out an entry only if it has the roles and revocations from before that entry.
-// Whether this client is shut out by them does not matter, because the machine cannot tell.
+// Checks that a machine gives out an entry only if it knows all changes of roles and revocations
+// from before that entry.  It does not matter whether those changes shut this client out, because a
+// machine that lacks them cannot tell.
 void ClusterClients::check_roles_known(const Node& node,
                                        const protocol_client::Response& response) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
@@ -652,7 +657,8 @@ bool ClusterClients::are_all_running() const {
           host_.node(id) != nullptr && host_.node(id)->is_ready();
   });
   // A member that could not call the coordinator redirects its clients, until its last call has
-  // ended and three election timeouts have passed.
+  // ended and three election timeouts have passed.  So the cluster does not count as running until
+  // that long after the last muted port (OperationKind::kMute) works again.
   const Duration memory = host_.options.clients.bound / 10 + host_.options.election_timeout * 3;
   for (const auto& [id, until] : mute_until_)
     all = all && world_.now() > std::min(until, Instant() + world_.options().length) + memory;
@@ -666,7 +672,8 @@ void ClusterClients::run_last_commands(std::function<void(LastFailure)> done) {
   // `newcomer` is the lowest id that was never in the member list.  Its machine answers as if it
   // had no id configured, so the coordinator must choose that id when it adds the machine.
   if (newcomer != NodeId{} && host_.server(newcomer) != nullptr) host_.server(newcomer)->hide_id();
-  // A cut may have left connections half open, and a write that is forwarded on one fails.
+  // A cut may have left connections half open, and a write that is forwarded on one would fail.  So
+  // each server probes its connections first.
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     world_.step(id, [&] { host_.server(id)->probe_connections(); });
   });

@@ -127,7 +127,7 @@ class ClusterClients {
   void on_life(const sim::LifeNote& note);
   void on_fault(const sim::FaultNote& note);
 
-  // Switches off the copies that run beside the `healed` machines.
+  // Switches off the second processes that run on copies of the `healed` machines' disks.
   void on_heal(sim::NodeSet healed) const;
 
   // The cluster calls this with each event of a member or listener.
@@ -166,12 +166,14 @@ class ClusterClients {
   AddressBook addresses_;
   // When a status first showed a coordinator with this ballot and this version of the list.
   std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
-  // For each moved member, the members that have given up its original.
+  // For each member that has moved to another machine, the members that have recorded the move, and
+  // so refuse the original machine.
   std::map<NodeId, sim::NodeSet> marked_by_;
   // The addresses at which the operator has told members to call a moved member.
   std::set<std::pair<NodeId, std::string>> told_addresses_;
-  // The newest roles and revocations.  For each change of them: a position after that of its list,
-  // and the version of the list.
+  // `access_` has the newest roles and revocations.  `access_versions_` has an element for each
+  // change of them: it maps a position after the change to the version of the member list that made
+  // it.
   Access access_;
   std::map<Position, std::uint64_t> access_versions_;
   std::map<NodeId, Instant> mute_until_;

@@ -7,11 +7,12 @@
 
 namespace holdfast::scenarios {
 
-// A damaged member may lose its state, so it counts as a lost disk.  A fault with the argument 1
-// strikes all the same.
+// Damage can cost a member its whole state, so it is allowed only where the loss of that disk would
+// be, or where the disk is damaged already.  A fault whose `arg` is not 0 skips this rule.
 bool Cluster::may_damage(NodeId id, const sim::Fault& fault) {
   if (!machine(id).damage || rollout_ != nullptr) return false;
-  // A stand-in costs member 1 its vote, so the cluster cannot spare another member's.
+  // In these runs a second machine takes the place of member 1, which costs member 1 its vote.  So
+  // the cluster cannot afford to lose another member's vote too.
   if (options_.stand_in_at != Duration() && id != NodeId{1}) return false;
   return fault.arg != 0 || machine(id).damage->may_find_damage() || may_wipe(id);
 }
@@ -61,7 +62,8 @@ void Cluster::judge_salvage(NodeId id) {
   }
 }
 
-// With the setting "stop", a damaged member ends again and again, until it is told to repair.
+// Returns true if this boot of the member is set to rebuild a damaged store.  One boot in four is
+// set to "stop" instead, so a damaged member can end several times before it repairs itself.
 bool Cluster::rebuilds(NodeId id) {
   return options_.repairs != 0 && mix(mix(seed_, id.value), life(id)) % 4 != 0;
 }
@@ -85,7 +87,8 @@ std::optional<NodeId> Cluster::with_unfound_damage() {
 std::optional<NodeId> Cluster::in_repair() {
   for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
     if (!machine(id).damage || node(id) == nullptr || !node(id)->is_ready()) continue;
-    // Before a log has a list, nothing in a newcomer's directory says that it is no member.
+    // Until the log has a member list, nothing in a newcomer's directory says that it is not a
+    // member.  So such a newcomer is not expected to finish its repair.
     const bool knows_role = node(id)->members().list() || !node(id)->options().newcomer;
     if (!node(id)->image().lost().empty() || (knows_role && machine(id).damage->has_damaged_copy()))
       return id;
@@ -105,7 +108,8 @@ bool Cluster::has_lost_for_good() {
   };
   for (const NodeId id : ids_of(sim::NodeSet::first(nodes_))) {
     if (node(id) == nullptr || !node(id)->is_open()) continue;
-    // A member's own word is no excuse, unless a fault has damaged its disk.
+    // Positions that a member reports as lost count only if a fault has really damaged its disk.
+    // Otherwise a bug that loses entries would excuse itself.
     if (!was_damaged(id)) continue;
     for (const Interval& lost : node(id)->image().lost().list()) {
       for (Position p = lost.first; p <= lost.last; p = p.next())
@@ -136,7 +140,8 @@ void Cluster::check_rebuild(NodeId id) {
   if (!std::exchange(own.is_rebuilt, false)) return;
   world_->at(world_->now(), [this, id] { judge_salvage(id); });
   if (!own.durable.take_loss_of_state()) return;
-  // Unlike an empty directory, this one may have been used, so it helps to found no log.
+  // Unlike an empty directory, a rebuilt one may have been in use, so its member does not help to
+  // found a new log.  The log then cannot begin.
   if (options_.auto_initialise == AutoInitialise::kOn && voting().empty())
     beyond_promise_ = "a founder lost its state to damage before the log began";
   if (was_damaged(id) && own.damage->has_damaged_copy() && judge_set_.durability() != nullptr)

@@ -39,7 +39,8 @@ void Cluster::audit(NodeId id) {
   if (found) judge_set_.object(*found->property, id, "in a copy of its directory: " + found->text);
 }
 
-// A ballot that is used twice does harm only by rare chance, so the rule itself is checked.
+// Checks that a member never proposes with a ballot that one of its earlier boots has reserved.
+// Using a ballot twice does visible harm only by rare chance, so other judges would mostly miss it.
 void Cluster::check_own_ballot(NodeId id, Ballot ballot) {
   if (node(id) == nullptr || ballot.round() > machine(id).rounds_at_boot) return;
   const Metadata& metadata = node(id)->image().metadata();
@@ -81,8 +82,8 @@ std::uint64_t Cluster::disk_errors(NodeId id) {
   return errors;
 }
 
-// An error of the disk excuses only the stop of the process that has met it.  Damage excuses every
-// later stop.
+// Tells the judges if a disk fault explains why this member stops.  An I/O error excuses only the
+// process that has met it, while damaged files also excuse every later process.
 void Cluster::note_disk_faults(NodeId id) {
   if (disk_errors(id) != machine(id).disk_errors_at_boot ||
       may_be_damaged(world_->disk(id).faults()) || is_damaged(id))

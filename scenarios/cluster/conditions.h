@@ -80,7 +80,8 @@ class Conditions {
   Host host_;
   // The age limit, and the time that a coordinator takes to notice that it is cut off.
   const Duration overdue_after_;
-  // The results of note_acknowledged() since the last change, from the last overdue one on.
+  // What note_acknowledged() was told since the last disturb(), oldest first.  Of the elements that
+  // are older than `overdue_after_`, only the newest is kept.
   std::deque<std::pair<Instant, std::optional<Position>>> acknowledged_;
   Instant unreachable_at_;
   // The number of active faults that make something slow or unreliable, without cutting it off.

@@ -155,7 +155,9 @@ void DurableState::check_found(const IntervalSet& lost_before) {
   }
 }
 
-// A member that has not taken over the marks from its disk overwrites them with fewer.
+// A mark is the latest state of another member's disk that this member has heard of.  Checks that
+// the metadata `next` drops no mark, as it would if the member had not loaded its marks at its
+// start.
 void DurableState::check_marks(const Metadata& next) {
   const Metadata& now = contents_->metadata;
   if (!now.list || !next.list || now.list->version != next.list->version ||
@@ -167,8 +169,9 @@ void DurableState::check_marks(const Metadata& next) {
   }
 }
 
-// A member that goes on voting may only have moved positions from `learned` to `lost`.  Any other
-// member may have lost anything.
+// Adjusts the expected contents after a rebuild of the store.  If the member is still a voter, the
+// only loss allowed is that of learned positions which it now lists as lost.  Any other member is
+// allowed to have lost anything.
 void DurableState::on_rebuilt(const Restored& restored) {
   const Metadata& found = restored.metadata;
   if (found.status != Status::kVoting) {
@@ -176,7 +179,8 @@ void DurableState::on_rebuilt(const Restored& restored) {
     return forget();
   }
   if (!contents_) return;
-  // The judge then reports a position that was lost before, and is neither lost nor learned now.
+  // Positions that were lost before are expected as learned, unless they are still lost.  So the
+  // judge reports one that is neither.
   for (const Interval& before : contents_->metadata.lost.list()) {
     if (before.last >= contents_->begin)
       contents_->learned.add(std::max(before.first, contents_->begin), before.last);
@@ -288,7 +292,8 @@ std::string DurableState::Contents::difference_in_votes(const Restored& restored
                      ballot_text(lost.begin()->second.promised));
 }
 
-// A key that is at several positions need only be found at the highest.
+// Describes the first idempotency key that a start has not found as it was written, or returns "".
+// If a key was written at several positions, only the highest of them must be found.
 std::string DurableState::Contents::difference_in_keys(const Restored& restored) const {
   std::map<IdempotencyKey, Position> highest;
   for (const auto& [position, key] : keys_of(restored)) {

@@ -26,7 +26,7 @@ class DurableState {
                                       std::size_t key_positions,
                                       std::function<bool()> is_rebuilt);
 
-  // Returns true, once, if a rebuild has left a member that must not vote with what it has.
+  // Returns true, once, if a rebuild has lost so much that the member is no longer a voter.
   bool take_loss_of_state() { return std::exchange(has_lost_state_, false); }
 
   // Call this when the disk is replaced, or is used by a store that is not watched.  What the next
@@ -36,7 +36,8 @@ class DurableState {
   // Returns what the member has lost of its durable state at its last start, or "".
   std::string take_difference();
 
-  // Returns true, once, if a write has left the directory in a format that members do not run.
+  // Returns true, once, if the member has written to a directory that still has an old format
+  // (below kFormat4), without migrating it.
   bool take_early_write() { return std::exchange(has_early_write_, false); }
 
   // Returns null unless the metadata on the disk is known for sure.

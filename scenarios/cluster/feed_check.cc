@@ -5,7 +5,8 @@
 namespace holdfast::scenarios {
 
 bool are_places_taken(Cluster& cluster, const sim::NodeSet& healed, NodeId waiting) {
-  // The feeder's own list of places is not read, because a leaked place would count too.
+  // The listeners are counted from their side.  The feeder's own list might still hold a listener
+  // that has left, and that bug would then excuse itself.
   const auto cut_off_listeners_of = [&](const Node& feeder) {
     std::size_t count = 0;
     for_each_node(sim::NodeSet::first(cluster.members()) - healed, [&](NodeId id) {

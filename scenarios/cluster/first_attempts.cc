@@ -21,17 +21,21 @@ namespace {
 
 using ReadLevel = Application::ReadLevel;
 
-// A *turn* is a round trip, with a write and a read of a disk that each wait for an earlier one.
+// Time limits are counted in turns.  A *turn* is one round trip, plus a write and a read of a disk,
+// each of which may first have to wait for an earlier one.
 constexpr std::int64_t kTurnsOfAnAppend = 2;
 constexpr std::int64_t kTurnsOfARead = 4;
-// Beside its catch-up, a recovery asks for the status, registers and confirms, and writes after
-// each.
+// Besides catching up, a recovering member asks the others for their status, registers its new
+// disk, and confirms it.  It writes to its disk after each of these steps.
 constexpr std::int64_t kTurnsOfARecovery = 8;
-// A member serves the barriers of this many listeners at a time, and the others must ask again.
+// A member serves the barriers of this many listeners at a time, and further ones must ask again.
+// So no more calls than this are made at once.
 constexpr std::size_t kCallsMax = 16;
 
-// A disk job that is slow by chance excuses a call.  In a run that changes the members, so do a
-// change that goes on, and an election: there the run itself has asked every machine to append.
+// A late or failed call is excused if one of these values has changed since the calls began.  A
+// disk job that is slow by chance is always an excuse.  In a run that changes the members, so is a
+// change that is still in progress.  So is an election in such a run, because the run itself has
+// asked every machine to append.
 struct Disturbances {
   std::uint64_t slow_disk_jobs = 0;
   Ballot promised;
@@ -92,9 +96,12 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
       highest = std::max(highest, node.image().metadata().promised);
     });
     for_each_machine([&](NodeId id, const Node& node) {
-      // Without heartbeats, only a write tells a coordinator of a later election that has failed.
+      // Without heartbeats, a coordinator learns of a later, failed election only when its next
+      // write is refused.  So a member that has not promised the highest ballot is not asked to
+      // append.
       if (node.image().metadata().promised < highest) return;
-      // An append would have to wait for an open position, whose write may have been lost.
+      // An append would have to wait for any undecided position before it, whose write may have
+      // been lost.  So a coordinator with such a position is not asked to append.
       const bool has_open = node.image().first_missing(Position{}) <= node.image().voting_end();
       if (node.coordinating() && !has_open && calls_.empty()) append(id, absent.has_value());
     });
@@ -122,7 +129,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     std::function<std::uint64_t()> steps = [] { return 0; };
   };
 
-  // Leaves out a member that was removed while it was away, because nobody tells it.
+  // Visits the members and listeners that are ready.  Leaves out a member that was removed while it
+  // was away, because nobody tells it of its removal.
   void for_each_machine(const std::function<void(NodeId, Node&)>& visit) {
     const sim::NodeSet members = cluster_.lists_in_use().front().members;
     for_each_node(sim::NodeSet::first(cluster_.members()), [&](NodeId id) {
@@ -132,7 +140,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
-  // A member that was removed while it was away serves listeners until it is out of touch.
+  // Returns true if a member that was removed while it was away still serves listeners.  It does so
+  // until it notices that it is out of touch.
   bool has_unaware_leaver() {
     const sim::NodeSet members = cluster_.lists_in_use().front().members;
     bool is_found = false;
@@ -151,8 +160,9 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     return bytes;
   }
 
-  // Unlike TCP, the simulated network loses frames of a listener's connection without ending it.
-  // The last fault lasts until the listener has given up that question, and has asked again.
+  // Returns true if the listener has sent nothing since the judge began, and so may still wait for
+  // the answer to a lost request.  Unlike TCP, the simulated network loses frames without ending
+  // the connection, so such a fault lasts until the listener gives up and asks again.
   bool has_old_question(NodeId id) const {
     const auto before = sent_before_.find(id);
     return before != sent_before_.end() && before->second == bytes_sent_by(id);
@@ -182,7 +192,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     const int members = cluster_.members();
     const NodeId id = sim::node_at(static_cast<unsigned>(sim::below(key_.draw(), members)));
     const Node* const node = cluster_.node(id);
-    // A member whose recovery has just ended may not have that on its disk yet.
+    // Only a member whose disk says VOTING is stopped, because one whose recovery has just ended
+    // may not have stored that status yet.
     if (options_.newcomers != 0 || members < 3 || node == nullptr || node->coordinating() ||
         !cluster_.voting().contains(id) || !sim::chance(key_.at("absent").draw(), 500'000))
       return std::nullopt;
@@ -199,14 +210,18 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   Duration time_of_read(Node& node) const {
-    // A coordinator leaves out an announcement if it has sent another frame since the last one.
+    // A coordinator skips an announcement of chosen positions if it has sent another frame since
+    // the last one, so two intervals can pass.
     const Duration timers =
         options_.chosen_interval * 2 + options_.fetch_delay + options_.fetch_pause;
-    // A request is repeated if its member is down, or first has to check the boot of the sender.
+    // A request must be repeated if its receiver is down, or first has to check that the sender
+    // does not run on an older copy of its disk.
     const Duration requests = options_.resend_min + turn() * kTurnsOfARead;
-    // Each machine above a listener adds the time of a member.
+    // An entry reaches a listener through a chain of machines, and each of them can take as long as
+    // a member does.
     const std::size_t hops = node.listener().listens() ? node.listener().path().size() + 2 : 1;
-    // A listener whose list lacks addresses asks its contacts in turn, and only members answer.
+    // If a listener's member list lacks addresses, it asks its contacts one by one, and only
+    // members answer.  So each newcomer can cost a turn.
     const MemberListPtr& list = node.members().list();
     const bool asks_all =
         node.listener().listens() &&
@@ -215,9 +230,10 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     return (timers + requests) * static_cast<std::int64_t>(hops) + search;
   }
 
-  // The others drop the first requests of a new boot, until they have checked it.  The timeout of
-  // its fetches begins at `resend_min`, and doubles until replies are in time.  And it may have to
-  // fetch each position that it lacks by itself.
+  // Returns the time allowed for a read on a member that has just restarted.  The others drop its
+  // first requests, until they have checked that its disk is not an older copy.  The timeout of its
+  // fetches begins at `resend_min`, and doubles until replies arrive in time.  It may also need a
+  // separate fetch for each position that it lacks.
   Duration time_after_restart(Node& node) const {
     Duration time = time_of_read(node) + options_.resend_min;
     for (Duration timeout = node.options().resend_min; timeout < turn(); timeout = timeout * 2)
@@ -243,8 +259,9 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   void append(NodeId id, bool is_one_down) {
-    // A member that still checks the boot of another one, as after a recovery, answers only a
-    // repeated write.  Its vote is needed if the run has stopped a member.
+    // A member that is still checking another member's disk, as after a recovery, answers a write
+    // only when it is resent.  If one member is down, the append needs that vote, and so gets more
+    // time.
     Duration check;
     for_each_machine([&](NodeId, const Node& node) {
       if (is_one_down && (had_recovery_ || node.holds_frames()))
@@ -254,7 +271,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     cluster_.with_application(id, [&](Application& application) {
       application.append_once([self = shared_from_this(), id](const WriteResult& result) {
         if (result.ok()) self->appended_ = result.position;
-        // A promise that ends the term is not in the member's state before it is durable.
+        // A member shows a promise to a higher ballot only once that is durable, so disturbances()
+        // can miss the election that has deposed this coordinator.  It is excused here instead.
         const bool is_deposed =
             result.failure == Failure::kHigherPromise && self->options_.newcomers != 0;
         self->end(id, result.ok() || is_deposed ? "" : "fails");
@@ -262,7 +280,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
     });
   }
 
-  // Deleted records are collected for `free_interval`, and each slice of them is a job of the disk.
+  // Expects the machine to delete its truncated records.  It collects them for `free_interval`, and
+  // then deletes them in slices, so the time limit applies to each slice.
   void await_deletion(NodeId id, const Node& node) {
     const DurableState& disk = cluster_.durable(id);
     if (disk.metadata() == nullptr) return;
@@ -289,7 +308,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   }
 
   void read(NodeId id, Node& node, Duration limit) {
-    // A lone member serves listeners only as a last resort, so they keep changing their upstreams.
+    // The only member of a cluster serves listeners only as a last resort, so they keep changing
+    // their upstreams, and their reads are not timed.
     if (node.listener().listens() && cluster_.lists_in_use().front().members.size() == 1) return;
     if (node.listener().listens() && has_unaware_leaver()) return;
     if (calls_.size() >= kCallsMax) return;
@@ -359,7 +379,8 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
 std::optional<NodeId> judge_first_attempts(Cluster& cluster,
                                            const ClusterOptions& options,
                                            const RunUntil& run) {
-  // On links that keep the order, a frame from before the healing may delay all later ones.
+  // On links that keep the order of frames, a delayed frame from before the faults ended can hold
+  // up all later ones.  No time limit would hold, so such runs are not judged.
   if (cluster.world().options().network.in_order != 0) return std::nullopt;
   return std::make_shared<FirstAttempts>(cluster, options)->judge(run);
 }

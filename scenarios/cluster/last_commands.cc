@@ -58,7 +58,8 @@ std::string wrong_in_row(const Survey::Row& row,
   return !status.disk || !trouble_of(*status.disk).empty() ? "its disk" : "";
 }
 
-// All members that have repaired damage share one notice.
+// Returns true if exactly one notice names all members that have found damage, or if there is
+// neither such a member nor such a notice.
 bool tells_of_repairs(const Survey& found, const std::vector<protocol_client::Notice>& notices) {
   std::string repaired;
   for (const Survey::Row& row : found.rows) {
@@ -106,9 +107,10 @@ LastFailure LastCommands::run(NodeId newcomer) {
     bool may_repeat = false;
   };
 
-  // A step may be repeated only if it waits for machines to start, compares with a log that other
-  // clients still change, moves more bytes than one call may have time for, or depends on a choice
-  // of the operator.  A slow backup loses its pin when a preferred member takes over again.
+  // Most steps must succeed at their first attempt.  A step gets further attempts only if it waits
+  // for machines to start, compares with a log that other clients still change, moves more bytes
+  // than one call may have time for, or depends on a choice of the operator.  The slow backup gets
+  // them too: when a preferred member takes over, the backup loses its protection from truncation.
   constexpr bool kRepeats = true;
   constexpr Step kSteps[] = {{&LastCommands::change_settings, kRepeats},
                              {&LastCommands::write_natively},
@@ -164,7 +166,8 @@ NodeId LastCommands::coordinator() const {
   return found;
 }
 
-// No member coordinates during a hand-over to the preferred member, which may begin at any moment.
+// Returns the coordinator, or 0.  No member coordinates during a hand-over to the preferred member,
+// which can begin at any moment, so this function waits for such a hand-over to end.
 NodeId LastCommands::await_coordinator() {
   const ClusterOptions& options = calls_.host().options;
   if (options.preferred == 0 || coordinator() != NodeId{}) return coordinator();
@@ -225,8 +228,9 @@ LastFailure LastCommands::write_by_seed() {
 }
 
 // Appends more entries than a member remembers idempotency keys for, and then repeats the first
-// append.  It must not be appended twice, because it names a position from before its first
-// attempt, nor refused, because the stream's keys form one span of the table of keys.
+// append.  The repeat names a position from before the first attempt, so the entry must not be
+// appended twice.  Nor may the repeat be refused: consecutive keys of one client at consecutive
+// positions (a *span*) take only one place in the member's table of keys.
 LastFailure LastCommands::repeat_old_append() {
   const ClusterOptions& options = calls_.host().options;
   if (options.clients.forgets_keys == 0 || options.key_positions > kStreamEntriesMax) return {};
@@ -241,8 +245,8 @@ LastFailure LastCommands::repeat_old_append() {
     const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
     calls_.returned(append, result);
     if (result) continue;
-    // Earlier calls may still append.  Each of their entries can be a span, and can split this
-    // stream's span.  If those spans can have filled the table, a new stream must succeed instead.
+    // Earlier calls can still be appending.  Each of their entries can form a span of its own, and
+    // split this stream's span in two.  If that can have filled the table, the test starts again.
     const std::uint64_t others_to_fill = (options.key_positions + 1) / 2;
     const Position end = calls_.host().judges.facts().chosen().frontier();
     if (result.error().is_too_old && end > after + (own + others_to_fill))
@@ -256,7 +260,8 @@ LastFailure LastCommands::repeat_old_append() {
 LastFailure LastCommands::use_rpc() {
   using protocol_client::ListOfMembers;
   using protocol_client::MemberStatus;
-  // A change of the members that began during the faults may end only now.
+  // A change of the members that began during the faults may end during this step.  So the call
+  // Members can rightly return the list from before the step, or the one after it.
   const sim::NodeSet before = calls_.host().listed();
   const NodeId at = any_of(current_machines());
   const auto fails = [&](const char* method) {
@@ -296,7 +301,8 @@ LastFailure LastCommands::send_bad_request() {
   const NodeId at = await_coordinator();
   if (at == NodeId{}) return {"no member coordinates"};
   std::string wrong = scenarios::send_bad_request(calls_, rpc_, at, which);
-  // A preferred member may have taken over meanwhile.
+  // If a preferred member has taken over meanwhile, the wrong answer proves nothing, so the step
+  // starts again.
   if (!wrong.empty() && calls_.host().options.preferred != 0 && coordinator() != at) {
     calls_.machine().scheduler.sleep_for(calls_.timeout());
     return send_bad_request();
@@ -452,7 +458,8 @@ LastFailure LastCommands::contest_hold() {
   return {};
 }
 
-// A machine that has caught up since a revocation refuses even a request that needs no role, on a
+// Revokes a client's certificate, and then admits it again.  A machine that has caught up since the
+// revocation must refuse that client, even for a request that needs no role, and even on a
 // connection that was open before.
 LastFailure LastCommands::revoke_visitor() {
   if (choice_ != 6) return {};
@@ -492,7 +499,8 @@ LastFailure LastCommands::find_reader() {
   return wrong_report("`holdfast status --readers` lacks a reader of " + node_text(at));
 }
 
-// The log refuses a hold only when it has as many as its limit allows, and then at once.
+// Checks that the log refuses a hold only when it has as many holds as its limit allows, and that
+// it then refuses at once.
 LastFailure LastCommands::fill_holds() {
   const std::uint64_t limit = LoweredLimits::of(Limit::kHolds);
   if (choice_ != 5 || limit == 0) return {};
@@ -603,8 +611,9 @@ LastFailure LastCommands::call_late_members() {
   if (choice_ != 2) return {};
   constexpr Duration kPause = Duration::microseconds(10);
   constexpr std::int64_t kPauses = 320;
-  // The limit of the pauses reaches 32 times the first after five doublings, and a pause lasts at
-  // least half of its limit.  The first failure causes no pause.
+  // The upper limit of the client's pauses doubles five times, to 32 times kPause.  A pause lasts
+  // at least half of its limit, so from then on at least 16 times kPause.  The first failure causes
+  // no pause.
   constexpr std::int64_t kHandshakesMax = 2 + 5 + kPauses / 16;
   protocol_client::ClientOptions options = calls_.options_for(any_of(calls_.host().listed()));
   options.pause = options.connect_deadline = options.silence = kPause;

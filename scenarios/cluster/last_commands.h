@@ -19,7 +19,7 @@ namespace holdfast::scenarios {
 struct LastFailure {
   std::string text;
   const properties::PropertyInfo* property = &properties::kProgress;
-  // If true, the step had only this attempt.
+  // If true, the step that has failed gets no further attempt.
   bool is_final = false;
 };
 
@@ -82,7 +82,6 @@ class LastCommands {
   std::optional<std::uint64_t> choice_;
   bool has_renumbered_ = false;
   sim::NodeSet exchanged_;
-  // The request of send_bad_request(), which is the same in each attempt.
   // The bytes that limit_size() has appended.
   std::uint64_t appended_bytes_ = 0;
 };

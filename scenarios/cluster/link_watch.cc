@@ -18,7 +18,8 @@ namespace {
 constexpr Duration kLookInterval = Duration::milliseconds(50);
 // Members that start find each other and elect within this time and kAppendTrips round trips.
 constexpr Duration kStartTime = Duration::seconds(5);
-// An append may need connections, a redirect and the growth of the windows.
+// The round trips allowed for an append.  It may have to open connections, follow a redirect, and
+// wait for the links' windows to grow.
 constexpr std::int64_t kAppendTrips = 22;
 constexpr Duration kAppendTime = Duration::seconds(1);
 // An entry crosses up to this many links in turn: from a client, to the coordinator, to a member,
@@ -27,11 +28,13 @@ constexpr std::int64_t kHops = 4;
 // After a fault an entry in flight may cross a link this many more times: in a repeat, a promise, a
 // write, a notice that it is chosen, and a fetch.
 constexpr std::uint64_t kCopiesAfterFault = 5;
-// A failover takes half a round trip to notice, and one each for the canvass, the promise, the
-// fetch, the two phases of a fill, and the last phase.  One more is for a tie.
+// The time allowed for a failover, in half round trips.  Noticing the failure takes half a round
+// trip.  Six steps take a whole one each: the canvass, the promise, the fetch, the two phases of a
+// fill, and the election's last phase.  One more round trip allows for a tie between candidates.
 constexpr std::int64_t kFailoverHalfTrips = 15;
 constexpr Duration kFailoverTime = Duration::milliseconds(200);
-// A full window of open positions takes several rounds of fills.
+// The round trips allowed for deciding a full window of undecided positions after a fault, which
+// takes several rounds of fills.
 constexpr std::int64_t kFullWindowTrips = 40;
 // These are the bytes of a small append with its replies, and those of an idle second.
 constexpr std::uint64_t kCallBytes = 1 << 10;
@@ -39,7 +42,8 @@ constexpr std::uint64_t kIdleBytes = 8 << 10;
 // These are the bytes that one client exchanges in a second without large entries: the prober with
 // its append and its status requests, or a reader with its polls.
 constexpr std::uint64_t kClientIdleBytes = 4 << 10;
-// A backup connects, and asks for the members, the settings and the end of the log.
+// The round trips allowed for a backup besides its entries.  It connects, and asks for the members,
+// the settings and the end of the log.
 constexpr std::int64_t kBackupTrips = 60;
 // The size on the wire of each entry of a burst.
 constexpr std::uint64_t kBurstEntryBytes = 32;
@@ -91,7 +95,7 @@ void LinkWatch::on_operation(const Operation& operation) {
   }
   if (operation.kind == OperationKind::kBackup) {
     ++backups_;
-    // Other clients share the link on which the backup arrives.
+    // Other clients share the link on which the backup arrives, so their calls get more time too.
     busy_until_ = std::max(busy_until_, now()) + time_for(load_ * 13 / 10);
     backup_due_ = due_after(now()) + trip_ * kBackupTrips;
   }
@@ -100,7 +104,8 @@ void LinkWatch::on_operation(const Operation& operation) {
 void LinkWatch::add_load(std::uint64_t bytes) {
   load_ += bytes;
   recent_load_ += bytes;
-  // All readers may use the link from one machine.
+  // All readers might read from the same machine, so its link may have to carry the entry once for
+  // each of them.
   const std::int64_t hops = kHops + static_cast<std::int64_t>(readers_);
   busy_until_ = std::max(busy_until_, now()) + time_for(bytes) * hops;
   if (now() < disturbed_until_) excused_bytes_ += bytes * kCopiesAfterFault;
@@ -125,7 +130,8 @@ void LinkWatch::on_event(const sim::TraceEvent& event) {
     if (readers_ > 0 && load_ > load_before_readers_ && words[1] == word(Outcome::kOk))
       awaited_.push_back({event.at, words[2]});
   } else if (event.kind == EventKind::kListening && largest_entry_ != 0) {
-    // Only a link that the world has slowed down during the run explains the change.
+    // The listener has picked a new upstream.  The extra bytes that this costs are excused only if
+    // a link has become slow during the run.
     if (network_.bandwidth_from != Duration() && now() >= Instant() + network_.bandwidth_from)
       has_changed_upstream_ = has_changed_upstream_ | sim::NodeSet::of(event.node);
   } else if (event.kind == EventKind::kCanvassing && failover_) {
@@ -134,7 +140,8 @@ void LinkWatch::on_event(const sim::TraceEvent& event) {
     check_canvass(event.node);
   } else if (event.kind == EventKind::kElectionLost && network_.bandwidth_node == 0 &&
              static_cast<Failure>(event.words.begin()[1]) == Failure::kDeadline) {
-    // Without a slower member, no candidate lacks chosen entries.
+    // Unless one member has a slower link, no candidate lacks chosen entries, so no election has a
+    // reason to miss its deadline.
     object(properties::kTimely, event.node, "an election is given up although its links work");
   } else if (event.kind == EventKind::kElected) {
     check_failover();
@@ -156,7 +163,8 @@ void LinkWatch::on_client_event(const sim::TraceEvent& event) {
 
 void LinkWatch::on_point(NodeId id, Point point) {
   if (point == Point::kDisconnected) large_frames_.clear();
-  // A connection that ends only when the lost coordinator is back does not count.
+  // A survivor has noticed the failure only if its connection ends within a round trip.  One that
+  // ends later, when the lost coordinator is back, does not count.
   if (failover_ && point == Point::kDisconnected && now() - failover_->since <= trip_)
     failover_->noticed = failover_->noticed | sim::NodeSet::of(id);
 }
@@ -169,7 +177,8 @@ void LinkWatch::on_life(const sim::LifeNote& note) {
   if (note.moment != sim::LifeMoment::kKilled && note.moment != sim::LifeMoment::kPowerLost) return;
   std::erase_if(open_calls_, [&](const auto& call) { return call.second.at == note.node; });
   const bool was_coordinator = coordinator_ == note.node;
-  // A client may wait for the silence of the lost machine before it asks another.
+  // A client may have to wait for a timeout before it gives up on the lost machine and asks
+  // another, so calls get more time.
   disturb(kStartTime + trip_ * kAppendTrips);
   if (!was_coordinator) return;
   coordinator_.reset();
@@ -217,12 +226,14 @@ void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel l
   }
 }
 
-// An urgent frame may wait for a link's window and for the queue of another connection.
+// Returns the time allowed for an urgent frame, such as a heartbeat.  It may have to wait behind a
+// window of its own link, and behind the queued bytes of another connection.
 Duration LinkWatch::urgent_time() const {
   return trip_ * 4 + Duration::milliseconds(300) + time_for(sim::Streams::kQueuedBytes * 2);
 }
 
-// A link that has just become slow still has the window of its fast time, so it is left out.
+// Checks that heartbeats arrive in time.  Runs in which a link suddenly becomes slow are left out,
+// because that link still has the large window from when it was fast.
 void LinkWatch::on_delivered(NodeId to, const Frame& frame) {
   if (frame->size() >= kLargeFrameBytes) large_frames_.erase({to, hash_bytes(*frame)});
   if (frame->size() > 1 << 10 || network_.bandwidth_from != Duration()) return;
@@ -283,7 +294,8 @@ void LinkWatch::check_readers() {
              ", although the links have had time for all entries");
 }
 
-// A writer sends each of its entries once, and each reader and backup gets each entry once.
+// Checks the traffic of the clients.  A writer should send each of its entries once, and each
+// reader and each backup should get each entry once.
 void LinkWatch::check_client_bytes() {
   const int machines = members_in(host_.world.options(), host_.options);
   const NodeId clients = sim::node_at(static_cast<unsigned>(machines));
@@ -312,8 +324,9 @@ void LinkWatch::check_client_bytes() {
   }
 }
 
-// A survivor that misses the end of its connection waits for the election timeout, and for a pause
-// of up to the same length.
+// Checks that a new coordinator is elected in time.  A survivor that has not seen its connection
+// end gets more time, because it waits for the election timeout, and then for a pause of up to the
+// same length.
 void LinkWatch::check_failover() {
   if (!failover_) return;
   const ClusterOptions& options = host_.options;
@@ -328,7 +341,8 @@ void LinkWatch::check_failover() {
              " after a kill; round trips of " + text_of(trip_) + " explain " + text_of(allowed));
 }
 
-// The other survivor answers at once, and a canvass must not wait for the lost coordinator.
+// Checks that a canvass during a failover ends quickly.  The other survivor answers at once, and
+// the candidate must not wait for the lost coordinator's answer.
 void LinkWatch::check_canvass(NodeId id) {
   const auto began = canvasses_.extract(id);
   if (began.empty()) return;
@@ -347,12 +361,14 @@ std::uint64_t LinkWatch::received_by(NodeId id) const {
   return received;
 }
 
-// Each disk of a machine needs each entry once.
+// Checks that a machine receives each entry only about once.  The count starts again when it loses
+// its disk.
 void LinkWatch::check_bytes(NodeId id) {
   const std::uint64_t received = received_by(id) - received_before_wipe_[id];
   // The handshakes and questions of a start count as kStartTime of idle traffic.
   const auto seconds = static_cast<std::uint64_t>((now() + kStartTime).ns() / 1'000'000'000);
-  // A new upstream that is behind a listener sends its own last entry, to compare their logs.
+  // If a listener's new upstream has fewer entries than the listener, it sends its own last entry
+  // so that the two logs can be compared.  That allows for one more entry.
   const std::uint64_t compared = has_changed_upstream_.contains(id) ? largest_entry_ : 0;
   if (received <=
       (load_ + compared) * 13 / 10 + excused_bytes_ + calls_ * kCallBytes + seconds * kIdleBytes)

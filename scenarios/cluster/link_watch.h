@@ -117,7 +117,8 @@ class LinkWatch {
   // The bytes that each machine had received when it last lost its disk.
   std::map<NodeId, std::uint64_t> received_before_wipe_;
   std::uint64_t calls_ = 0;
-  // The links have carried all entries by this time, and the cluster has got over its last fault.
+  // The times by which the links should have carried all entries, and by which the cluster should
+  // have got over its last fault.
   Instant busy_until_;
   Instant disturbed_until_;
   std::map<std::uint64_t, Call> open_calls_;
@@ -125,7 +126,8 @@ class LinkWatch {
   std::optional<Failover> failover_;
   // When each member's canvass began, during a failover.
   std::map<NodeId, Instant> canvasses_;
-  // When each heartbeat on its way, and each request for a promise, was sent: by receiver and hash.
+  // When each heartbeat that has not arrived yet, and each request for a promise, was sent.  The
+  // key is the receiver and the hash of the frame.
   std::map<std::pair<NodeId, std::uint64_t>, Instant> heartbeats_;
   std::map<std::pair<NodeId, std::uint64_t>, Instant> requests_;
   std::map<NodeId, Writes> writes_;

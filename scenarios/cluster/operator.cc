@@ -384,7 +384,8 @@ bool Operator::move_all(sim::NodeSet moved) {
       wanted,
       [&](ClusterClient& client, std::uint64_t op) {
         auto list = protocol_client::move_all(client, file, old, change_control());
-        // A list without addresses leaves them to the files, so the command need not change it.
+        // If the member list has no addresses, those in the configuration files apply, so the
+        // command need not change the list.  The judge is then told to expect no change.
         if (list && list->version == 1 && judge() != nullptr) judge()->began(op, {});
         // The command leaves out members that do not answer, so an incomplete list counts as a
         // failure.

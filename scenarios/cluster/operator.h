@@ -48,7 +48,7 @@ class Operator {
   // Sometimes calls finish_upgrade(), so that other commands come both before and after it.
   void consider_finish();
 
-  // Stores roles in the log that leave the contractor out.
+  // Stores roles in the log that give Certificate::kContractor no permission.
   bool revoke_in_log();
   // Revokes the key of `who`, or takes that back.
   bool set_revoked(Certificate who, bool is_revoked);
@@ -56,7 +56,8 @@ class Operator {
   // Adds `count` machines, from `first` on.  `replaced` is 0 if no member leaves.
   bool add(NodeId first, std::uint32_t count, NodeId replaced);
 
-  // Takes the old addresses from all machines, unless one was renumbered before, and restarts them.
+  // Gives all machines new addresses and restarts them, unless a machine has got a new address
+  // before.
   bool renumber_all();
   // Runs `holdfast member move --all`.  Succeeds only if the `moved` members then have the
   // addresses of the files.

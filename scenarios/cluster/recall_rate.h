@@ -1,7 +1,9 @@
 #pragma once
 
-// For the judge `bounded`: a backlog of frames from boots that a member has not checked must not
-// prompt a recall each, because every recall causes three further frames.
+// For the judge `bounded`.  When a member gets a frame from a newly started process, it sends a
+// *recall*: a request that checks whether that process runs on an older copy of its disk.  A
+// backlog of such frames must not prompt one recall each, because every recall causes three further
+// frames.
 
 #include <cstdint>
 
@@ -11,8 +13,9 @@ namespace holdfast::scenarios {
 
 class RecallRate {
  public:
-  // Counts a recall of a member whose shortest pause before a repeated request is `resend_min`.
-  // Returns false if it has prompted more than a few for each of `machines` in a quarter of that.
+  // Counts a recall that a member has sent; `resend_min` is its shortest pause before a repeated
+  // request.  Returns false if it has sent more than kRecallsEach for each of `machines` within a
+  // quarter of `resend_min`.
   bool allows_one_more(Instant now, Duration resend_min, int machines) {
     if (now >= since_ + resend_min / 4) {
       since_ = now;
@@ -22,7 +25,8 @@ class RecallRate {
   }
 
  private:
-  // The member's clock may run faster than the world's, and a new boot asks again.
+  // One recall per machine is the rule.  More are allowed, because the member's clock may run
+  // faster than the world's, and because a member asks again after a restart.
   static constexpr std::int64_t kRecallsEach = 3;
 
   Instant since_;

@@ -11,7 +11,8 @@
 
 namespace holdfast::scenarios {
 
-// The process of either release, behind the handshake of its connections.
+// Wraps one boot of a member of either release.  It passes a frame on only if the sender and this
+// member would have got through the handshake of a real connection.
 class Rollout::Life final : public Process, private Network {
  public:
   Life(Rollout& rollout, Cluster& cluster, NodeId id, const Ports& ports, const MakeProcess& make)
@@ -31,14 +32,16 @@ class Rollout::Life final : public Process, private Network {
   void start() override { process_->start(); }
 
   void on_frame(const Frame& frame) override {
-    // A frame that the network has damaged is a copy, and a connection would not deliver it.
+    // The network damages a frame by making a changed copy, which has no recorded sender.  It is
+    // dropped, because a real connection would not deliver it.
     const auto found = rollout_.senders_.find(frame);
     if (found == rollout_.senders_.end()) return;
     const Peer sender = found->second;
     if (!rollout_.connects(sender, self())) return;
     const std::uint64_t unreadable = unreadable_frames();
     process_->on_frame(frame);
-    // A finish asks all members to confirm the newer format, which the earlier release refuses.
+    // `holdfast upgrade --finish` asks all members to confirm the newer format.  The earlier
+    // release is right to refuse that frame, so it is not reported.
     const bool may_be_finish = rollout_.has_newer_format_ && !sender.has_newer_list;
     if (unreadable_frames() == unreadable || may_be_finish) return;
     cluster_.judge_set().object(
@@ -70,7 +73,8 @@ class Rollout::Life final : public Process, private Network {
         .has_newer_list = list && list->format > release.newest_format()};
   }
 
-  // A format is in the memory of some member before it is in a frame or on a disk.
+  // Notes whether this member has a newer format.  Looking at its memory is enough, because a
+  // format is in the memory of some member before it is in a frame or on a disk.
   void note_format() {
     const Node* const node = cluster_.node(id_);
     if (node == nullptr || !node->is_open()) return;

@@ -21,7 +21,8 @@ std::shared_ptr<const RpcExchange> RpcClient::call(const std::string& method,
   request.has_deadline = calls_.below(4) != 0;
   // The delay ranges from that of a fast network to that of a client that reads slowly.
   request.delay = Duration::microseconds(std::int64_t{100} << calls_.below(9));
-  // A member with a lowered limit may read only one request of a stream in each round trip.
+  // A member with a lowered limit on streams might read only one request in each round trip, so the
+  // call gets one more round trip for each request.
   const auto* const stream = std::get_if<RpcExchange::Stream>(&request.request);
   if (stream != nullptr &&
       std::ranges::any_of(
@@ -75,6 +76,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
   std::vector<ClientCalls::Append> appends;
   const std::uint64_t batch_max = 1 + calls_.below(16);
   // Responses keep their order, so one request with the long default timeout delays all later ones.
+  // In most streams, therefore, every request has a short timeout.
   const bool has_timeouts = calls_.below(3) != 0;
   while (appends.size() < count) {
     protocol_server::RpcAppends& request = requests.emplace_back();

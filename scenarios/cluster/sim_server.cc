@@ -237,7 +237,8 @@ protocol_server::Server::Settings SimServer::server_settings() const {
             .hello = connection_options_.hello,
             .connection_limits = connection_options_.limits};
   }
-  // Simulated stores have no clock, so a finding gets the time of this start.
+  // Simulated stores have no clock, so the status reports this server's start as the time at which
+  // damage was found.
   const auto describe = [this, start_ms = host_.wall_ms()](protocol_client::MemberStatus& status) {
     if (node_.is_ready() && host_.has_found_damage()) status.damage_found_ms = start_ms;
   };

@@ -161,12 +161,14 @@ class SimServer final : private protocol_link::Journal,
   // Updates the connections to other members so that they match the node's current member list.
   void follow_members();
 
-  // The connections of a second process with this member's id, which no member calls.  It goes on
-  // calling the other members for as long as this process runs.
+  // Returns the network for a second process with this member's id, which runs on a copy of its
+  // disk.  No member calls the copy, but the copy keeps calling the other members for as long as
+  // this member's process runs.
   Network& network_of_copy();
   void switch_copy_off();
 
-  // Makes this newcomer answer like one whose file names no id, until it is offered its own.
+  // Makes this newcomer answer as if its configuration file named no id, until it is offered the id
+  // that it really has.
   void hide_id() { ports_.hide_id(true); }
 
   // Returns the address at which this member is connected to `member`.
@@ -219,7 +221,8 @@ class SimServer final : private protocol_link::Journal,
   sim::Streams streams_;
   // The calling ends of the connections from this machine to its own ports.
   sim::Streams loopback_;
-  // These stay open and unread for as long as the process runs.
+  // The connections that arrived while Host::is_mute was true.  They stay open and unread for as
+  // long as the process runs.
   std::vector<protocol_link::ConnectionPtr> unanswered_;
   protocol_link::Mesh mesh_;
   std::optional<protocol_link::Mesh> mesh_of_copy_;

@@ -54,8 +54,9 @@ Bounds blank_bounds() {
   return all;
 }
 
-// `node` loses its disk, boots, asks all members but member 1, and gets the member list from member
-// 2.  The orders of these frames would only multiply the states.
+// Adds steps in which `node` loses its disk, boots, asks all members but member 1, and gets the
+// member list from member 2.  They are scripted, because searching all orders of these frames would
+// only multiply the states.
 void lose_disk(std::vector<Command>& script, explore::Node node) {
   script.push_back(command(What::kWipe, node));
   script.push_back(command(What::kBoot, node));
@@ -358,8 +359,8 @@ void add_electors(std::vector<Configuration>& all) {
   survivors.links = explore::Links::kConnections;
   survivors.budget.alarms = 3;
   survivors.where.boots = 0b110;
-  // The goal allows fewer rounds than the election timeout has intervals, so a canvass that waits
-  // for member 1 misses it.
+  // The goal allows 5 rounds, while the election timeout lasts 10 heartbeat intervals.  So a
+  // canvass that waits for the dead member 1 misses the goal.
   all.push_back({.name = "failover",
                  .text = "as 'elector'; member 1 is down for good, and 2 and 3 have seen their "
                          "connections to it end",
@@ -437,7 +438,8 @@ std::vector<Configuration> all_configurations() {
   add_electors(all);
   add_damage(all);
   add_migration(all);
-  // Mesos has no marks.
+  // In Mesos, members do not remember the state of each other's disks (marks), so that is turned
+  // off.
   for (Configuration& each : all)
     if (each.name.starts_with("mesos_")) each.node_factory.keeps_marks = false;
   std::sort(all.begin(), all.end(), [](const Configuration& a, const Configuration& b) {

@@ -36,9 +36,9 @@ struct DiskImage {
   void apply(const WriteBatch& batch);
 };
 
-// Returns what the member's rebuild makes of `image` if damage destroys the records of all
-// `learned` positions but 0.  Those that are learned only in memory count as written, as they may
-// be at any time.
+// Returns the disk that a member rebuilds from `image` after damage has destroyed the records of
+// all `learned` positions except 0.  Positions that are learned only in memory are treated as
+// written, because the member could write them at any time.
 explore::Image rebuilt_image(const explore::Image& image, const std::vector<Interval>& learned);
 
 class CheckedStore final : public ExploredStore {

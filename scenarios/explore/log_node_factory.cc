@@ -67,10 +67,11 @@ class PointCollector final : public Tracer {
   std::set<Point>* reached_;
 };
 
-// A member pauses between two questions for another member's boot (Witness::ask_for_boot()).  In
-// the model checker, time passes only at an alarm, so an idle member would never ask again.  This
-// clock therefore skips the pause whenever another member turns out to have restarted.  It also
-// offers an alarm to a member that holds frames, so that a fair run lets the pause end.
+// A member holds back the frames of a restarted member until it has checked that member's disk, and
+// pauses between two requests for that check (Witness::ask_for_boot()).  In the model checker, time
+// passes only at an alarm, so an idle member would never ask again.  This clock therefore skips the
+// pause whenever another member turns out to have restarted.  It also offers an alarm to a member
+// that holds back frames, so that a fair run lets the pause end.
 class PauseClock final : public Clock {
  public:
   PauseClock(Clock& alarms, Duration pause) : alarms_(alarms), pause_(pause) {}
@@ -176,7 +177,8 @@ class LogActor final : public explore::Actor {
 
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
     if (sim::SimNonVoterNetwork::carries(frame)) return lines_.is_over(frame);
-    // After damage the member restarts, and may need an entry that it has now.
+    // Damage can destroy an entry that the member has now, so a frame that carries an entry can
+    // still matter later.
     if (damages_ && tells_entry(frame)) return false;
     switch (losses) {
       case explore::Losses::kNone:

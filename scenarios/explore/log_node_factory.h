@@ -72,7 +72,8 @@ struct LogNodeFactoryOptions {
   bool older_copies = false;
   // The format of the directories with which the members begin (make_older()).
   std::uint32_t format = kNewestFormat;
-  // See NodeOptions::keeps_marks.  Marks multiply the states with every restart.
+  // If true, members store the latest state of each other's disks that they have heard of
+  // (NodeOptions::keeps_marks).  That multiplies the search's states with every restart.
   bool keeps_marks = true;
   // The number of entries of each append at member 1.
   std::uint8_t run = 1;

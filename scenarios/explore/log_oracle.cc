@@ -280,7 +280,7 @@ class Trial {
     // words are for higher ids than the model checker uses.
     const Memory::List list{.members = w[2] >> 1, .digest = w[1]};
     self().version = version;
-    // The first list of a start is from the disk.  No event may have said that it is stored.
+    // A start reports the list from its disk first, so that list counts as stored.
     if (found_ && !std::exchange(has_found_list_, true))
       self().stored_version = std::max(self().stored_version, version);
     const auto [known, is_new] = memory_.lists.try_emplace(version, list);

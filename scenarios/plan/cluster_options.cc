@@ -367,7 +367,8 @@ void draw_first_formats(std::uint64_t seed, ClusterOptions& o) {
 ClusterOptions options_of_boot(const ClusterOptions& options, std::uint64_t key) {
   ClusterOptions o = options;
   if (options.settings_vary == 0) return o;
-  // The judges compute their bounds from the settings of the plan, so no value exceeds those.
+  // The judges compute their bounds from the settings of the plan, so values are only ever lowered
+  // here.
   const sim::KeyedRandom random(key);
   std::uint64_t draws = 0;
   const auto shift = [&] { return sim::below(random.draw(draws++), 3); };
@@ -447,7 +448,7 @@ std::string describe(const ClusterOptions& options) {
 }
 
 std::string set_option(ClusterOptions& options, std::string_view name, std::string_view value) {
-  // Users' plan files may have this limit, for which there is no code any more.
+  // This limit has no effect, but is accepted because users' plan files may contain it.
   if (name == "limit.flow_bytes") return "";
   std::string problem = "unknown setting";
   visit_options(options, [&](const Knob& knob, auto& field) {

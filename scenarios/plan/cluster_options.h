@@ -70,7 +70,8 @@ struct ClientSettings {
   std::int64_t compares = 0;
   std::int64_t check_ms = 0;
   std::int64_t outage_ms = 0;
-  // If 1, the machines begin with the earlier release of the class, if the test has one.
+  // If 1, the machines begin with the earlier release of the user's service class, if the test has
+  // one.
   std::int64_t upgrades = 0;
 
   // If 1, stores, links, servers and clients have the limits and timeouts of production, and not
@@ -93,7 +94,8 @@ struct ClusterOptions : NodeOptions {
   // this many bytes of table files hold only deleted records (see storage/leveldb_store.h).
   std::int64_t compact_after_erased = 10'000;
   std::int64_t compact_after_bytes = 8 << 20;
-  // The size of a run, and the size of the records between two summaries.
+  // The size of a batch of entries that the store keeps as one record, and how many bytes of
+  // records it writes between two summaries of its contents (see storage/leveldb_store.h).
   std::int64_t run_bytes = 1 << 10;
   std::int64_t summary_bytes = 2 << 10;
   // If 0, LevelDB runs without our leveldb::Env that syncs directories.  On a simulated disk that
@@ -187,8 +189,8 @@ struct ClusterOptions : NodeOptions {
 // magnitude.
 ClusterOptions draw_cluster_options(std::uint64_t seed);
 
-// Chooses the settings for long logs: runs, summaries, the scrub, freeing, the catch-up window and
-// the lowered limits.
+// Chooses the settings that matter in long logs: the store's batches and summaries, the scrub, the
+// freeing of disk space, the catch-up window and the lowered limits.
 void draw_long_log_options(std::uint64_t seed, ClusterOptions& options);
 
 // Lets about a tenth of the seeds begin with the directories of an earlier release.

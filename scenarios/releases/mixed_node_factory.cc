@@ -85,8 +85,9 @@ class ReplaceableActor final : public explore::Actor {
     return chained({.low = release_ == kToday ? 1u : 0u}, actor_->state_name());
   }
 
-  // Returns true if the frame can have no effect on this member any more.  On unordered links it
-  // may arrive after a restart, which a change of the release causes even if no crash is left.
+  // Returns true if the frame can have no effect on this member any more.  A change of the release
+  // restarts the member, even if the search's budget has no crash left.  On unordered links the
+  // frame can arrive after that restart, so a loss of the member's memory is always assumed.
   bool deaf_to(const Frame& frame, explore::Losses losses) const override {
     if (links_ == explore::Links::kUnordered) losses = std::max(losses, explore::Losses::kMemories);
     return actor_->deaf_to(frame, losses);

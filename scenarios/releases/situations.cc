@@ -71,7 +71,8 @@ void Situations::on_earlier_event(const sim::TraceEvent& event) {
   if (!member.ready) return;
   Directory& directory = directories_[event.node];
   directory.list_format = member.list_format;
-  // The migration of a directory also raises its stored format.
+  // The current code also raises the stored format, when it migrates a directory.  So that format
+  // shows a confirmation only if the current code has never opened the directory.
   if (event.kind == EventKind::kSettled && !directory.was_opened_by_current)
     directory.confirmed_format = member.stored_format;
   if (event.kind != EventKind::kAccepted) return;

@@ -1,7 +1,7 @@
 #pragma once
 
-// Counts the situations that the runs beside an earlier release exist for, so that a test can
-// require each of them.  It judges nothing.
+// Runs that mix an earlier release with the current code exist to reach certain situations.  This
+// class counts how often each occurs, so that a test can require all of them.  It judges nothing.
 
 #include <cstdint>
 #include <map>
@@ -42,7 +42,7 @@ class Situations final : public sim::Observer {
   struct Directory {
     // The format of the list that the earlier release had at its last event, or 0 for none.
     std::uint32_t list_format = 0;
-    // The newest format that the earlier release has confirmed in a finish.
+    // The newest format that the earlier release has confirmed for `holdfast upgrade --finish`.
     std::uint32_t confirmed_format = 0;
     bool was_opened_by_current = false;
     // True if the earlier release has voted after the current code last did.

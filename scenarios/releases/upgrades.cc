@@ -35,7 +35,7 @@ RunPlan draw_members(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-// Adds the operator's work to a plan.
+// Adds upgrades, downgrades and runs of `holdfast upgrade --finish` to a plan.
 class Rolls {
  public:
   Rolls(RunPlan& plan, std::uint32_t earlier_format)
@@ -66,7 +66,8 @@ class Rolls {
  private:
   static NodeId node_of(std::uint64_t index) { return sim::node_at(static_cast<unsigned>(index)); }
 
-  // Installs the other release.  With `arg` 0, that runs only after the next restart.
+  // Installs the release that the machine does not have now.  If `arg` is 0, the machine runs it
+  // only after its next restart.
   void install(std::uint64_t index, Duration at, std::uint32_t arg) {
     upgraded_[index] = !upgraded_[index];
     const auto kind = upgraded_[index] ? OperationKind::kUpgrade : OperationKind::kDowngrade;
@@ -103,7 +104,8 @@ class Rolls {
       if (sim::chance(key.draw(index), 400'000)) install(index, Duration(), 0);
   }
 
-  // The last of these finishes begins so shortly before `end` that an upgrade may cut it short.
+  // Adds up to three runs of `holdfast upgrade --finish` by the earlier release.  The last one
+  // begins so shortly before `end` that an upgrade can cut it short.
   void finish_earlier(Duration end, const KeyedRandom& key) {
     const auto format = [&](std::string_view name, std::int64_t least) {
       return static_cast<std::uint32_t>(
@@ -122,7 +124,8 @@ class Rolls {
            format("last", 3));
   }
 
-  // In some runs one machine fails before, and stays down until the faults end.
+  // Upgrades all machines at `at`.  In some runs one machine crashes before that, and stays down
+  // until the faults end.
   void upgrade_all(Duration at, const KeyedRandom& key) {
     const std::uint64_t absent = sim::below(key.at("absent").draw(), nodes_ * 2);
     for (std::uint64_t index = 0; index < nodes_; ++index) {
@@ -135,7 +138,8 @@ class Rolls {
     }
   }
 
-  // Afterwards one machine loses its disk, and comes back with the earlier release by mistake.
+  // Finishes the upgrade to the current code at `at`.  Afterwards one machine loses its disk, and
+  // comes back with the earlier release by mistake.
   void finish_current(Duration at, const KeyedRandom& key) {
     finish(at, kNewestFormat);
     const Duration lost = at + (length_ - at) / 2;
@@ -180,7 +184,8 @@ RunPlan draw_upgrades(const Release& release, std::uint64_t seed, sim::Profile p
   const KeyedRandom key = KeyedRandom(seed).at("upgrades");
   ClusterOptions& cluster = plan.cluster;
   cluster.store = StoreKind::kLevelDb;
-  // The earlier release stores no list when it initialises a log by itself.
+  // The earlier release stores no member list when it initialises a log by itself, so such a log
+  // begins in the oldest format.
   cluster.first_format =
       cluster.auto_initialise == AutoInitialise::kOn
           ? kUnstatedFormat

@@ -21,11 +21,13 @@ class HeardVotes {
   // Call when the disk of `voter` is lost or replaced.
   void forget(NodeId voter);
 
-  // Call when the disk of `voter` is copied; `log` has at least the records of that disk.  Returns
-  // a number above which the copy has a vote for no proposal.
+  // Call when the disk of `voter` is copied; `log` has at least the records of that disk.
+  // Proposals are numbered in the order in which they are made.  Returns a number such that the
+  // copy has no vote for any proposal with a higher number.
   std::uint64_t on_copy(NodeId voter, const LogImage& log);
 
-  // True if `witness` has heard, in this `life`, of a vote of `voter` for a proposal after `since`.
+  // True if `witness`, during its boot number `life`, has heard that `voter` voted for a proposal
+  // with a number above `since`.
   bool has_heard(NodeId witness, std::uint64_t life, NodeId voter, std::uint64_t since) const;
 
  private:
@@ -35,7 +37,8 @@ class HeardVotes {
     // The latest proposal for which the proposer had voted when it made this one.
     std::uint64_t voted_before = 0;
     sim::NodeSet voters{};
-    // Later numbers, for the members whose disks were copied before they voted.
+    // If a member's disk was copied before it voted for this proposal, the copy lacks that vote.
+    // So for this member the proposal gets a higher number, as if it had been made after the copy.
     std::map<NodeId, std::uint64_t> later{};
 
     std::uint64_t number_for(NodeId voter) const {
@@ -47,7 +50,8 @@ class HeardVotes {
   // The recent proposals, by ballot and position.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Proposal> recent_;
   std::map<NodeId, std::uint64_t> voted_;
-  // By voter and witness: the life of the witness, and the latest proposal.
+  // For each voter and witness: the witness's boot number, and the number of the latest proposal
+  // for which it has heard of the voter's vote.
   std::map<std::pair<NodeId, NodeId>, std::pair<std::uint64_t, std::uint64_t>> heard_;
 };
 

@@ -55,8 +55,9 @@ class OlderCopies {
   // that a fault has kept the witnesses from answering the suspect member `id` in time.
   void gave_up_waiting(NodeId id);
 
-  // Call when member `id` has read its disk at a start.  It stays a witness only of what `durable`
-  // shows.  Later its disk proves nothing, because it may have marked a boot of the copy itself.
+  // Call when member `id` has read its disk at a start.  It stays a witness against an older copy
+  // only if its stored metadata, `durable`, shows a later state than that copy.  This must be
+  // decided now, because later the metadata may describe a boot of the copy itself.
   void on_restored(NodeId id, const Metadata* durable);
 
   // Requires: is_suspect(id).
@@ -84,7 +85,8 @@ class OlderCopies {
     // The version of the list on the copy.
     std::optional<std::uint64_t> version;
 
-    // True if another member's metadata `stored` has a mark of `owner` that is later than the copy.
+    // True if another member's metadata, `stored`, remembers a later state of the disk of `owner`
+    // than this copy holds.
     bool is_older_than_mark(NodeId owner, const Metadata* stored) const;
   };
 

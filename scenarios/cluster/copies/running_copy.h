@@ -25,8 +25,8 @@ class SecondProcess final : Network, Disk, Random, Tracer {
                 std::uint64_t seed,
                 StackPool& stacks);
 
-  // For a cloned machine.  The other members call only the listed address, so it hears nothing.
-  // Returns the frames that it sends while it starts and tries to get elected.
+  // Simulates a cloned machine.  The other members call only the original's address, so the clone
+  // hears nothing.  Returns the frames that it sends while it starts and tries to get elected.
   SentFrames run_alone();
 
   // These three are for an empty machine that has taken over the address of the original.  It hears

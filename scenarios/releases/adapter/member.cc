@@ -1,6 +1,6 @@
-// A member of the earlier release for the simulator, with that release's application; and the entry
-// of the plug-in.  In this folder, names in `holdfast` and headers in angle brackets are those of
-// that release.
+// Runs a member of the earlier release in the simulator, with that release's test application.
+// This file also has the plug-in's entry point.  In this folder, names in `holdfast` and headers in
+// angle brackets are those of that release.
 
 #include <algorithm>
 #include <cstdint>
@@ -23,7 +23,8 @@
 #include "scenarios/releases/adapter/node_factory.h"
 #include "scenarios/releases/adapter/notebook_ports.h"
 
-// For the text of a failed check.  The release's own definition needs most of its simulator.
+// The release's application needs this function for the text of a failed check.  It is defined
+// here, because the release's own definition would pull in most of that release's simulator.
 std::string holdfast::scenarios::to_string(const scenarios::Operation& operation) {
   return "operation of kind " + std::to_string(static_cast<int>(operation.kind));
 }
@@ -76,7 +77,8 @@ scenarios::Application::Settings application_settings(
   return application;
 }
 
-// A store with its files, which the jobs of a disk may use after the member's end.
+// Keeps a store and its files alive together, because disk jobs can still use them after the member
+// has ended.
 struct OwningStore {
   explicit OwningStore(std::shared_ptr<plug::Files> its) : files(std::move(its)) {}
 
@@ -86,7 +88,8 @@ struct OwningStore {
 
 std::shared_ptr<ReplicaStore> make_store(const plug::Settings& settings,
                                          std::shared_ptr<plug::Files> files) {
-  // The release also verifies the summaries that the current code has written.
+  // With `verifies_at_start`, the earlier release also checks the summaries of the store's contents
+  // that the current code has written.
   storage::LevelDbOptions options{.verifies_at_start = true};
   take(settings, "write_buffer_bytes", options.database.write_buffer_bytes);
   take(settings, "compact_after_erased", options.compact_after_erased);
@@ -201,8 +204,8 @@ class Member final : public plug::Member {
     act([&] { application_.spawn(body); });
   }
 
-  // The first step of a finish gives the founders their addresses.  Returns true if the log has a
-  // list afterwards.
+  // Stores the first member list, with the founders' addresses, as the first step of `holdfast
+  // upgrade --finish` does.  Returns true if the log has a list afterwards.
   bool store_first_list() {
     if (node_.members().list()) return true;
     std::vector<ListedMember> goal = node_.members().describe().members;
