@@ -210,7 +210,7 @@ int simulator_main(int argc,
   }
   note_interrupts();
   const int code = actions.at(chosen)();
-  // The exit code stays the result of the runs.
+  // A failure to print causes only a warning, so that the exit code still gives the runs' result.
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     print_error("warning: the report is incomplete, because standard output cannot be written\n");
   return code;

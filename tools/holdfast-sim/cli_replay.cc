@@ -121,7 +121,8 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
           [&command] { command.verbosity = Verbosity::kQuiet; },
           "print only the run's fingerprint")
       ->excludes(trace);
-  // A shortened report names this flag beside the command that replays it.
+  // --verbose has no effect here.  It is accepted because a shortened failure report recommends it
+  // right beside the `replay` command line, so users will add it to that line.
   replay.add_flag_callback(
       "--verbose", [] {}, "print the whole timeline, which is the default");
   add_event(

@@ -87,8 +87,8 @@ bool names_only_files(const std::vector<std::string_view>& line) {
   return line[0] == "#" && (line[1] == "include" || (line[1] == "pragma" && line[2] == "once"));
 }
 
-// A literal with a numeric escape is not joined, because the escape would absorb digits of the next
-// literal.
+// Returns true if `token` is a string literal to which a following literal can be joined.  One with
+// a numeric escape cannot be, because "\x1" "2" does not mean the same as "\x12".
 bool can_be_continued(std::string_view token) {
   if (!token.starts_with('"')) return false;
   for (std::size_t at = token.find('\\'); at < token.size() - 1; at = token.find('\\', at + 2))

@@ -15,8 +15,9 @@
 
 namespace holdfast::testing {
 
-// GoogleTest shows only the text of a failure.  So this function prints that of a success, which
-// says how much was tested and what was turned off.
+// Converts `result` to an assertion's result.  GoogleTest prints an assertion's text only if it
+// fails, so this function prints the text of a success itself.  That text says how much was tested
+// and what was turned off.
 inline ::testing::AssertionResult holds(const Result& result) {
   if (result.passed) std::cout << result.text << std::flush;
   return ::testing::AssertionResult(result.passed) << "\n" << result.text;

@@ -86,7 +86,8 @@ inline rc::Gen<std::vector<std::string>> any_roll() {
   });
 }
 
-// Generates calls and faults.  For a service with upgrades_from(), half of the cases have a roll.
+// Generates calls and faults.  For a service with upgrades_from(), half of the cases also have a
+// rolling upgrade (any_roll()).
 inline rc::Gen<std::vector<std::string>> any_lines(const Definition& simulation) {
   using Lines = std::vector<std::string>;
   auto lines = rc::gen::container<Lines>(

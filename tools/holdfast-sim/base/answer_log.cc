@@ -43,7 +43,8 @@ std::string first_other_answer(const std::string& first, const std::string& seco
   const auto [one, other] = std::ranges::mismatch(ones, others);
   if (one == ones.end() || other == others.end()) return "";
   const std::size_t tab = one->find('\t');
-  // If the requests differ, the runs have parted earlier.
+  // The text before the tab is the request.  If even the requests differ, the two runs diverged
+  // before this answer, so the answer explains nothing.
   if (tab == std::string::npos || !other->starts_with(one->substr(0, tab + 1))) return "";
   return fmt::format("the first answer that differs is to {}\n  first   {}\n  second  {}",
                      one->substr(kAnswerMark.size(), tab - kAnswerMark.size()),

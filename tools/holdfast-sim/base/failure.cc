@@ -28,7 +28,9 @@ std::string check_in(std::string_view said) {
   return "";
 }
 
-// The library's own judges have one rule each, and their wording follows the details of the run.
+// Returns true if one of holdfast's own checks, not a user's, found the violation.  Each of those
+// checks has only one rule, and its message varies with the details of the run, so the message is
+// not used to tell failures apart.
 bool is_of_library(const ViolationRecord& found) {
   constexpr std::array kFolders{"properties/", "scenarios/"};
   // Users' own checks are raised from these folders.
@@ -56,8 +58,9 @@ std::string without_quoted(std::string_view text) {
   return rest;
 }
 
-// Words with a digit, and single letters such as keys, count as values.  The result is a set,
-// because a list in an objection gets shorter with the run.
+// Returns the distinct words of a violation's message, sorted.  Words with a digit and single
+// letters (such as keys) are left out, because they are values that differ between runs.  Repeated
+// words count once, because a list in the message gets shorter when the run is shrunk.
 std::string words_of(std::string_view text) {
   std::set<std::string_view> words;
   while (!text.empty()) {
@@ -69,7 +72,8 @@ std::string words_of(std::string_view text) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
-// Only the first line counts.  The others are details, or further objections.
+// Returns FailureName::objection.  Only the first line of the violation's message is used, because
+// the other lines hold details or further complaints.
 std::string objection_of(const ViolationRecord& found) {
   if (is_of_library(found)) return "";
   const std::string line = printable_line(found.text.substr(0, found.text.find('\n')));

@@ -25,8 +25,8 @@ struct FailureName {
   // The source location of the check that failed, as FILE:LINE.  Empty if the process died without
   // naming a check.
   std::string check;
-  // One check of a user may have several rules.  This tells them apart by the words of the
-  // objection, without the numbers and quoted values, which differ from run to run.
+  // A user's check can have several rules, and this field tells them apart.  It holds the words of
+  // the check's error message, without the numbers and quoted values, which differ between runs.
   std::string objection = {};
 
   auto operator<=>(const FailureName&) const = default;

@@ -1,6 +1,7 @@
 #pragma once
 
-// What a profile of faults or a user's test turns off, so that reports can name it.
+// A fault profile or a user's test can turn off checks ("judges") and other parts of a test.  These
+// functions list what is off, so that a report can say what was not tested.
 
 #include <string>
 #include <string_view>

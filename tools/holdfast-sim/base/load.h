@@ -32,15 +32,17 @@ tl::expected<std::vector<std::string>, std::string> list_files(const std::string
                                                                std::string_view begin,
                                                                std::string_view end);
 
-// Returns a message if `record`, a whole run of the file at `path`, should have the fingerprint
-// (the hash of all events) that the file records, and has another.  Fingerprints are compared if
-// the plan is unedited and was recorded with the same source hash (real/program/build.h).  A user's
-// code may pass with any fingerprint, because a fix can be outside that hash.
+// Checks that a replay was identical to the recorded run.  `record` is the result of replaying the
+// plan file at `path` to its end.  Returns a message if its fingerprint (the hash of all events)
+// differs from the one in the file.  The two are compared only if the plan is unedited and was
+// recorded with the same source hash (real/program/build.h).  A run of a user's code that now
+// passes is not compared, because the user's fix can be in code that this hash does not cover.
 std::string divergence_from(const scenarios::PlanFile& file,
                             const std::string& path,
                             const SeedRecord& record);
 
-// Returns the line by which a plan file says that its run is meant to be undecided like this one.
+// A run is undecided if it neither passed nor failed.  Returns the comment line with which a plan
+// file declares that its run is expected to be undecided in the same way as `record`.
 std::string undecided_comment(const SeedRecord& record);
 
 // Returns true if the run is undecided, and so has tested nothing, unless `what` is a plan file

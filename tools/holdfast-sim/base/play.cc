@@ -72,7 +72,8 @@ void Player::repeat(const RunPlan& plan, const Hooks& hooks, SeedRecord& record)
   // identical.
   const bool must_repeat = record.failed() && !choice_.subject->runs_log();
   if (lot >= kTwiceOfHundred && !must_repeat) return;
-  // Only a new process shows the static variables of a user's class.
+  // Runs in one process share the static variables of a user's class, so only a new process reveals
+  // that a run depends on them.  For such a class, every repeated seed also runs in a new process.
   const bool is_class = choice_.subject->kind() == scenarios::Subject::Kind::kStateMachine;
   std::optional<FreshRun> fresh;
   if (repeats_ == Repeats::kSome && lot < (is_class ? kTwiceOfHundred : kAfreshOfHundred))
@@ -106,7 +107,8 @@ void Player::play_again(const RunPlan& plan,
   if (!record.divergence.empty() && subject.has_user_code()) record.divergence += kUserCausesAfresh;
 }
 
-// Returns "" without a user's code, since the events then say more.
+// Runs the plan and returns the answers that its clients got.  Returns "" if no user's code is
+// tested, because the run's events then explain a difference better.
 std::string Player::answers_of(const RunPlan& plan) {
   if (!subject_of(plan).has_user_code()) return "";
   AnswerLog answers;

@@ -21,9 +21,9 @@ namespace holdfast::tools {
 // Selects which runs are repeated.
 enum class Repeats : std::uint8_t {
   kNone,
-  // Repeats 5% of the seeds in the same process, and a fifth of those also in a new process; for a
-  // user's service or state machine, all of those.  The seed itself determines whether it is
-  // repeated.
+  // Repeats 5% of the seeds in the same process, and a fifth of those also in a new process.  When
+  // a user's service or state machine is tested, the whole 5% also run in a new process.  The seed
+  // itself determines whether it is repeated.
   kSome,
   // Like kSome, but never uses a new process.  For programs that have no `replay` command.
   kSomeHere,

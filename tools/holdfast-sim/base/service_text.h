@@ -38,13 +38,13 @@ struct ServiceMessage {
   };
 
   Kind kind = Kind::kHello;
-  // Unique in a run.
+  // The id of the connection, which is unique within a run.
   std::uint64_t connection = 0;
   // An answer has the id of its request.  0 in a handshake.
   std::uint64_t id = 0;
   // A single line that is safe to print, such as "append 5d0e0c1a" or "written at position 17".
   std::string text{};
-  // Of a request: the arguments that `text` leaves out, each after ", ".
+  // For a request, this lists the arguments that `text` leaves out.  Each is preceded by ", ".
   std::string details{};
   Purpose purpose = Purpose::kQuery;
   // Of a write: the digest of the value that it asks for.

@@ -23,7 +23,7 @@ namespace {
 
 struct Debugged {
   scenarios::Cluster* cluster = nullptr;
-  // These three describe the run at the event.
+  // The next three strings describe the run at the event at which the debugger stops.
   std::string event;
   std::string state;
   std::string fibers;
@@ -103,7 +103,8 @@ HOLDFAST_FOR_GDB void holdfast_sim_break() {
   asm volatile("" : : : "memory");
 }
 
-// At the event gdb only reads these, because gdb 13 can call no function on a processor with AMX.
+// When gdb stops at the requested event, it reads these variables instead of calling the functions
+// below, because gdb 13 cannot call functions on a processor with the AMX extension.
 extern "C" {
 [[gnu::used, gnu::visibility("default")]] const char* holdfast_sim_event = "";
 [[gnu::used, gnu::visibility("default")]] const char* holdfast_sim_state_at_event = "";

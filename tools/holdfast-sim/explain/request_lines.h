@@ -31,7 +31,7 @@ namespace holdfast::tools {
 class RequestLines {
  public:
   struct Line {
-    // As given to on_frame().
+    // The index of this line in the timeline, which the caller passed to on_frame().
     std::size_t index = 0;
     Instant at;
     NodeId from;
@@ -43,7 +43,8 @@ class RequestLines {
 
   void on_event(const sim::TraceEvent& event);
 
-  // Returns true if the frame may get a line.  The caller then keeps its line `index` free.
+  // Returns true if select() might later return a line for this frame.  The caller must then
+  // reserve the line `index` of its timeline for it.
   bool on_frame(const sim::FrameNote& note, std::size_t index);
 
   std::vector<Line> select(const ViolationRecord& failure) const;
@@ -62,7 +63,7 @@ class RequestLines {
 
   struct Operation {
     std::vector<std::uint64_t> events;
-    // Of a write.
+    // For a write, this is the digest of the value that it writes.
     std::optional<std::uint64_t> digest;
     // Of a read or a barrier: the answer that it returned, as an index into `sent_`.
     std::optional<std::size_t> answer;
@@ -79,8 +80,9 @@ class RequestLines {
   Line line_for(const Sent& sent, bool concerns_failure) const;
 
   std::vector<Sent> sent_;
-  // Indices into `sent_`: by the hash of the frame, which a retransmission repeats, and of the
-  // unanswered requests by their connection and id.
+  // Both maps hold indices into `sent_`.  `by_hash_` finds a message by the hash of its frame, so
+  // that a retransmission is recognised.  `unanswered_` finds a request that has no answer yet by
+  // its connection and id.
   std::map<std::uint64_t, std::size_t> by_hash_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::size_t> unanswered_;
   // The answer that arrived last.

@@ -150,7 +150,8 @@ bool shows_damage(const std::string& event) {
          event.find(": EIO") != std::string::npos || event.find(": ENOSPC") != std::string::npos;
 }
 
-// Returns true for a line that decides what a service does from then on.
+// Returns true if the line shows a finished upgrade or a restore from a backup.  Both affect all
+// later behaviour of a service, so a shortened timeline prefers to keep them.
 bool sets_state(const std::string& line) {
   return line.find("holdfast upgrade --finish") != std::string::npos ||
          line.find("restored from a backup") != std::string::npos;

@@ -13,18 +13,26 @@
 
 namespace holdfast::tools {
 
-// Begins a last line of a timeline that has advice, which short reports keep.
+// A timeline can end with a line of advice, which begins with this text.  A short report keeps that
+// line.
 inline constexpr std::string_view kHintMark = "    hint: ";
 
 // The length of short_report(), unless the description of the violation alone takes most of it.
 inline constexpr std::size_t kShortReportLines = 25;
 
-// Returns at most `lines_max` lines of `timeline`, in their order.  In order of preference these
-// are: the events that `violation` names, the latest requests and answers that concern it, faults
-// and crashes (with a wiped node's last promise and its return as a voter), its other requests and
-// answers, the calls of clients (and their errors, if no request concerns `violation`) and the
-// events at the position that it names, the events of its node, and all others.  Among equals,
-// later lines are preferred.  If no line has the mark '*', the named events get it.
+// Returns at most `lines_max` lines of `timeline`, in their original order.  Lines are preferred in
+// this order, and among equals the later ones:
+//
+//   1. the events that `violation` names
+//   2. the latest requests and answers that concern the violation
+//   3. faults and crashes; for a node that lost its disk, also its last promise before the loss
+//      and its return as a voter
+//   4. the other requests and answers that concern the violation
+//   5. the calls of clients, and the events at a position that the violation names; also the
+//      clients' errors, if no request concerns the violation
+//   6. the other events of the node at which the violation was found
+//
+// If no line has the mark '*' yet, the events that `violation` names get it.
 std::string shorten_timeline(const std::string& timeline,
                              const ViolationRecord& violation,
                              std::size_t lines_max);

@@ -85,8 +85,8 @@ std::string story_of(const Shrunk& shrunk);
 // of its failure.
 std::string small_run_text(const Shrunk& shrunk);
 
-// Returns true if the failure is told in the log's events.  A failure of a user's own check is told
-// in the user's calls instead.
+// Returns true if the report should describe the failure with the protocol events of holdfast's
+// log.  If a user's own check has failed, the report lists the user's calls instead.
 bool shows_log_events(const Shrunk& shrunk);
 
 // Lists the settings that differ from their defaults, one per line.

@@ -225,7 +225,8 @@ class Story final : public sim::Observer, public sim::EventSink {
     lines_.push_back(line_of(at, std::to_string(id.value), what, text));
   }
 
-  // Shows the latest request that has asked for this vote.
+  // Adds the write request that led to `vote` to the timeline.  If several requests asked for that
+  // vote, the latest is shown.
   void tell_request_of(const sim::TraceEvent& vote) {
     const Position position{vote.words.begin()[0]};
     const Ballot ballot{vote.words.begin()[1]};

@@ -147,8 +147,8 @@ ExploreGuard::~ExploreGuard() {
   if (reporter_ > 0) wait_for(reporter_);
 }
 
-// The handler allocates memory.  If the heap is broken or locked, it is entered a second time, by
-// another fault or by SIGALRM, and then only exits.
+// This signal handler allocates memory, which goes wrong if the heap is corrupt or locked.  A
+// second fault or SIGALRM then enters the handler again, and that second call only exits.
 void ExploreGuard::on_signal(int signal, siginfo_t* info, void* context) {
   ExploreGuard& guard = *active_guard;
   explore::Activity& activity = guard.activity_;

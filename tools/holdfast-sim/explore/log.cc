@@ -71,8 +71,9 @@ nlohmann::ordered_json tried_json(const scenarios::ReplayVerdict& tried) {
           {"problem", tried.problem}};
 }
 
-// A schedule file states whether the members keep marks.  If it does not, they keep them only in
-// the configuration that is about marks.
+// Returns "on" if the members keep marks, or else "off".  A mark is what a member remembers about
+// another member's disk, to detect that the disk was replaced by an older copy.  If a replayed
+// schedule file lacks this setting, marks are on only in a configuration that tests older copies.
 std::string marks_of(const ModelSettings& settings, const Configuration& configuration) {
   const bool by_default = configuration.node_factory.keeps_marks &&
                           (!settings.is_replay || configuration.node_factory.older_copies);

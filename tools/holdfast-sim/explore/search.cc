@@ -25,8 +25,9 @@ namespace {
 
 using explore::Ending;
 
-// A user's budget can be too large by many orders of magnitude, and a test must end nevertheless.
-// The limit is on processor time, so that a busy machine does not change the verdict.
+// This is the default time limit for a search of a user's code.  A user can easily allow so many
+// events that the search would practically never end.  The limit counts processor time, so that a
+// busy machine does not change the verdict.
 constexpr Duration kTimeOfUsersSearch = Duration::seconds(120);
 
 int usage(const std::string& problem, std::string_view command = "explore") {

@@ -49,7 +49,8 @@ tl::expected<Merged, std::string> merge(const std::vector<std::string>& folders)
 // many are undecided, 15 if a kind of call never succeeded, and otherwise 0.
 int exit_code_of(const Merged& merged);
 
-// Applies shortfall_of() of tools/holdfast-sim/run/summary.h to the seeds of all shards.
+// Returns the reasons, if any, why the seeds of all shards together have tested too little.  See
+// shortfall_of() in tools/holdfast-sim/run/summary.h.
 Shortfall shortfall_of(const Merged& merged);
 
 // Returns examples of the failures in one class (FailureClass: failures with the same first

@@ -97,7 +97,8 @@ class Trace {
     name_track(kWorld, "faults");
     name_thread(kWorld, kEvents, "events");
     for (int node = 1; node <= picture_.nodes; ++node) {
-      // Queries of a trace select tracks by name, so the names stay as they were released.
+      // The track is called "replica", not "member", because earlier releases used that name and
+      // users' Perfetto queries select tracks by name.
       name_track(node, fmt::format("replica {}", node));
       name_thread(node, kEvents, "events");
       name_thread(node, kStatus, "status");

@@ -1,6 +1,7 @@
 #pragma once
 
-// The command `exec`, which another program performs (tools/testing/exec).
+// The command `exec`, which tests unmodified servers.  It is implemented by the separate program
+// holdfast-sim-exec (tools/testing/exec).
 
 #include <optional>
 #include <string>
@@ -10,7 +11,8 @@
 
 namespace holdfast::tools {
 
-// If the command line is `exec FILE ...`, this replaces the process, or returns an exit code.
+// If the command line is `exec FILE ...`, replaces this process with holdfast-sim-exec, and returns
+// an exit code only if that fails.  Returns nullopt for any other command line.
 std::optional<int> leave_for_exec(const std::vector<std::string>& words);
 
 // Describes the command for --help and the manual page.

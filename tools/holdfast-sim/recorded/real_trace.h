@@ -38,8 +38,8 @@ struct JudgeCommand {
   std::vector<std::string> notes;
   // The number of members.  Their ids are 1 to `members`.
   unsigned members = 3;
-  // The inputs that the user has no intention to give: "clients" for their notes, or the id of a
-  // member for its trace.
+  // The inputs that the user leaves out on purpose.  Each item is either "clients", for the
+  // clients' notes, or the id of a member, for that member's trace.
   std::vector<std::string> without;
   bool json = false;
 };

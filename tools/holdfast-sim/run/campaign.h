@@ -51,10 +51,10 @@ struct Campaign {
   std::function<std::string(const SeedRecord&)> excuse;
   // Optional.  Returns the text to print for a failed seed, instead of failure_text() in report.h.
   std::function<std::string(const FailedSeed&)> describe_failure;
-  // If true, a line is printed for each undecided seed.
+  // If true, a line is printed for each seed that is undecided (neither passed nor failed).
   bool names_undecided = false;
-  // If true, the campaign ends if its first few seeds are all undecided.  Such seeds are slow, and
-  // it is then all but certain that there will be too many.
+  // If true, the campaign ends early if its first few seeds are all undecided.  Such seeds are slow
+  // to run, and the campaign would almost certainly fail anyway for having too many of them.
   bool gives_up_if_undecided = false;
   OnInterrupt on_interrupt = OnInterrupt::kDropRuns;
   // Optional.  Called at intervals of `keep_every` with the result so far, so that the caller can

@@ -19,7 +19,8 @@ std::string today() {
 
 bool is_date(std::string_view text) {
   std::tm date{};
-  // timegm() turns an impossible date into another day, so the round trip detects it.
+  // timegm() turns an impossible date, such as February 30, into a valid one.  So a date is valid
+  // only if formatting it again gives the same text.
   return ::strptime(std::string(text).c_str(), "%Y-%m-%d", &date) != nullptr &&
          date_of(::timegm(&date)) == text;
 }

@@ -1,8 +1,9 @@
 #pragma once
 
-// Checks that the workload makes every public call and combines every two features
-// (`--gate-features`), and meets every refusal (`--gate-refusals`).  Code coverage cannot show
-// this: a bug may need two features in one run, although each line of both is reached in some run.
+// Checks that the simulated runs exercise enough.  With `--gate-features`, they must make every
+// public call and combine every two features.  With `--gate-refusals`, they must provoke the
+// reasons for which a server refuses a request.  Code coverage cannot show this: a bug may need two
+// features in one run, although each line of both is reached in some run.
 
 #include <cstdint>
 #include <map>
@@ -21,8 +22,8 @@ namespace holdfast::tools {
 struct ServiceMessage;
 
 // Observes the runs of one seed, and records which calls succeeded and which features took effect.
-// A feature counts only until the faults are healed, so that the simulator's final checks do not
-// complete a pair.
+// A feature counts only until the run's faults have ended.  Otherwise the simulator's own final
+// checks could supply the second feature of a pair.
 class FeatureObserver final : public sim::Observer {
  public:
   // Call before each run.  Sets `at_start` and `at_end` of `hooks`, but not `watcher`.
@@ -44,9 +45,9 @@ class FeatureObserver final : public sim::Observer {
 
  private:
   struct Request {
-    // The calls that a successful answer stands for.
+    // The calls that count as made if this request succeeds.
     std::vector<std::string_view> calls;
-    // The features that a successful answer shows.
+    // The features that count as exercised if this request succeeds.
     std::vector<std::string_view> features;
     bool is_append = false;
     bool is_answered = false;
@@ -59,7 +60,7 @@ class FeatureObserver final : public sim::Observer {
     int machines = 0;
     scenarios::Cluster* cluster = nullptr;
     bool is_healed = false;
-    // By connection and id.
+    // The clients' requests, by their connection and request id.
     std::map<std::pair<std::uint64_t, std::uint64_t>, Request> requests;
     // The words of the commands and gRPC calls in progress, by their numbers.
     std::map<std::uint64_t, std::string> commands;
@@ -90,7 +91,7 @@ class FeatureCoverage {
   // `taken` is the result of FeatureObserver::take() for one seed.
   void add(const std::string& taken);
 
-  // Lists the calls and pairs that no seed had, one per line.
+  // Lists the calls and the pairs of features that occurred with no seed, one per line.
   std::string missed() const;
 
   // Lists the refusals that no seed met and that are not rare, one per line.

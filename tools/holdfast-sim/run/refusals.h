@@ -1,7 +1,7 @@
 #pragma once
 
-// The reasons for which a server refuses a request.  Each is a coverage point of --gate-refusals,
-// and is recognised by a part of its message.
+// The reasons for which a server refuses a request.  --gate-refusals demands that the simulated
+// runs provoke them.  Each reason is recognised by a part of its error message.
 
 #include <span>
 #include <string_view>
@@ -10,7 +10,8 @@ namespace holdfast::tools {
 
 struct GatedRefusal {
   std::string_view words;
-  // If true, a thousand seeds may miss it, and the gate does not demand it.
+  // If true, even a thousand seeds might not provoke this refusal, so --gate-refusals does not
+  // demand it.
   bool is_rare = false;
 };
 

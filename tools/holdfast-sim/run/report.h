@@ -43,7 +43,8 @@ std::string failure_text(const FailedSeed& failed,
 // simulated hours in 91 seconds".
 std::string success_text(const Summary& totals, const scenarios::Subject& subject);
 
-// With Detail::kShort, the summary has statistics only if no failure counts.
+// Formats the totals of all runs.  With Detail::kShort, the statistics are left out if a seed has
+// failed, unless all failures are quarantined (known and tolerated).
 std::string summary_text(const Summary& totals, Detail detail);
 
 // A table with a label and a value in each row.  to_text() prints one line per row.

@@ -109,7 +109,7 @@ Rows short_figures_of(const Summary& totals) {
   return rows;
 }
 
-// One run alone cannot show that two runs differ.
+// A failure of determinism shows only when two runs are compared, so its replay needs --twice.
 std::string_view replay_flags(const FailedSeed& failed) {
   return failed.record.divergence.empty() ? "" : " --twice";
 }
@@ -169,7 +169,8 @@ std::string outcome_text(const Summary& totals) {
 Rows call_rows(const Summary& totals) {
   Rows rows;
   for (const auto& [name, ok, failed, unknown] : totals.calls) {
-    // The name of a call is one word.  What the test itself does to a service has several.
+    // A user's call has a name of one word.  So a name with a space is something that the test
+    // itself did to the service.
     if (name.find(' ') != std::string::npos) {
       rows.emplace_back(name, grouped(ok) + " times, staged by the test");
       continue;
@@ -180,7 +181,8 @@ Rows call_rows(const Summary& totals) {
             "{} ok, {} failed, {} unknown", grouped(ok), grouped(failed), grouped(unknown)));
   }
   for (const scenarios::ObservationCount& count : totals.observations) {
-    // The name of an observation is one word.  A program's refused system calls have several.
+    // An observation that a node reported has a name of one word.  A name with a space comes from
+    // the simulator, for example for a refused system call, and so does not get the prefix.
     rows.emplace_back(
         (count.name.find(' ') == std::string::npos ? "reported " : "") + count.name,
         fmt::format("{} times, in {} seeds", grouped(count.times), grouped(count.runs)));

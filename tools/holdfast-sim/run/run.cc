@@ -53,8 +53,8 @@ tl::expected<SteeringGoal, std::string> course_toward(const RunCommand& command)
 }
 
 // For --changed: returns the goal of preferring seeds that reach the coverage points (counters on
-// rare paths) in the changed source files.  A file without points is no error, because most changes
-// have such files, and many have no others.
+// rare paths) in the changed source files.  A file without points is no error, because most commits
+// touch such files, and many touch only such files.
 tl::expected<SteeringGoal, std::string> course_of_change(const RunCommand& command) {
   const auto list = read_text(command.changed, kListBytesMax);
   if (!list) return tl::unexpected("--changed: " + list.error());

@@ -79,7 +79,8 @@ std::vector<std::string> untested_calls(const Summary& totals) {
   }
   for (const scenarios::ObservationCount& count : totals.observations) {
     if (!count.is_required || count.times != 0) continue;
-    // Only the simulator's own observations have spaces in their names.
+    // A name with a space belongs to an observation of the simulator itself, not of a user's node,
+    // so it gets different advice.
     if (count.name.find(' ') != std::string::npos) {
       messages.push_back(
           fmt::format("'{}' never held in {}, so too little was tested; use more seeds, or see why "

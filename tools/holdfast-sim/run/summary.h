@@ -145,12 +145,13 @@ struct Shortfall {
   // kExitUnfinished if no seed was played or too many are undecided, kExitPoints if a kind of call
   // never succeeded or a required observation never occurred, and otherwise kExitPassed.
   int exit_code = kExitPassed;
-  // One message for each reason.  A single seed cannot be expected to have every call, so there its
-  // untested calls are named without an exit code.
+  // One message for each reason.  If only one seed was played, the calls that never succeeded are
+  // listed but do not affect `exit_code`, because one run cannot be expected to make every call.
   std::vector<std::string> lines = {};
 };
 
-// Every command and library call that plays many runs takes its verdict from here.
+// Decides whether the runs have tested enough.  Every command and library function that plays many
+// runs uses this function, so that they all reach the same verdict.
 Shortfall shortfall_of(const Summary& totals, sim::Profile profile);
 
 // Convert a summary to and from JSON, without `classes` and `failures`.  from_json() throws

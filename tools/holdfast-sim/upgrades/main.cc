@@ -19,7 +19,8 @@ namespace {
 
 using scenarios::Release;
 
-// scenarios/releases/CMakeLists.txt names the release.  Its version is the name of its scenario.
+// These identify the earlier release, which scenarios/releases/CMakeLists.txt selects.  The version
+// is also the name of the scenario that tests that release.
 constexpr const char* kVersion = HOLDFAST_RELEASE_VERSION;
 constexpr const char* kCommit = HOLDFAST_RELEASE_COMMIT;
 

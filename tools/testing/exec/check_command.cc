@@ -50,8 +50,9 @@ struct CommandEnd {
   int status = 0;
 };
 
-// Runs in a process of its own, which leads the command's process group.  Linux signals only a
-// direct child when the simulator dies, so this one passes that on to all the others.
+// Starts the user's command and writes its CommandEnd to `report`.  This function runs in a process
+// of its own, which leads the command's process group.  When the simulator dies, Linux signals only
+// its direct child, so this process then kills the whole group.
 [[noreturn]] void supervise(const ServerTest::CheckCommand& command, pid_t parent, int report) {
   ::setpgid(0, 0);
   ::signal(SIGHUP, [](int) { ::kill(0, SIGKILL); });
@@ -92,7 +93,8 @@ std::optional<CommandEnd> run(const ServerTest::CheckCommand& command,
       std::chrono::steady_clock::now() + std::chrono::nanoseconds(command.limit.ns());
   while (!end && std::chrono::steady_clock::now() < deadline && tools::interrupt_signal() == 0) {
     pollfd entry{report[0], POLLIN, 0};
-    // Nothing arrives if the command has killed its own process group.
+    // If the command has killed its own process group, the pipe closes without a report.  `end`
+    // then keeps the status SIGKILL.
     if (::poll(&entry, 1, 50) == 1)
       (void)!::read(report[0], &end.emplace(CommandEnd{0, SIGKILL}), sizeof *end);
   }
@@ -129,7 +131,8 @@ std::string input_of(const Call& call) {
 }
 
 bool is_idle(const ServerTest::CheckCommand& command) {
-  // A pipe shows what was read, also if the command opens /dev/stdin again.
+  // The input is a pipe, because reading consumes a pipe's bytes even if the command opens
+  // /dev/stdin again.  So any bytes that are left afterwards were not read.
   std::array<int, 2> in{};
   if (::pipe2(in.data(), O_CLOEXEC) != 0) return false;
   const std::string line = line_of({.number = 1, .name = "trial"});
@@ -162,7 +165,8 @@ testing::Check check_by_command(const ServerTest::CheckCommand& command) {
     if (end->error != 0)
       throw std::runtime_error(program + " cannot be run: " + std::strerror(end->error));
     if (end->status == 0) return std::nullopt;
-    // A script that fails with an exception exits with 1 too, but prints to its standard error.
+    // A script that dies of an exception also exits with 1, but prints only to standard error.  So
+    // the status 1 counts as an objection only if there is standard output.
     if (end->status != W_EXITCODE(1, 0) || output.empty())
       throw std::runtime_error(
           program +

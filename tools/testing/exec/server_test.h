@@ -19,12 +19,14 @@ struct ServerTest {
     std::string name;
     testing::Role role = testing::Role::kOther;
     std::vector<Words> commands = {};
-    // Exit statuses that promise that the call had no effect, and those that fail the run.
+    // `not_done` lists the exit statuses that guarantee that the call had no effect.  `wrong` lists
+    // those that make the run fail.
     std::set<int> not_done = {};
     std::set<int> wrong = {};
-    // If true, each command may be killed, and is then typed again.
+    // If true, the test sometimes kills a command of this call midway, and then runs it again.
     bool is_killed = false;
-    // If true, a client makes no such call while it makes another.
+    // If true, a client's machine runs at most one call with this flag at a time.  A call that
+    // would overlap with another fails at once.
     bool is_serial = false;
     // True if a command has the placeholder {node}.
     bool names_node = false;
@@ -44,18 +46,19 @@ struct ServerTest {
     bool has_placeholders = false;
   };
 
-  // This has all but `main`, `calls`, `judges` and `checks`.
+  // The fields `main`, `calls`, `judges` and `checks` are still empty; program_of() fills them in.
   testing::Program program;
   Words environment;
   // The default of PATH.  It has the folders of all programs that the test names.
   std::string path = "/usr/local/bin:/usr/bin:/usr/sbin";
-  // What each new disk gets, by absolute path.
+  // The files that are written to each new disk, by absolute path.
   std::map<std::string, File> files;
   std::vector<Words> first;
   Words server;
   std::set<int> wrong_for_server;
   std::vector<CallKind> calls;
-  // Either the name is set, or the command has words.
+  // The history of calls is checked either by the built-in check `check_name` or, if that is empty,
+  // by `check_command`.
   std::string check_name;
   CheckCommand check_command;
   posix::AfterFaults after_faults = posix::AfterFaults::kServe;

@@ -29,7 +29,8 @@ using testing::Role;
 constexpr int kTimeoutsPerCommand = 100;
 constexpr int kKilled = 128 + SIGKILL;
 constexpr const char* kWrongExit = "wrong_exit";
-// The first file says that a new disk has been filled, and the second that this is durable.
+// These are marker files.  kFilledMark says that a new disk has got its initial files, and
+// kSyncedMark that those files are durable.
 constexpr const char* kFilledMark = "/.filled";
 constexpr const char* kSyncedMark = "/.synced";
 
@@ -76,7 +77,8 @@ void write_files(const ServerTest& test, const ProgramContext& context) {
   }
 }
 
-// Fills a new disk, as a whole: after a crash within this, it begins again with an empty disk.
+// Gives a new disk its initial files, and on a server's machine runs the commands `test.first`.  If
+// the machine crashes before that is complete, the next boot erases the disk and starts over.
 void fill_disk(const ServerTest& test, ProgramContext& context) {
   const auto require = [](bool has_worked) {
     if (!has_worked) throw std::system_error(errno, std::system_category());
@@ -96,7 +98,8 @@ void fill_disk(const ServerTest& test, ProgramContext& context) {
   require(::syncfs(root) == 0 && ::creat(kSyncedMark, 0644) >= 0 && ::syncfs(root) == 0);
 }
 
-// After an error of the disk the process ends, and is started again.
+// Calls fill_disk().  If an injected disk error makes that fail, the process exits, so that the
+// simulator starts it again.  Any other file error aborts.
 void prepare_disk(const ServerTest& test, ProgramContext& context) {
   try {
     fill_disk(test, context);
@@ -116,7 +119,8 @@ void prepare_disk(const ServerTest& test, ProgramContext& context) {
   ::_exit(status);
 }
 
-// Returns the inputs of the call's key that `output` shows, in the form that the checks know.
+// Finds the written values of `key` in a read's `output`, and converts them to the form that the
+// built-in checks expect.  For the key "a", the value "a_12_" becomes "<12>".
 std::string inputs_in(const std::string& output, const std::string& key) {
   std::string inputs;
   for (std::size_t at = 0; (at = output.find(key + "_", at)) != std::string::npos;) {
@@ -131,7 +135,7 @@ void perform(const ServerTest& test,
              const ServerTest::CallKind& kind,
              ProgramContext& context,
              Call& call) {
-  // These statics are new in each boot of a machine.
+  // Each boot of a machine is a new process, so these statics start afresh at each boot.
   static std::once_flag has_disk;
   static std::mutex one_at_a_time;
   std::call_once(has_disk, [&] { prepare_disk(test, context); });
@@ -210,7 +214,8 @@ testing::Program program_of(const ServerTest& test) {
 
 posix::Executables executables_of(const ServerTest& test) {
   posix::Executables executables{test.inputs, test.after_faults};
-  // A read shows best that a node serves.  Another call, such as a ping, may need no data.
+  // This selects the calls that test whether a node works again after the faults.  Reads are
+  // preferred, because another call, such as a ping, might succeed without the node's data.
   for (const Role role : {Role::kRead, Role::kWrite, Role::kOther}) {
     for (const ServerTest::CallKind& kind : test.calls)
       if (kind.names_node && kind.role == role) executables.calls_at_node.push_back(kind.name);

@@ -29,7 +29,8 @@ namespace fs = std::filesystem;
 using Names = std::vector<std::string_view>;
 
 constexpr std::uint64_t kCopiedBytesMax = 16 << 20;
-// While a run is shrunk, it is taken for a crash after two minutes.
+// The limit for `check_timeout` stays below two minutes, because shrinking takes a run that lasts
+// so long for a crash.
 constexpr Duration kCheckTimeoutMax = Duration::seconds(100);
 constexpr const char* kCommandType = R"(a command such as ["redis-server", "--port", "7000"])";
 const Names kMachinePlaceholders{"id", "address"};
@@ -47,8 +48,8 @@ std::string search_path(const std::string& name) {
   return "";
 }
 
-// A version manager, such as pyenv, has scripts in a folder `shims`.  These need files that are not
-// shown, so the system's program takes their place.
+// A version manager, such as pyenv, puts wrapper scripts in a folder `shims`.  Those scripts need
+// files that the simulated machines cannot see, so the program in /usr/bin is used instead.
 std::string search_program(const std::string& name) {
   const std::string found = search_path(name);
   const bool is_shim =
@@ -119,7 +120,7 @@ class TestReader final : public real::ConfigReader {
     }
   }
 
-  // The same for the strings of an optional table.
+  // Like for_each(), but calls `take` for each key and string value of an optional table.
   void for_each_text(
       const std::string& name,
       const std::function<std::string(const std::string&, const std::string&)>& take) {
@@ -155,7 +156,8 @@ class TestReader final : public real::ConfigReader {
     return all;
   }
 
-  // Finds the program on this machine, and shows it to the simulated ones.
+  // Finds the program `word` on the real machine, makes it visible to the simulated machines, and
+  // replaces `word` by its path there.  Returns an error message, or an empty string.
   std::string show_program(std::string& word) {
     const bool is_searched = word.find('/') == std::string::npos;
     const std::string real_path = is_searched ? search_program(word) : (folder_ / word).string();

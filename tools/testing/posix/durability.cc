@@ -12,8 +12,8 @@
 namespace holdfast::testing {
 namespace {
 
-// A value is a call's input, the length of its padding, a colon and that padding.  The padding
-// follows from the rest, so any damage shows in the value itself.
+// A value consists of a call's input, the length of a padding, a colon and the padding.  The
+// padding is computed from the text before it, so a damaged value can be recognised on its own.
 std::string value_of(const std::string& input, std::uint64_t length) {
   std::string value = fmt::format("{}{}:", input, length);
   const std::uint64_t key = hash_bytes(value);
@@ -86,7 +86,7 @@ Program durability_test(const std::string& name, const OpenStore& open) {
 
   // Each boot is a new process, and so has its own copy of this state.
   const auto state = std::make_shared<State>();
-  // A put reads first, or it would cover up the loss of the previous value.
+  // A put reads the old value first, because overwriting it would otherwise hide that it was lost.
   const auto perform = [state](ProgramContext& context, Call& call) {
     const std::lock_guard lock(state->mutex);
     restart_on_disk_error(context, [&] {

@@ -1,7 +1,7 @@
 #pragma once
 
-// A ready test for a store on one machine: what was acknowledged is there after a loss of power at
-// any moment.
+// A ready-made test for a key-value store on one machine.  It checks that every acknowledged write
+// survives a loss of power at any moment.
 
 #include <functional>
 #include <memory>
@@ -11,8 +11,9 @@
 
 namespace holdfast::testing {
 
-// The test makes one call at a time.  Report an error by a std::exception, also when opening: after
-// an injected disk error the process is then started again, and otherwise the run fails.
+// Implement this interface for your store.  The test makes one call at a time.  Report an error by
+// throwing a std::exception, also when opening the store.  If the simulator has injected a disk
+// error, the process is then restarted; otherwise the run fails.
 class DurableStore {
  public:
   virtual ~DurableStore() = default;

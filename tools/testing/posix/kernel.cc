@@ -105,8 +105,9 @@ Instant Kernel::step(const Message& input) {
                     signal_info(static_cast<int>(input.numbers[1]), SI_USER, Process::kFirstId));
   tcp_.on_time();
   signals_.on_time();
-  // Some runtimes sleep for microseconds, fifty times in a row.  A step for each sleep would take
-  // most of a run's time, so the clock of a machine with executables may run a little ahead.
+  // Some language runtimes sleep for microseconds, fifty times in a row.  A simulator step for each
+  // sleep would take most of a run's time.  So on a machine that runs real executables, short
+  // sleeps end within this step, and the machine's clock runs ahead, at most to `horizon`.
   const Instant horizon = Instant::at(input.numbers[0]) + program_.timeout / kAheadParts;
   Instant alarm = threads_.run();
   for (;; alarm = threads_.run()) {
@@ -139,7 +140,8 @@ long Kernel::answer(const SystemCall& call) {
   if (!is_never_delayed(call.number)) {
     busy_ticks_ = 0;
     threads_.current().spins = 0;
-    // Go reads the clock so often that delays there would make it very slow.
+    // Go programs read the clock so often that random delays there would make them very slow.  So
+    // an executable's clock reading is only counted as a cost.
     if (call.number == SYS_clock_gettime && !threads_.process().is_first()) {
       threads_.charge(1);
     } else {
@@ -147,7 +149,8 @@ long Kernel::answer(const SystemCall& call) {
     }
   }
   if (is_write(call.number)) {
-    // A thread that writes does not poll, so its pauses do not grow.
+    // The pauses of a thread grow with `yields`, to slow down polling.  A thread that writes is
+    // doing real work, so its count starts again.
     threads_.current().yields = 0;
     processes_.before_write();
   }
@@ -197,7 +200,8 @@ void Kernel::on_system_call(const SystemCall& call) {
   try {
     return perform(call);
   } catch (const Threads::Ended&) {
-    // The thread is left only after this block, because all threads share the kernel's exceptions.
+    // end_thread() never returns, so it is called after this block.  All threads share the modelled
+    // kernel's state of exception handling, and this exception must not stay active there.
   }
   processes_.end_thread();
 }
@@ -218,7 +222,8 @@ void Kernel::on_fault(std::string_view text) {
 
 void Kernel::on_tick(mcontext_t* registers) {
   if (++busy_ticks_ > kBusyTicksMax) simulator_.crash(kEndlessLoop);
-  // A long computation is watched ever more rarely, because watching is slow.
+  // Checking whether a busy thread is spinning is slow, so it is done only after 2, 4, 8, ...
+  // ticks.
   if (registers != nullptr && busy_ticks_ > 1 && std::has_single_bit(busy_ticks_))
     spin_watch_.begin(*registers);
 }
@@ -233,7 +238,8 @@ void Kernel::on_instruction(mcontext_t& registers) {
   processes_.end_thread();
 }
 
-// The pause doubles each time that the thread is found in its loop again.
+// Puts a spinning thread to sleep.  The sleep doubles each time that the thread is found spinning
+// again, and after kSpinsMax times the loop counts as endless.
 void Kernel::let_others_run() {
   constexpr int kSpinsMax = 12;
   const int spins = threads_.current().spins++;

@@ -1,7 +1,8 @@
 #pragma once
 
 // The model of Linux inside the process of one simulated machine.  It answers the system calls of
-// the user's threads, and takes the inputs of the simulator.  Any other call fails the run.
+// the user's threads, and handles the inputs that the simulator sends.  A system call that is not
+// modelled fails the run.
 
 #include <deque>
 
@@ -24,10 +25,12 @@ class Kernel final : public TrapHandler {
   // Performs one step for each input, until the machine crashes.
   [[noreturn]] void run();
 
-  // For a thread of the user: waits for a kCall.  The result is valid until the thread's next wait.
+  // Called on a user's thread.  Waits until the simulator sends a call to perform
+  // (Message::Kind::kCall).  The result is valid until the thread's next wait.
   const Message& next_call();
 
-  // The same for ProgramContext::run().
+  // Implements ProgramContext::run().  Like next_call(), it is called on a user's thread, and its
+  // result is valid until the thread's next wait.
   const testing::ProgramContext::Exit& run(const testing::ProgramContext::Command& command);
 
   bool disk_has_failed() const { return disk_.has_failed(); }
@@ -70,7 +73,8 @@ class Kernel final : public TrapHandler {
   Message call_;
   testing::ProgramContext::Exit exit_;
   const std::function<bool()> has_call_ = [this] { return !calls_.empty(); };
-  // The ticks since the running thread's last call or lock, or since the step has begun.
+  // The ticks of the processor-time timer since the running thread's last system call or lock
+  // operation, or since the start of the step.  Too many ticks mean an endless loop.
   unsigned busy_ticks_ = 0;
   SpinWatch spin_watch_;
 };

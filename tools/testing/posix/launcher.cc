@@ -125,7 +125,7 @@ Launcher::~Launcher() {
   ::waitpid(first_, nullptr, 0);
 }
 
-// A failure of these calls only makes runs slower.
+// Errors are ignored here, because they only make runs slower.
 OneProcessor::OneProcessor(int processor) {
   cpu_set_t one{};
   CPU_SET(static_cast<unsigned>(processor), &one);

@@ -23,8 +23,8 @@ class Launcher {
   int launch();
 
  private:
-  // The first copy of the program.  It forks one more for each worker, so that workers do not wait
-  // for each other.
+  // `first_` is the first forked copy of the program.  It forks one more copy for each worker
+  // process, and that copy forks the worker's machines, so that workers do not wait for each other.
   pid_t first_ = 0;
   int to_first_ = -1;
   pid_t worker_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
-// What the test of a Program can turn off by name.  Its verdict then says so.
+// Helpers that turn off parts of the test of a Program.  The test's verdict names what was turned
+// off.
 
 #include <vector>
 

@@ -62,7 +62,8 @@ bool map_part(const ElfFile& file, const Elf64_Phdr& part, char* at) {
              file.descriptor(),
              offset) == MAP_FAILED)
     return false;
-  // The variables without a value begin within the file's last page.
+  // The zero-initialised variables (.bss) begin within the last page that is mapped from the file,
+  // so the rest of that page is cleared.
   if (part.p_memsz > part.p_filesz && (protection & PROT_WRITE) != 0)
     std::memset(at + part.p_filesz, 0, -(part.p_vaddr + part.p_filesz) % kPageBytes);
   return true;
@@ -151,8 +152,9 @@ tl::expected<Loader::Loaded, long> Loader::load(const std::string& path,
   FirstStack stack(bottom + kStackBytes);
   std::string random(16, '\0');
   machine_.fill_randomly(random);
-  // The model has overwritten the vDSO.  Without one, Go would read the real time through the old
-  // vsyscall page, whose calls are not trapped.
+  // The executable is given the vDSO (AT_SYSINFO_EHDR), whose functions traps.cc has redirected to
+  // the model.  Without a vDSO, Go would read the real time through the old vsyscall page, whose
+  // calls are not trapped.
   // clang-format off
   const std::vector<long> auxiliary{
       AT_PHDR, program->parts, AT_PHENT, sizeof(Elf64_Phdr), AT_PHNUM, program->part_count,

@@ -32,8 +32,8 @@ class Loader {
         real_files_(real_files),
         machine_(machine) {}
 
-  // `path` is absolute.  The error is a negated errno.  An executable with fixed addresses waits
-  // until no other one runs.
+  // `path` is absolute.  The error is a negated errno.  All processes share one address space, so
+  // an executable that needs fixed addresses waits until no other such executable is running.
   tl::expected<Loaded, long> load(const std::string& path,
                                   Words arguments,
                                   const Words& environment);

@@ -44,7 +44,8 @@ long ProcessCalls::answer(const SystemCall& call) {
     case SYS_getpgid:
     case SYS_getsid:
       return self.group;
-    // No process can leave its group, which is killed as a whole.
+    // A process group is killed as a whole, and no process must escape that.  So these two calls
+    // only pretend to change the group.
     case SYS_setsid:
       return self.id == self.group ? -EPERM : self.id;
     case SYS_setpgid:
@@ -112,7 +113,7 @@ void ProcessCalls::adopt(Process& process, Loader::Loaded loaded) {
   release_memory(process);
   process.memory = std::move(loaded.memory);
   process.executable = std::move(loaded.path);
-  // Only the choice to ignore a signal remains.
+  // As on Linux, execve() resets all signal handlers, but an ignored signal (SIG_IGN, 1) stays so.
   for (Process::Action& action : process.actions)
     action = {.handler = action.handler == 1 ? action.handler : 0};
 }

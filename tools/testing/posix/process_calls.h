@@ -25,10 +25,11 @@ class ProcessCalls {
 
   long answer(const SystemCall& call);
 
-  // For a thread of the first process.
+  // Implements ProgramContext::run().  Only a thread of the machine's first process calls this.
   testing::ProgramContext::Exit run(const testing::ProgramContext::Command& command);
 
-  // Kills the running process and its group if Command::killed_at_write has come.
+  // Call this before each system call that writes.  It counts down Command::killed_at_write, and at
+  // 0 kills the running process and its group.
   void before_write();
 
   // Ends the running thread, and its process if no other thread is left.

@@ -43,8 +43,9 @@ class ProgramContext {
     bool keeps_output = false;
     // If true, the process gets Program::signals.
     bool takes_signals = false;
-    // The process is killed after this time, and before its call with this number of those that
-    // write, send, sync or change a name.  0 stands for no such call.
+    // The process is killed after the time `limit`.  It is also killed just before its Nth system
+    // call that writes, sends, syncs or changes a file's name, where N is `killed_at_write`, unless
+    // N is 0.
     Duration limit = Duration::max();
     int killed_at_write = 0;
   };
@@ -72,14 +73,15 @@ struct ProgramCall {
 struct Program {
   // The name of the test, as a single word.
   std::string name;
-  // The numbers of machines that run `main`, and of those that make the calls; at most 7 together.
-  // Without clients, the nodes make the calls themselves, once their `main` has returned.
+  // `nodes` machines run `main`, and `clients` further machines make the calls; there can be at
+  // most 7 machines in all.  Without clients, the nodes make the calls themselves, once their
+  // `main` has returned.
   int nodes = 1;
   int clients = 0;
   // Runs at each boot of a node.  The process goes on if it returns.  After exit(), the process is
   // started again.
   std::function<void(ProgramContext&)> main;
-  // There must be 1 to 10 kinds.
+  // The kinds of calls that the test makes.  There must be 1 to 10 of them.
   std::vector<ProgramCall> calls = {};
 
   // These are as in Protocol.  There must be a check or a judge; see also left_out.h.
@@ -104,10 +106,12 @@ struct Program {
   bool has_journal = false;
   // The wall clock's time when a run begins, since 1970.
   Duration date = Duration::seconds(1'700'000'000);
-  // Executables can read /usr, /lib and /bin, and these: an absolute path, and the real file or
+  // Executables can read the real folders /usr, /lib and /bin, and also the files listed here.
+  // Each key is an absolute path on the simulated machines, and its value is the real file or
   // folder that appears there.
   std::map<std::string, std::string> shown = {};
-  // Signals that the nodes' executables get at random times.  They count as kinds of calls.
+  // Signals that the nodes' executables get at random times.  Each counts towards the limit on the
+  // kinds of calls.
   std::vector<int> signals = {};
 };
 

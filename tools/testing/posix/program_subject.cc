@@ -41,7 +41,7 @@ namespace user = testing::user;
 // A run gets this multiple of Program::timeout to recover after its faults have ended.  The
 // modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
 constexpr int kSettleTimeouts = 600;
-// A server stays up if it has run for so many timeouts.
+// A server counts as staying up once it has run for this multiple of Program::timeout.
 constexpr int kStayingTimeouts = 10;
 constexpr const char* kNoCheck = "none";
 
@@ -162,7 +162,7 @@ std::string hashes_of(const std::set<std::string>& paths) {
   for (std::string path : paths) {
     const auto [known, is_new] = hashes.try_emplace(path);
     if (is_new) known->second = hash_bytes(ElfFile(path).bytes());
-    // A line of a plan file cannot have all characters.
+    // Spaces, control characters and '#' would break the line in a plan file, so they are replaced.
     std::ranges::replace_if(
         path, [](char c) { return c <= ' ' || c == '#'; }, '?');
     text += fmt::format("{} {}\n", tools::hex16(known->second), path);
@@ -170,8 +170,8 @@ std::string hashes_of(const std::set<std::string>& paths) {
   return text;
 }
 
-// Covers the contents of the files that a test names, but not their places, which differ between
-// the machines that share a sweep.
+// Hashes the contents of the files that a test names.  Their paths are left out, because those
+// differ between the real machines that share a sweep (one range of seeds).
 std::uint64_t digest_of_files(std::set<std::string> paths, const testing::Program& program) {
   for (const auto& [path, real_path] : program.shown) {
     paths.insert(real_path);
@@ -277,7 +277,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
       result.story += std::string(tools::kHintMark) +
                       "This disk promises only what POSIX does.  To play seeds on one like ext4, "
                       "use `run --set disk.directories=journaled`.\n";
-    // The timeline of a run without progress shows where that began, and not how it is now.
+    // If a run stops making progress, its timeline shows only how that began.  So each node's last
+    // output is added, to show the state at the end.
     if (result.exit_code == exit_code(properties::FailureClass::kLiveness))
       for (const auto& [id, lines] : effects_.last_output)
         for (const std::string& line : lines)
@@ -292,7 +293,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
 
   user::Servers servers_of() const {
     const auto& [inputs, duty, calls] = parts_.executables;
-    // The other last calls have asked a single node already.
+    // After the faults, each server must answer a call that is aimed at it.  With only one node,
+    // the run's ordinary final calls have shown that already.
     const bool asks = duty == AfterFaults::kServe && parts_.program.nodes > 1;
     return {.count = duty == AfterFaults::kNothing ? 0 : parts_.program.nodes,
             .calls = asks ? calls : std::vector<std::string>(),
@@ -338,7 +340,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
   const testing::Protocol& description_;
   const Parts parts_;
   const std::uint64_t digest_of_files_;
-  // Of the run that was played last.
+  // The side effects of the run that was played last.
   mutable SideEffects effects_;
 };
 

@@ -92,7 +92,8 @@ int RemoteFiles::answer(const Message& request, Message& result) {
   } else {
     HOLDFAST_CHECK(kind == kLookUp, kind);
     if (!files_.exists(text)) return ENOENT;
-    // Asking for the size lets a fault strike.  Linux has the root directory in memory.
+    // The size is read only so that an injected disk error can hit this lookup.  The root directory
+    // is exempt, because Linux always has it in memory.
     std::uint64_t size = 0;
     if (text != "/" && files_.size(text, &size) == EIO) return EIO;
     describe(text, result);
@@ -105,7 +106,7 @@ int RemoteFiles::write(const Message& request, Message& result) {
   const std::vector<sim::File::Change>& changes = known.entry.file->unsynced;
   const std::size_t before = changes.size();
   const int error = known.file->write(static_cast<std::uint64_t>(request.numbers[1]), request.text);
-  // A write that fails may have had a part of its effect.
+  // A failed write might still have written some bytes, so their number is reported in any case.
   result.numbers[1] =
       changes.size() > before ? static_cast<std::int64_t>(changes.back().written) : 0;
   return error;

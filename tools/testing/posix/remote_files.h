@@ -43,7 +43,7 @@ class RemoteFiles {
 
   testing::NodeContext& context_;
   sim::SimFiles& files_;
-  // By Attributes::number.
+  // The files that the machine's process knows of, by their Attributes::number.
   std::map<std::int64_t, Known> known_;
 };
 

@@ -80,7 +80,8 @@ std::string RemoteProcess::progress_note() {
     const Message first = stacks.front();
     const std::string all = stack_text_of(first);
     std::string_view lines = all;
-    // The innermost frames of an executable are mostly those of its C library.
+    // The innermost frames of an executable are mostly in its C library and say little, so they are
+    // skipped.
     while (lines.starts_with("  in libc.") && std::ranges::count(lines, '\n') > 1)
       lines.remove_prefix(lines.find('\n') + 1);
     // The note shows only the innermost frame with a source line, which best tells where a thread

@@ -1,7 +1,8 @@
 #pragma once
 
-// The simulator's side of a machine's process.  To the simulator it is a process of a protocol; it
-// passes each input to the real process, and performs what that asks for.
+// The simulator's side of the real process that runs one simulated machine.  The simulator treats a
+// RemoteProcess like a node of a user's protocol.  It passes each input on to the real process, and
+// carries out that process's requests.
 
 #include <cstdint>
 #include <deque>

@@ -267,8 +267,9 @@ class MachineModel final : public ExploreModel {
   checker::Setup setup_;
 };
 
-// For a service with upgrades_from(): returns its test in a log that still has the version of the
-// earlier class.  Only there can the two classes be compared.
+// For a service with upgrades_from(): returns a variant of its test in which the upgrade is not
+// finished, so that the log still has the earlier class's version.  Only in such a log can the
+// earlier and the new class be compared.
 std::optional<Definition> before_finish(const Definition& definition) {
   if (!definition.service || !definition.service->earlier) return std::nullopt;
   testing::ServiceDefinition service = *definition.service;

@@ -30,7 +30,8 @@ bool is_idle(const testing::Check& check, const checker::Setup& setup) {
   return !unmet_need(check, kinds).empty();
 }
 
-// The earlier class takes part only in a log of a version that it supports.
+// Returns true if the search compares the service with its earlier class (upgrades_from()).  That
+// is possible only while the log has a version that the earlier class supports.
 bool compares_releases(const testing::ServiceDefinition& service) {
   return service.earlier && service.earlier->info.newest == service.type.info.newest;
 }

@@ -177,7 +177,8 @@ std::string_view text_of_fault(const siginfo_t& info, const void* context) {
   return "The process has aborted.\n";
 }
 
-// A sanitizer that reports an error starts a process, waits for it, and exits.
+// Returns true while AddressSanitizer reports an error.  To do so it starts a process, waits for it
+// and exits, and the guard must not blame the user's code for any of that.
 bool is_sanitizer_reporting() {
   return __asan_report_present != nullptr && __asan_report_present() != 0;
 }
@@ -207,7 +208,8 @@ class Guard final : public testing::DeterminismGuard {
 
   void set_last_call(std::string call) override { last_call_ = std::move(call); }
 
-  // report() may read the clock, because it gets no time, and no answer depends on it.
+  // A service's report() is allowed to read the real clock, because it is not given the time, and
+  // no answer to a client depends on it.
   bool forbids_clock() const {
     return !options_.allows_clock && running_->kind != RunningCode::Kind::kReport;
   }
@@ -289,7 +291,7 @@ class Guard final : public testing::DeterminismGuard {
   std::string_view refused_call_;
   // Either thread writes this, just before the run stops.
   std::array<char, 600> look_text_{};
-  // True if the next call of the kind Escape::kLook is the allocator's.
+  // True if free() has just opened a file, so that the next Escape::kLook is its read of that file.
   bool free_reads_next_ = false;
 };
 
@@ -354,7 +356,8 @@ void Guard::on_terminate() {
   std::abort();
 }
 
-// Returns null if the running code may make that call.
+// Returns the error message for a call of `function`, which reads a file or another fact of the
+// real machine.  Returns null if the running code is allowed to do that.
 const char* Guard::objection_to_look(std::string_view function, const char* argument) {
   if (options_.allows_environment || running_->kind != RunningCode::Kind::kDeterministic)
     return nullptr;
@@ -378,7 +381,8 @@ const char* Guard::objection_to_look(std::string_view function, const char* argu
 void Guard::watch(const std::function<void()>& run) {
   // The first stack trace loads the unwinder, which a signal handler could not do.
   this_stack();
-  // Otherwise the first gmtime() would read the time zone, although its result is the same in all.
+  // The time zone is loaded now.  Otherwise the user's first gmtime() would load it and be refused
+  // for reading a file, although the result of gmtime() does not depend on the zone.
   ::tzset();
   std::array<struct sigaction, kHandledSignals.size()> before{};
 
@@ -444,12 +448,12 @@ void Guard::supervise() {
 const char* Guard::objection_to_call(const HeldCall& call) {
   if (!call.escape || (call.escape == Escape::kClock && !forbids_clock())) return nullptr;
   if (call.escape != Escape::kLook) return objection_to(*call.escape, options_);
-  // The C library has an empty path in fstat() of an open file.  Within free(), it may open one
-  // file and read it.
+  // Two things that the C library does are allowed.  Its fstat() of an open file passes an empty
+  // path.  Its free() sometimes opens the file named below, and reads it with the next call.
   const std::string_view path = call.path == nullptr ? "none" : call.path;
   const bool is_of_free = path == "/proc/sys/vm/overcommit_memory";
   if (std::exchange(free_reads_next_, is_of_free) || is_of_free || path.empty()) return nullptr;
-  // The first objection has its text in the same buffer.
+  // An earlier objection is kept, because objection_to_look() would overwrite its text.
   if (const char* const first = objection_) return first;
   return objection_to_look(system_call_name(call.number), call.path);
 }
@@ -489,7 +493,8 @@ void Guard::object(const char* text) {
   ::pthread_kill(thread_, kStopSignal);
 }
 
-// The test calls several functions of the class to check one, so the two may differ.
+// Prints the last call of the service.  The test checks one call by running several functions of
+// the service's class, so this also names the running function if that is a different one.
 void Guard::say_last_call() const {
   const std::string_view function = running_->name;
   if (!last_call_.starts_with(function) || (function.empty() && !last_call_.empty())) {
@@ -561,7 +566,7 @@ void before_look(std::string_view function, const char* argument = nullptr) {
   if (guard_here != nullptr) guard_here->refuse_look(function, argument);
 }
 
-// The empty name stands for the locale of the environment.
+// The empty name selects the locale from environment variables, so it counts as reading them.
 void before_locale(std::string_view function, const char* name) {
   if (name != nullptr && *name == '\0') before_look(function, name);
 }
@@ -634,7 +639,8 @@ HOLDFAST_GUARDED(guarded_throw, "__cxa_throw", before_throw(type), void,
                  (object, type, destroy))
 // clang-format on
 
-// Allocators may call the following functions while they start, so these do not need dlsym().
+// Allocators can call the following functions while they start up, before dlsym() works.  So these
+// replacements do without dlsym().
 [[gnu::weak]] char* guarded_getenv(const char* name) __asm__("getenv");
 [[gnu::weak]] char* guarded_secure_getenv(const char* name) __asm__("secure_getenv");
 [[gnu::weak]] int guarded_getpid() __asm__("getpid");
@@ -660,9 +666,10 @@ int guarded_gettid() {
   return static_cast<int>(::syscall(SYS_gettid));
 }
 
-// This is operator new.  It fills a service's memory, so that objects of the class differ if they
-// read what they have not written, and it fails when the test says so.  A static C++ library has no
-// other definition to forward to.
+// This replaces operator new.  It fills the memory that a service allocates with a byte that the
+// test chooses, so that two instances of the service differ if they read uninitialised memory.  It
+// also throws std::bad_alloc when the test asks for that.  With a static C++ library there is no
+// other operator new to forward to, so malloc() is used.
 [[gnu::weak]] void* guarded_new(std::size_t bytes) __asm__("_Znwm");
 
 void* guarded_new(std::size_t bytes) {

@@ -29,7 +29,7 @@ struct GuardOptions {
   bool is_service = false;
   // If true, a service may read files, the environment and other facts of its machine.
   bool allows_environment = false;
-  // A stack takes long to print, so the runs that shrinking tries print none.
+  // Printing a stack trace is slow, so this is false for the trial runs that shrink a failure.
   bool prints_stack = true;
   // Optional.  Returns the last text that a dying process prints.  It gets the place of the crash,
   // and is called on the watching thread while the run's thread is stopped.

@@ -1,7 +1,7 @@
 #pragma once
 
-// The setting `numbering` of the model checker.  The calls of one kind differ in their numbers, and
-// in the inputs and draws that follow from these.  Normally they begin in the order of their
+// The setting `numbering` of the model checker.  The calls of one kind have serial numbers, from
+// which their inputs and random choices follow.  Normally the calls begin in the order of their
 // numbers.  `append=2+1` reverses that for two calls of `append`, and `all` tries every order.
 
 #include <cstddef>

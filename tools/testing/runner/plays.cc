@@ -86,7 +86,7 @@ Result verdict_on(const Simulated& simulated,
           .text = "passed\n" + tools::left_out_line(simulated.left_out()) + addition};
 }
 
-// Returns the plan of a quiet cluster with the calls and faults of `lines`.
+// Returns the plan of a run that has only the calls and faults of `lines`.
 tl::expected<RunPlan, std::string> plan_of_lines(const Simulated& simulated,
                                                  const std::vector<std::string>& lines) {
   const scenarios::Subject* const subjects[] = {&simulated};
@@ -113,7 +113,8 @@ tl::expected<RunPlan, std::string> plan_of_lines(const Simulated& simulated,
 // Minimises a failing run.  Writes a plan file that replays it, and an HTML report.  `noun` is
 // "seed" or "case".
 Result explain(const RunPlan& plan, const SeedRecord& record, std::string_view noun) {
-  // The replay of a file is one run, which cannot show that two runs differ.
+  // For a nondeterministic run, the advice is to repeat the seed.  Replaying a plan file runs it
+  // only once, and so could not show that two runs differ.
   if (!record.divergence.empty()) {
     return failure(fmt::format("{0}, seed {1} {2}  replay: HOLDFAST_SEED={1} and this test\n",
                                plan.scenario,
@@ -280,7 +281,8 @@ Result play_schedules(const Definition& simulation, const std::string& flags) {
     words.push_back(word);
   words.insert(words.end(), {"--save", file});
   tools::CommandOutput output = tools::run_in_child(simulation, std::move(words));
-  // The command names a command line for the replay, which a unit test's program does not have.
+  // The output of `explore` says which command line replays the failure.  A unit test's program has
+  // no such command, so that advice is replaced by one with HOLDFAST_REPLAY.
   const std::size_t line = output.text.rfind("\nreplay: ");
   if (line == std::string::npos)
     return {.passed = output.exit_code == tools::kExitPassed, .text = std::move(output.text)};

@@ -66,8 +66,8 @@ Place locate(const void* address) {
           .function = info.dli_sname};
 }
 
-// Frames of the standard library and of holdfast's fibers and guards say nothing of the user's
-// code.
+// Returns false for the frames of the standard library and of holdfast's fibers and guards, because
+// they say nothing about the user's code.
 bool is_of_user(std::string_view line) {
   constexpr std::array<std::string_view, 16> kOthers{"holdfast::sim::",
                                                      "holdfast::posix::",

@@ -32,7 +32,8 @@ std::string place_of(const void* address);
 // libraries.
 std::string place_of_signal(const Stack& stack);
 
-// Replaces each place in the program that `text` contains by its file and line, if these are known.
+// Finds each address such as "program+0x3c4d" in `text`, and replaces it by its source file and
+// line, if these are known.
 std::string with_source_lines(std::string text);
 
 }  // namespace holdfast::tools

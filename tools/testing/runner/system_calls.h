@@ -23,7 +23,7 @@ enum class Escape : std::uint8_t {
   kFile,
   kSignal,
   kExit,
-  // It reads a file, or another fact of the machine.  Only a service must not do that.
+  // The code reads a file, or another fact of the machine.  This is forbidden only for a service.
   kLook,
   // Any other system call that is not known to stay within the process.
   kOther,

@@ -1,7 +1,8 @@
 #pragma once
 
 // The messages between the simulator and the process of a simulated machine.  Only one of the two
-// runs at a time: the simulator sends the input of a step, and serves the process until kIdle.
+// runs at a time.  The simulator begins a step by sending an input, and then serves the process's
+// requests until the process sends kIdle.
 
 #include <array>
 #include <cstdint>
@@ -10,11 +11,12 @@
 
 namespace holdfast::posix {
 
-// fdatasync() and fsync().
+// kData stands for fdatasync(), and kAll for fsync().
 enum class SyncScope : std::uint8_t { kData, kAll };
 
 struct Message {
-  // The comments list `numbers`, then `text` and `data`.
+  // The comment on each kind says what its message carries: first the contents of `numbers`, and
+  // then those of `text` and `data`.  If there are both, a semicolon follows the numbers.
   enum class Kind : std::uint64_t {
     // The first message: the program's index, the machine, a real processor; its switches, and a
     // BootSettings.
@@ -45,19 +47,21 @@ struct Message {
     // A file is named by Attributes::number, which is valid until its kForget.
     kDescribe,  // a file; its attributes
     kForget,    // a file
-    // These are followed by a kDiskDone with the ticket, their first number.
+    // These requests take time.  Their first number is a ticket, which the simulator sends back in
+    // a kDiskDone when the request is complete.
     kDiskWait,
     kSync,           // a file, a SyncScope
     kSyncDirectory,  // a path
     kSyncEverything,
 
-    // These are answered by a kResult only if the disk may fail.
+    // The simulator answers these with a kResult only in a step in which disk operations can fail.
     kWrite,    // a file, an offset; the bytes.  The result is their number.
     kResize,   // a file, a size
     kReserve,  // a file, the offset up to which it shall have space
 
-    // These are answered at once by a kResult: an errno, numbers; bytes.  The result of the first
-    // three has the size and the number of names; the attributes.
+    // The simulator answers these at once with a kResult, which has an errno, further numbers, and
+    // bytes.  For the first three kinds, the numbers are the file's size and its count of hard
+    // links, and the bytes are its Attributes.
     kLookUp,         // a path
     kOpen,           // a path.  A missing file is made.
     kMakeDirectory,  // a path, as for the next three
@@ -78,14 +82,16 @@ struct Message {
 };
 
 struct BootSettings {
-  // One key is the same for all boots, so that a run changes little if a crash is removed from it.
+  // These two keys seed the machine's random choices.  `machine_key` is the same for all boots of
+  // the machine, so that a run changes little if shrinking removes a crash from it.
   std::uint64_t machine_key = 0;
   std::uint64_t boot_key = 0;
   // The wall clock is ahead of the monotonic clock by this amount.
   std::int64_t wall_offset_ns = 0;
-  // This is not 0 if the run records a timeline or a trace, and so needs the notes.
+  // This is not 0 if the run records a timeline or a trace, and so needs the kNote messages.
   std::uint64_t is_traced = 0;
-  // This is not 0 if the first process is holdfast's own, and its files are of no interest.
+  // This is not 0 if the machine's first process is holdfast's own code, which only starts the
+  // executables under test.  Its file operations are then left out of the timeline.
   std::uint64_t only_launches = 0;
 };
 
@@ -111,7 +117,7 @@ class Channel {
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
-  // The message leaves with the next call of receive().
+  // Queues the message.  It is sent at the next call of receive().
   void send(const Message& message);
 
   // Returns nullopt if the other side has ended.

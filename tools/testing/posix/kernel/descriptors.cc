@@ -222,7 +222,7 @@ long Descriptors::receive(int descriptor, std::span<const iovec> parts, int flag
   const std::shared_ptr<Description> from = find(descriptor);
   if (!from || !from->is_readable()) return -EBADF;
   if (!from->accepts(parts)) return -EINVAL;
-  // No option can be set that would queue an error.
+  // The model has no socket option that queues errors, so the error queue is always empty.
   if ((flags & MSG_ERRQUEUE) != 0) return -EAGAIN;
   if ((flags & ~(MSG_DONTWAIT | MSG_PEEK | MSG_WAITALL | MSG_NOSIGNAL | MSG_CMSG_CLOEXEC)) != 0)
     return kNotModelled;
@@ -322,7 +322,7 @@ long Descriptors::control_device(const SystemCall& call) {
     case FIONCLEX:
       table()[unsigned{call.arguments[0]}].closes_on_exec = request == FIOCLEX;
       return 0;
-    // No descriptor is a terminal.
+    // No simulated descriptor is a terminal, so these requests for terminals always fail.
     case TCGETS:
     case TIOCGWINSZ:
     case TIOCGPGRP:

@@ -40,7 +40,8 @@ class Description {
   // Returns false if epoll refuses the description, because it is always ready.
   virtual bool can_wait() const { return type() != S_IFREG && type() != S_IFDIR; }
 
-  // Returns the number of bytes that a socket has taken, and its peer has not acknowledged.
+  // Returns the number of bytes that were written to a socket, and that its peer has not
+  // acknowledged yet.
   virtual std::size_t unsent() const { return 0; }
 
   // Returns false if these buffers must not be used, and the call fails with EINVAL.
@@ -67,14 +68,15 @@ class Descriptors {
   // go to the timeline.  Standard output is also appended to `output`, unless that is null.
   std::vector<Process::Slot> standard(std::shared_ptr<std::string> output);
 
-  // Prints what the running process has written after its last line.
+  // Prints the running process's last line of output, if that still lacks its newline.
   void flush_output();
 
   void close_all(bool only_those_that_close_on_exec);
 
   long answer(const SystemCall& call);
 
-  // Returns the new descriptor.  Of `flags`, O_NONBLOCK and O_CLOEXEC count.
+  // Returns a new descriptor for `description`, not below `least`.  Only O_NONBLOCK and O_CLOEXEC
+  // in `flags` have an effect.
   long add(const std::shared_ptr<Description>& description, int flags, int least = 0);
 
   // Returns the descriptor that add() would take, or -EMFILE.

@@ -1,6 +1,7 @@
 #pragma once
 
-// A real executable or shared library, as a file.  A damaged file has no parts and no symbols.
+// Reads the ELF file of a real executable or shared library.  Its "parts" are its program headers.
+// A damaged file appears to have no parts and no symbols.
 
 #include <cstdint>
 #include <functional>

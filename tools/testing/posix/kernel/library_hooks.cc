@@ -81,7 +81,7 @@ int hook_getaddrinfo(const char* host, const char* port, const addrinfo* hints, 
 }
 
 // The C library's fork() holds the locks of malloc during its system call, and the simulator needs
-// malloc to refuse that call.
+// malloc to refuse that call.  So for the user's code, this hook makes the system call directly.
 pid_t hook_fork() __asm__("fork");
 
 pid_t hook_fork() {
@@ -90,7 +90,8 @@ pid_t hook_fork() {
                                 : next();
 }
 
-// std::random_device would use the instruction rdrand or rdseed, which the simulator cannot catch.
+// std::random_device would use the instruction rdrand or rdseed, which the simulator cannot catch,
+// so its source of numbers is replaced.
 unsigned hook_random_device(void*) __asm__("_ZNSt13random_device9_M_getvalEv");
 
 unsigned hook_random_device(void*) {

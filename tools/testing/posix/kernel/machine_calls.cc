@@ -15,7 +15,8 @@
 namespace holdfast::posix {
 namespace {
 
-// Returns 0 if each id is the user's own, or -1, which leaves an id as it is.
+// The user and group ids cannot be changed.  So this returns -EPERM, unless each id is the present
+// one or -1, which means "no change".
 long keep_ids(std::span<const Argument> ids) {
   const auto is_own = [](Argument id) { return unsigned{id} == kUserId || int{id} == -1; };
   return std::ranges::all_of(ids, is_own) ? 0 : -EPERM;
@@ -59,7 +60,7 @@ long MachineCalls::answer(const SystemCall& call) {
       return set_limit(a[0], a[1], nullptr);
     case SYS_prlimit64:
       return set_limit(a[1], a[2], a[3]);
-    // The C library replaces these calls by older ones after ENOSYS.
+    // These calls need no model, because after ENOSYS the C library falls back to older calls.
     case SYS_clone3:
     case SYS_statx:
       return -ENOSYS;

@@ -33,7 +33,7 @@ long Memory::answer(const SystemCall& call, AddressSpace* owner) {
       // cannot move it.
       return owner != nullptr ? move_break(*owner, a[0]) : ::syscall(SYS_brk, 0);
     case SYS_mincore: {
-      // No page is ever swapped out.
+      // Every page is reported as resident, so that the result does not depend on the real machine.
       const long result = result_of(::mincore(a[0], a[1], a[2]));
       const std::size_t pages = (std::size_t{a[1]} + kPageBytes - 1) / kPageBytes;
       if (result == 0) std::fill_n(static_cast<char*>(a[2]), pages, 1);
@@ -61,7 +61,7 @@ long Memory::map(
     const std::size_t taken = (bytes / kPageBytes + 2) * kPageBytes;
     next_ += taken;
     char* const begin = reinterpret_cast<char*>(at);
-    // Adjacent ranges are joined, so that most executables have few.
+    // A range that directly follows the previous one is merged with it, to keep the list short.
     if (owner != nullptr &&
         (owner->ranges.empty() || std::to_address(owner->ranges.back().end()) != begin))
       owner->ranges.emplace_back(begin, 0);

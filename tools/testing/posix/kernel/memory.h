@@ -1,7 +1,8 @@
 #pragma once
 
-// The memory of a machine.  It is real, but its addresses are the same in every replay.
-// The caller may hold a lock of malloc, so nothing here waits.
+// The memory of a simulated machine.  It is real memory, but its addresses are the same in every
+// replay.  The calling thread might hold a lock of malloc, so no function here waits and lets other
+// threads run.
 
 #include <cstddef>
 #include <cstdint>
@@ -46,7 +47,8 @@ class Memory {
   long map(AddressSpace* owner, std::uintptr_t at, std::size_t bytes, int protection, int flags);
 
  private:
-  // Linux puts neither programs nor libraries here.  No address is used twice.
+  // All memory is mapped in this range of addresses, which Linux uses for neither programs nor
+  // libraries.  No address is used twice.
   static constexpr std::uintptr_t kFirst = 0x1000'0000'0000;
   static constexpr std::uintptr_t kEnd = 0x5000'0000'0000;
 

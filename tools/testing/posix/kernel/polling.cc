@@ -9,7 +9,7 @@
 namespace holdfast::posix {
 namespace {
 
-// The events of epoll have the same values as those of poll.
+// This function serves both poll and epoll, because their event flags have the same values.
 unsigned events_of(const Description& description, unsigned wanted) {
   unsigned events = description.events();
   if ((events & POLLIN) != 0) events |= POLLRDNORM;

@@ -103,10 +103,10 @@ struct Process {
   std::map<int, rlimit> limits = {};
   std::array<Action, kSignalsMax + 1> actions = {};
 
-  // --- A child has its own.
+  // --- A child process does not inherit these fields.
 
   int id = kFirstId;
-  // 0 once the parent has ended.
+  // The id of the parent process, or 0 once the parent has ended.
   int parent = 0;
   // True from vfork() until execve() or the end.
   bool borrows_memory = false;

@@ -8,8 +8,9 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 
-// A handler returns to this code.  The C library's own copy will not do, because its system call is
-// not trapped.  Unwinders recognise these very bytes, and look at the byte before them.
+// A user's signal handler returns to this code, which calls rt_sigreturn.  The C library has the
+// same code, but its system call is exempt from trapping, so the model would not see it.  Stack
+// unwinders recognise these exact bytes, and also read the byte before them, hence the nop.
 extern "C" void holdfast_leave_handler();
 asm(".pushsection .text; nop; holdfast_leave_handler: movq $15, %rax; syscall; .popsection");
 
@@ -225,7 +226,8 @@ long Signals::set_timer(int which, const itimerval* wanted, itimerval* before) {
   if (wanted != nullptr && (is_wrong(wanted->it_value) || is_wrong(wanted->it_interval)))
     return -EINVAL;
   const Duration first = wanted != nullptr ? duration_of(&wanted->it_value) : Duration();
-  // Computing takes no time, so the timers of processor time would never be due.
+  // Computing takes no simulated time, so a timer of processor time would never be due.  Such a
+  // timer can therefore only be turned off.
   if (which != ITIMER_REAL)
     return first == Duration() ? store({long(before)}, itimerval{}) : kNotModelled;
   Process& process = threads_.process();

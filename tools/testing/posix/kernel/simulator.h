@@ -37,7 +37,7 @@ class Simulator {
 
   // This returns the stack as text if the running thread belongs to an executable.
   std::function<std::optional<std::string>()> foreign_stack;
-  // This prints the beginnings of lines that have no end yet.
+  // This prints any output that still lacks its final newline.
   std::function<void()> flush_output;
 
   // These end the process.  The last two fail the run, with the caller's stack.
@@ -53,10 +53,12 @@ class Simulator {
   Channel channel_;
   const Message boot_;
   const BootSettings settings_;
-  // The last whole line.  It often says why the process aborts.
+  // The last complete line that a process has printed.  It is added to the report of a crash,
+  // because it often gives the reason.
   std::string printed_;
   int repeats_ = 0;
-  // Set while a stack is read, which may fault in its turn.
+  // The failure to report.  It is stored before the stack trace is taken, so that if taking the
+  // trace crashes too, the original failure is still the one reported.
   std::optional<Message> failure_;
 };
 

@@ -250,7 +250,7 @@ long SocketCalls::answer(const SystemCall& call) {
                           : call.number == SYS_setsockopt
                               ? socket->set_option(a[1], a[2], a[3], a[4])
                               : socket->get_option(a[1], a[2], a[3], a[4]);
-      // An older Linux lacks many options too.
+      // An option that is not modelled is refused, as an older Linux would refuse an unknown one.
       return result == kNotModelled ? threads_.decline(call, ENOPROTOOPT) : result;
     }
     case SYS_getsockname:
@@ -269,9 +269,11 @@ long SocketCalls::answer(const SystemCall& call) {
 long SocketCalls::create(const SystemCall& call) {
   const int family = call.arguments[0];
   const int type = call.arguments[1];
-  // Linux can be built, or a service be confined, without these families.
+  // Only IPv4 is modelled.  Other families are refused, as on a Linux that was built without them,
+  // or in a sandbox that forbids them.
   if (family != AF_INET) return threads_.decline(call, EAFNOSUPPORT);
-  // Libraries try UDP when they sort addresses, and do without it.
+  // Only TCP is modelled.  UDP gets an error instead of failing the run, because libraries try it
+  // when they sort addresses, and can do without it.
   if ((type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM)
     return threads_.decline(call, EPROTONOSUPPORT);
   return descriptors_.add(std::make_shared<Socket>(threads_, tcp_), type);

@@ -10,7 +10,8 @@ namespace {
 
 constexpr greg_t kTrapFlag = 0x100;
 constexpr greg_t kArithmeticFlags = 0x8d5;
-// The watch compares two halves of at least, and at most, this many instructions together.
+// A thread counts as spinning if the second half of its recorded register states repeats the first
+// half.  At least kStatesMin states are needed, and the search gives up at kStatesMax.
 constexpr std::size_t kStatesMin = 256;
 constexpr std::size_t kStatesMax = 8192;
 

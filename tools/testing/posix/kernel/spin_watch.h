@@ -1,11 +1,12 @@
 #pragma once
 
-// Tells a thread that waits in a loop from one that computes.  Only the first may be interrupted:
-// where a computation stands after some real time would differ between runs.
+// Distinguishes a thread that spins (waits in a loop) from one that computes.  Only a spinning
+// thread is safe to interrupt.  How far a computation gets in some real time differs between runs,
+// so interrupting it would break determinism.
 //
-// The thread is followed instruction by instruction.  It waits if its registers go through the same
-// values again and again.  It is stopped at a point of that cycle which does not depend on when the
-// watch has begun.
+// The thread is single-stepped.  It is spinning if its registers go through the same cycle of
+// values again and again.  It is always stopped at the same point of that cycle, no matter when the
+// single-stepping began.
 
 #include <cstdint>
 #include <optional>

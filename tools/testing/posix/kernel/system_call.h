@@ -12,7 +12,7 @@
 
 namespace holdfast::posix {
 
-// The result of a function that does not model the call, or not with these arguments.
+// A function returns this if it does not model the system call, or not with the given arguments.
 inline constexpr long kNotModelled = LONG_MIN;
 
 inline constexpr std::size_t kPageBytes = 4096;

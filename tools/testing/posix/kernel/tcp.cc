@@ -209,7 +209,8 @@ void Tcp::on_opening(const Segment& segment) {
     }
     return refuse(segment);
   }
-  // The caller tries again if the queue is full.
+  // If the listener's queue is full, the request is dropped, and the connecting side sends it
+  // again.
   if (listener->queue.size() > listener->backlog) return;
   accepted_.insert(segment.from_token);
   TcpConnection& c = *add(segment.to, segment.from);

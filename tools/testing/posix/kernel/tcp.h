@@ -50,10 +50,11 @@ struct TcpConnection {
   std::uint64_t peer_token = 0;
   // A random number of the connecting thread, for Threads::rekey() of the accepting one.
   std::uint64_t key = 0;
-  // The size of each of the two buffers.
+  // The size of the send buffer, and also of the receive buffer.
   std::size_t capacity = 0;
 
-  // In each direction the opening has position 0, the bytes follow, and the end takes one more.
+  // Positions are like TCP's sequence numbers.  In each direction, the opening (SYN) has position
+  // 0, the bytes follow, and the end of the stream (FIN) takes one more position.
   std::string outgoing = {};
   std::uint64_t acknowledged = 0;
   std::uint64_t sent = 0;
@@ -85,7 +86,7 @@ struct TcpConnection {
   bool has_ended_first = false;
   Instant timer = Instant::never();
   int timeouts = 0;
-  // Counts of what wakes a reader, and of what wakes a writer.
+  // `arrivals` counts the events that wake a reader, and `departures` those that wake a writer.
   std::uint64_t arrivals = 0;
   std::uint64_t departures = 0;
 };
@@ -113,7 +114,7 @@ class Tcp {
 
   std::shared_ptr<TcpConnection> connect(Endpoint local, Endpoint peer);
 
-  // Returns null if a listener is in the way.  The result is valid until stop_listening().
+  // Returns null if another listener has the port.  The result is valid until stop_listening().
   TcpListener* listen(Endpoint at);
   void stop_listening(Endpoint at);
 
@@ -157,10 +158,11 @@ class Tcp {
   std::uint64_t opened_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
   std::map<Endpoint, TcpListener> listeners_;
-  // The ports of connections in TIME_WAIT, whether they share the port, and until when they keep
-  // it.
+  // The ports that closed connections still occupy (TIME_WAIT).  The key is the local endpoint and
+  // whether it had SO_REUSEADDR, and the value is the time at which the port becomes free.
   std::map<std::pair<Endpoint, bool>, Instant> lingering_;
-  // The tokens of all openings that were accepted.
+  // The tokens of all connection requests that were accepted, so that a repeated request does not
+  // open a second connection.
   std::set<std::uint64_t> accepted_;
   std::deque<std::string> own_frames_;
 };

@@ -128,7 +128,7 @@ Duration Threads::offset_of(clockid_t clock) const {
 }
 
 long Threads::get_time(clockid_t clock, timespec* time) {
-  // The clocks of other threads and processes have negative ids.
+  // A negative id names the processor-time clock of a particular thread or process.
   const bool counts_work =
       clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
   *time = timespec_of(counts_work ? processor_time_ : read_clock() + offset_of(clock) - Instant());
@@ -202,7 +202,8 @@ Threads::Thread& Threads::start(std::shared_ptr<Process> process,
   return thread;
 }
 
-// A thread that has not run yet ends at its first system call.
+// This only marks the threads, and each ends when it next continues in the modelled kernel.  For a
+// thread that has not run yet, that is at its first system call.
 void Threads::end_process(Process& process, int status) {
   if (process.status) return;
   process.status = status;
@@ -236,7 +237,8 @@ long Threads::futex(const SystemCall& call) {
   const unsigned bits = call.arguments[5];
   const int operation = flags & FUTEX_CMD_MASK;
   if (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET) return wake(word, value);
-  // Waiters must bear spurious wake-ups, so they are woken instead of moved.
+  // Requeueing would move the waiters to another futex.  They are woken instead, which is correct
+  // because every waiter must tolerate spurious wake-ups.
   if (operation == FUTEX_REQUEUE || operation == FUTEX_CMP_REQUEUE) return wake(word, INT_MAX);
   const bool is_absolute = operation == FUTEX_WAIT_BITSET && bits == FUTEX_BITSET_MATCH_ANY;
   if (operation != FUTEX_WAIT && !is_absolute) return kNotModelled;
@@ -297,7 +299,8 @@ Instant Threads::run() {
 bool Threads::can_run(Thread& thread) {
   if (thread.deadline <= now_ || thread.must_end) return true;
   if (thread.is_interruptible && thread.has_signal()) return true;
-  // The condition may look at the descriptors of the thread's process.
+  // `current_` is switched, because the condition might look up descriptors, and must find those of
+  // the waiting thread's process.
   current_ = &thread;
   const bool is_ready = thread.is_ready != nullptr && (*thread.is_ready)();
   current_ = &kernel_;
@@ -318,7 +321,9 @@ void Threads::suspend(const std::function<bool()>* is_ready, Instant deadline) {
     if (!is_inspecting_) break;
     simulator_.send_stack();
   }
-  // A thread that waits outside of a trap, at a lock for example, has its own stack set up again.
+  // Other threads have installed their own trap stacks in the meantime.  The return from a trap
+  // restores this thread's, but a thread that waited outside a trap (at a lock, say) must do so
+  // here.
   const std::span<char> stack = current_->trap_stack;
   const char* const here = static_cast<char*>(__builtin_frame_address(0));
   if (here < stack.data() || here >= stack.data() + stack.size()) use_trap_stack(stack);

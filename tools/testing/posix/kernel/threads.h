@@ -56,7 +56,7 @@ class Threads {
     std::uint64_t key = 0;
     std::shared_ptr<Process> process = {};
     SignalSet blocked = 0;
-    // The thread begins with these two.
+    // The thread starts with these registers and this address of its thread-local storage.
     mcontext_t registers{};
     std::uintptr_t storage = 0;
     int* id_to_clear = nullptr;
@@ -72,10 +72,11 @@ class Threads {
     Instant deadline = {};
     bool is_interruptible = false;
     const int* futex = nullptr;
-    // Since its last wait: the points at which it could be delayed, and how often it gave way.
+    // Since the thread's last wait, `points` counts the chances to delay it, and `yields` counts
+    // how often it has let other threads run.
     std::int64_t points = 0;
     int yields = 0;
-    // How often it was found in a loop since its last call.
+    // How often the thread was found spinning (spin_watch.h) since its last system call or lock.
     int spins = 0;
     bool must_end = false;
     bool has_ended = false;
@@ -126,7 +127,7 @@ class Threads {
   // Returns when the running thread is the only one of its process.
   void end_other_threads();
 
-  // Tells the threads that join the running one.
+  // Clears the running thread's `id_to_clear`, and so wakes the threads that wait to join it.
   void clear_id();
 
   // Leaves the running thread for good.
@@ -154,12 +155,12 @@ class Threads {
   bool wait_uninterrupted(const std::function<bool()>& is_ready,
                           Instant deadline = Instant::never());
 
-  // Like wait_uninterrupted(), but the thread's work goes on afterwards, so delays do not become
-  // likelier.
+  // Like wait_uninterrupted(), but does not reset Thread::points.  The thread is still in the
+  // middle of one piece of work, so its chance of being delayed should not rise again.
   void wait_for_disk(const std::function<bool()>& is_ready);
 
-  // May delay the thread, with a note unless `when` is null.  `cost` is 1 for a lock operation, and
-  // more for slower things.
+  // Delays the thread at random.  Unless `when` is null, a delay is noted in the timeline.  `cost`
+  // is 1 for a lock operation, and more for slower operations.
   void preempt(const char* when, const void* caller, int cost);
 
   // Counts the cost of an operation.  Returns true if the step's costs have made the thread sleep.
@@ -177,7 +178,8 @@ class Threads {
   // Replaces the blocked signals until the system call returns, unless `signals` is null.
   void block_during_call(const SignalSet* signals);
 
-  // Refuses a call as some Linux would, and counts that for the summary.  Returns `-error`.
+  // Makes a system call fail with an error that some real Linux systems would give too, and counts
+  // the refusal for the summary.  Returns `-error`.
   long decline(const SystemCall& call, int error);
   long decline(const std::string& name, int error);
 
@@ -206,15 +208,16 @@ class Threads {
   const Duration timeout_;
   const std::int64_t delay_ppm_;
   Instant now_;
-  // Computing takes no time, so this counts a little for each call.
+  // The value of the processor-time clocks.  Computing takes no simulated time, so a small amount
+  // is added for each system call and lock operation instead.
   Duration processor_time_;
   std::list<std::shared_ptr<Process>> processes_;
   std::list<Thread> threads_;
   std::vector<std::span<char>> free_trap_stacks_;
   std::set<Instant> alarms_;
-  // The timeline has each refused call only once for each boot.
+  // The calls that were refused in this boot, so that the timeline shows each of them only once.
   std::set<std::string> declined_;
-  // This stands for the kernel's loop.
+  // This pseudo-thread is `current_` while the modelled kernel's own loop runs.
   Thread kernel_;
   Thread* current_ = &kernel_;
   int created_ = 0;

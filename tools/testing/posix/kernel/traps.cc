@@ -46,7 +46,8 @@ void switch_mode(char new_selector, std::uintptr_t storage) {
   selector = new_selector;
 }
 
-// An executable may have no thread-local storage yet, where a stack protector keeps its value.
+// The stack protector is off, because it reads its value from thread-local storage, and an
+// executable that is just starting has none yet.
 __attribute__((no_stack_protector)) void trap_system_call(int, siginfo_t* info, void* context) {
   KernelMode mode;
   const greg_t* const r = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
@@ -126,9 +127,10 @@ void redirect_vdso() {
                                      {"__vdso_getrandom", SYS_getrandom}}) {
     // The instructions are mov to eax, syscall and ret.
     std::string code = "\xb8" + bytes_of(int{number}) + "\x0f\x05\xc3";
-    // A fifth argument of -1 asks for the size of getrandom's state, and gets -ENOSYS.  The other
-    // calls must work, because the test program's C library has asked before this.  The
-    // instructions are push -38, pop rax, inc r8, and jz to the ret.
+    // A caller passes -1 as the fifth argument to ask for the size of getrandom's state.  It gets
+    // -ENOSYS, and so does not use this function.  Ordinary calls must still work, because the test
+    // program's C library asked before the vDSO was changed.  The instructions are push -38, pop
+    // rax, inc r8, and jz to the ret.
     if (number == SYS_getrandom) code.insert(0, "\x6a\xda\x58\x49\xff\xc0\x74\x07");
     if (void* const at = ::dlsym(library, name))
       HOLDFAST_CHECK(write_to_vdso(vdso, at, code), errno);
@@ -156,7 +158,8 @@ std::string why_traps_cannot_work() {
     return "this machine cannot pass system calls to the simulator; use Linux 5.11 or later with "
            "/proc, outside of an emulator or valgrind";
   }
-  // The trial writes a byte that is there already.
+  // This tests whether the vDSO is writable.  It writes the byte that is already there, and so
+  // changes nothing.
   if (const std::span<char> vdso = find_vdso();
       !vdso.empty() && !write_to_vdso(vdso, vdso.data(), {vdso.front()})) {
     return "this machine lets no process change its own vDSO, which the simulator must do to set "
@@ -176,7 +179,8 @@ std::string why_traps_cannot_work() {
 
 void prepare_for_traps() {
   redirect_vdso();
-  // The first stack trace loads a library, which is impossible once system calls are trapped.
+  // The first stack trace loads a library, which is impossible once system calls are trapped.  So
+  // one is taken now.
   tools::this_stack();
   real::use_signal_stack();
   // The high limit on arenas gives each thread of the program its own malloc arena.  None may share
@@ -186,7 +190,7 @@ void prepare_for_traps() {
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   void* volatile const room = std::malloc(512 << 10);
   std::free(room);
-  // Each mapped file and each open real file takes a real descriptor.
+  // Each mapped file and each open real file takes a real descriptor, so the limit is raised.
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;

@@ -68,9 +68,9 @@ void prepare_for_traps();
 // Turns the traps on, and creates the user's first thread.  The caller goes on in kernel mode.
 void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argument);
 
-// Makes the next trap run on this stack.  Each thread has one, because it may wait within a trap,
-// and because some runtimes leave no room on a thread's own stack.  The return from a trap does the
-// same.
+// Makes the next trap run on this stack.  Each thread has its own trap stack, because a thread can
+// wait within a trap, and because some runtimes leave no room on a thread's normal stack.  When a
+// trap returns, Linux reinstalls that trap's stack, so no call is needed then.
 void use_trap_stack(std::span<char> stack);
 
 // Leaves kernel mode with these registers, as the child of a call of clone() does.

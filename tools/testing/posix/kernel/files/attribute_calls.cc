@@ -51,7 +51,8 @@ long AttributeCalls::answer(const SystemCall& call) {
       return describe_disk({a[0]}, a[1]);
     case SYS_fstatfs:
       return describe_disk(by_descriptor(a[0]), a[1]);
-    // Not every file system has extended attributes.
+    // Extended attributes are refused.  Some real file systems lack them too, so programs must
+    // cope.
     case SYS_setxattr:
     case SYS_lsetxattr:
     case SYS_fsetxattr:

@@ -1,6 +1,6 @@
 #pragma once
 
-// What the simulator and a machine's process both know of files.
+// The data about files that the simulator and the process of a simulated machine exchange.
 
 #include <cstddef>
 #include <cstdint>

@@ -48,7 +48,8 @@ class DiskFile final : public Description {
 
  private:
   long read_some(off_t at, std::span<char> to);
-  // Writes at `at` and advances it, before other threads can run.
+  // Writes at the offset `at`.  It advances `at` before any other thread can run, so that two
+  // threads that share a file offset do not overwrite each other's bytes.
   long write_and_advance(off_t& at, std::string_view bytes, int how);
   const Inode::Lock* obstacle_to(const Inode::Lock& lock) const;
   // Removes the range of `lock` from its owner's locks.

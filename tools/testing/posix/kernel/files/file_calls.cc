@@ -66,7 +66,8 @@ long FileCalls::answer_about_transfers(const SystemCall& call) {
       return file ? file->read_at(a[3], many) : invalid;
     case SYS_pwritev:
       return file ? file->write_at(a[3], many) : invalid;
-    // With the offset -1, these two use the description's own.
+    // Given the offset -1, these two calls use the open file's current offset, like readv() and
+    // writev().
     case SYS_preadv2:
       if (a[3].value == -1) return parts_.descriptors.answer({SYS_readv, a});
       return file ? file->read_at(a[3], many) : invalid;
@@ -79,14 +80,16 @@ long FileCalls::answer_about_transfers(const SystemCall& call) {
   }
 }
 
-// As Linux may, the model performs each request within io_submit().
+// Answers the calls for asynchronous I/O.  The model completes each request within io_submit(),
+// which Linux is allowed to do too.
 long FileCalls::answer_about_queues(const SystemCall& call) {
   const auto& a = call.arguments;
   const auto found = queues_.find(a[0]);
   const std::shared_ptr<Completions> done = found == queues_.end() ? nullptr : found->second;
   switch (call.number) {
     case SYS_io_setup: {
-      // libaio reads at this address, and asks the kernel if it finds no ring there.
+      // libaio takes the queue's id for the address of a ring buffer, and reads it.  So the id is
+      // the address of a page of zeros, where libaio finds no ring and falls back to a system call.
       const long address =
           parts_.memory.map(parts_.threads.process().memory.get(), 0, kPageBytes, PROT_READ, 0);
       if (address < 0) return address;
@@ -151,11 +154,11 @@ long FileCalls::allocate(const SystemCall& call, DiskFile& file) {
   const off_t length = call.arguments[3];
   if (at < 0 || length <= 0) return -EINVAL;
   if (!file.is_writable()) return -EBADF;
-  // Reserved space takes no memory, so its limit is that of ext4.
+  // Reserving space uses none of the simulator's memory, so the limit can be as high as on ext4.
   constexpr off_t kReservedMax = off_t{1} << 44;
   if (mode == FALLOC_FL_KEEP_SIZE)
     return length > kReservedMax - at ? -EFBIG : file.reserve(at + length);
-  // Not every file system can punch holes, or move ranges.
+  // Punching holes and moving ranges are refused, as on some real file systems.
   if (mode != 0) return parts_.threads.decline(call, EOPNOTSUPP);
   if (length > Inode::kSizeMax - at) return -EFBIG;
   return at + length > file.inode()->size ? file.truncate(at + length) : 0;

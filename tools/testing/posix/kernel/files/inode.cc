@@ -37,7 +37,9 @@ long RemoteDisk::await(Message request) {
 }
 
 long RemoteDisk::noted(long result, std::string_view verb, std::string_view object) {
-  // The kernel's loop, with the id 0, writes what has changed in mappings.
+  // If the first process only launches executables, its file operations are not shown.  The thread
+  // with the id 0 is an exception: it is the modelled kernel's own loop, which writes back what the
+  // executables have changed in mapped files.
   const bool is_launcher = threads_.process().is_first() && threads_.current().id != 0;
   if (is_launcher && simulator_.settings().only_launches != 0) return result;
   threads_.note("{} {}{}{}",
@@ -99,7 +101,7 @@ long Inode::write(off_t at, std::string_view bytes) {
   const long written = write_to_disk(at, bytes);
   if (written < 0) return written;
   if (at + written > size) set_size(at + written);
-  // The bytes may come from a mapping of this very file.
+  // This needs memmove(), because `bytes` might lie in a mapping of this very file.
   if (view_ != nullptr) std::memmove(view_ + at, bytes.data(), static_cast<std::size_t>(written));
   if (written_) std::copy_n(view_ + at, written, written_->begin() + at);
   touch();

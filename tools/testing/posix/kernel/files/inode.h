@@ -1,6 +1,7 @@
 #pragma once
 
-// A file or directory, as the process of a machine knows it.  No other process changes the disk.
+// A file or directory, as the process of a machine knows it.  No other real process changes that
+// machine's disk, so this knowledge cannot become outdated.
 //
 // As with a page cache, a change is visible at once, and durable only after a sync.  A sync takes
 // the disk's time, and so do some changes; a crash can therefore fall between any two of them.
@@ -28,7 +29,8 @@ class RemoteDisk {
   // Returns false if no fault of the disk is active.
   bool may_fail() const { return may_fail_; }
 
-  // These two do not let other threads run.  tell() is for a request without an answer.
+  // ask() sends a request and returns its result; tell() sends a request that has no answer.
+  // Neither lets other threads run in the meantime.
   long ask(const Message& request, Message* result = nullptr);
 
   void tell(const Message& request) { simulator_.send(request); }
@@ -44,10 +46,12 @@ class RemoteDisk {
   // Notes an operation in the timeline, and returns `result`.
   long noted(long result, std::string_view verb, std::string_view object);
 
-  // Like noted(), but also lets the operation take time in one of `odds` cases.
+  // Like noted(), but with a probability of 1 in `odds` the thread then waits for the disk, so that
+  // other threads can run.
   long changed(long result, std::string_view verb, std::string_view object, unsigned odds = 8);
 
-  // Returns the time that a change gets now.  As on Linux, it moves in steps.
+  // Returns the modification time for a file that changes now.  As on Linux, this clock is coarse:
+  // it advances in steps of 4 ms.
   std::int64_t file_time() const { return threads_.wall_ns() / 4'000'000 * 4'000'000; }
 
   bool has_failed() const { return has_failed_; }
@@ -65,12 +69,12 @@ class RemoteDisk {
 
 class Inode {
  public:
-  // The simulator keeps files in memory.
+  // The size of a file is limited, because the simulator keeps all files in memory.
   static constexpr off_t kSizeMax = 1 << 30;
 
   // A lock of flock() or fcntl().  Locks of the two calls do not exclude each other.
   struct Lock {
-    // A description, or for a classic record lock a process.
+    // The owner is an open file (a Description) or, for a classic record lock, a process.
     const void* owner = nullptr;
     bool is_of_flock = false;
     int process = -1;
@@ -122,7 +126,7 @@ class Inode {
   // Writes the pages that have changed through a mapping, without making them durable.
   long write_back();
 
-  // Of a file with several names, this is one that it has or had.
+  // If the file has several hard links, this is one of its present or former names.
   std::string path;
   Attributes attributes;
   std::string link_target;
@@ -138,7 +142,8 @@ class Inode {
   RemoteDisk* const disk_;
   int pages_ = -1;
   char* view_ = nullptr;
-  // What the disk has of the pages, while they are watched.
+  // After watch_pages(), this is a copy of the contents that the simulated disk has.  write_back()
+  // compares the mapped pages with it to find the changes.
   std::optional<std::string> written_;
 };
 

@@ -30,7 +30,8 @@ long Mappings::answer(const SystemCall& call) {
     forget(range);
   if (call.number != SYS_mremap) return result;
   for (Mapping moved : within(range)) {
-    // The file must not be left without a mapping in between.
+    // The new mapping is added before the old one is forgotten, because forget() frees the pages of
+    // a file that has no mapping left.
     const auto kept = mappings_.insert(mappings_.end(), {{}, moved.file, moved.is_shared});
     forget(range);
     kept->bytes = pages_of(result, a[2]);
@@ -46,7 +47,7 @@ long Mappings::map(const SystemCall& call) {
   if (!file) return descriptors_.find(descriptor) ? -ENODEV : -EBADF;
   if (length.value == 0 || std::size_t{offset} % kPageBytes != 0) return -EINVAL;
   if (!file->is_readable() || (writes && !file->is_writable())) return -EACCES;
-  // Only some devices can promise that a mapping is durable without a sync.
+  // MAP_SYNC is refused, as it is on all but a few special devices.
   if ((flags.value & MAP_SYNC) != 0) return threads_.decline(call, EOPNOTSUPP);
   Inode& inode = *file->inode();
   if (inode.is_directory()) return -ENODEV;
@@ -80,7 +81,8 @@ long Mappings::protect(const SystemCall& call, std::span<char> range) {
 }
 
 long Mappings::sync(std::span<char> range, int flags) {
-  // The real call only checks the arguments.
+  // The real msync() is called only to check the arguments.  The loop below syncs the simulated
+  // disk.
   if (::msync(range.data(), range.size(), flags) != 0) return -errno;
   for (const Mapping& mapping : within(range)) {
     if ((flags & MS_SYNC) == 0 || !mapping.is_shared) continue;

@@ -12,7 +12,7 @@ bool is_read_only(const Paths::Place& place) {
   return (place.parent && place.parent->is_real()) || (place.inode && place.inode->is_real());
 }
 
-// Returns 0 if a new name can be made there.
+// Returns 0 if a new file or directory can be created at `place`, and otherwise a negated errno.
 long obstacle_at(const tl::expected<Paths::Place, long>& place) {
   return !place ? place.error() : place->inode ? -EEXIST : is_read_only(*place) ? -EROFS : 0;
 }
@@ -57,7 +57,7 @@ long NameCalls::answer(const SystemCall& call) {
     case SYS_renameat:
       return rename(entry_of(a[1], a[0]), entry_of(a[3], a[2]), 0);
     case SYS_renameat2:
-      // Not every file system can exchange two names.
+      // Other flags, such as RENAME_EXCHANGE, are refused, as on some real file systems.
       if ((unsigned{a[4]} & ~RENAME_NOREPLACE) != 0) return threads_.decline(call, EINVAL);
       return rename(entry_of(a[1], a[0]), entry_of(a[3], a[2]), a[4]);
     case SYS_truncate: {
@@ -141,9 +141,10 @@ tl::expected<std::shared_ptr<DiskFile>, long> NameCalls::open_file(Name name,
 
 long NameCalls::open(const Name& name, int flags, mode_t mode) {
   if (const auto device = descriptors_.device(name.text)) return descriptors_.add(device, flags);
-  // Not every file system can make a file without a name.
+  // O_TMPFILE is refused, as on some real file systems.
   if ((flags & O_TMPFILE) == O_TMPFILE) return threads_.decline("open(O_TMPFILE)", EOPNOTSUPP);
-  // Linux takes the descriptor first, so a failure leaves no new or emptied file.
+  // As on Linux, a lack of descriptors is detected first, so that this error does not leave a file
+  // created or truncated.
   if (descriptors_.lowest_free() < 0) return -EMFILE;
   const auto file = open_file(name, flags, mode);
   return file ? descriptors_.add(*file, flags) : file.error();

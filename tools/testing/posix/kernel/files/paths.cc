@@ -7,7 +7,7 @@
 namespace holdfast::posix {
 namespace {
 
-// The only file of /proc.
+// This is the only file in /proc that is modelled.
 constexpr std::string_view kOwnExecutable = "/proc/self/exe";
 
 }  // namespace
@@ -97,7 +97,8 @@ std::shared_ptr<Inode> Paths::look_up_real(const std::string& path) {
 }
 
 Paths::Found Paths::look_up(const std::string& path) {
-  // Only executables see real files.
+  // Only the executables that a test starts can see real files.  The first process, which is the
+  // test program itself, sees only the simulated disk.
   const bool sees_real = !threads_.process().is_first();
   if (sees_real && real_files_.covers(path)) return look_up_real(path);
   if (!inodes_.contains(path)) {
@@ -130,7 +131,8 @@ void Paths::set(const std::string& path, std::shared_ptr<Inode> inode) {
 }
 
 void Paths::move(const std::string& from, const std::string& to) {
-  // '0' follows '/', so these are the paths below a directory.
+  // '0' comes right after '/' in ASCII, so the range from "dir/" to "dir0" holds exactly the paths
+  // below "dir".
   inodes_.erase(inodes_.lower_bound(to + '/'), inodes_.lower_bound(to + '0'));
   std::map moved(inodes_.lower_bound(from + '/'), inodes_.lower_bound(from + '0'));
   moved[from] = inodes_[from];

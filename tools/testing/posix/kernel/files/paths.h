@@ -16,7 +16,7 @@ namespace holdfast::posix {
 struct Name {
   const char* text = nullptr;
   int directory = AT_FDCWD;
-  // AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH count.
+  // Only AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH have an effect.
   int flags = 0;
 };
 
@@ -48,7 +48,8 @@ class Paths {
   // Takes the simulator's description of the file at `path`.
   std::shared_ptr<Inode> remember(const std::string& path, const Message& description);
 
-  // These follow a change of the disk.  `inode` is null if the name is gone.
+  // Call these after a name on the disk has changed, to update the remembered paths.  `inode` is
+  // null if the name was removed.
   void set(const std::string& path, std::shared_ptr<Inode> inode);
   void move(const std::string& from, const std::string& to);
 
@@ -66,7 +67,7 @@ class Paths {
   // The paths that were looked up, with null for those that do not exist.
   std::map<std::string, std::shared_ptr<Inode>> inodes_;
   std::map<std::string, std::shared_ptr<Inode>> real_inodes_;
-  // A file with several names has one Inode.
+  // The files by their Attributes::number, so that all hard links of a file share one Inode.
   std::map<std::uint64_t, std::weak_ptr<Inode>> numbered_;
 };
 

@@ -27,10 +27,12 @@ char* base_of(const AddressSpace::Code& code, const ElfFile& file) {
   return code.bytes.data() - file.address_of(code.offset);
 }
 
-// The unwinder knows only the files that the first process has loaded.
+// Registers the unwind table of `code`, so that stack traces can pass through it.  By itself, the
+// unwinder knows only the files that the test program has loaded.
 void tell_unwinder(const AddressSpace::Code& code) {
   static std::set<const char*> told;
-  // The loader's table lacks the end mark that the unwinder needs.
+  // The dynamic loader (ld-*.so) is skipped, because its table lacks the end mark that the unwinder
+  // needs.
   if (file_name_of(code.real_path).starts_with("ld-") || !told.insert(code.bytes.data()).second)
     return;
   const ElfFile file(code.real_path);
@@ -116,7 +118,7 @@ void add_code(AddressSpace& owner, AddressSpace::Code code) {
 std::string stack_within(const AddressSpace& owner) {
   constexpr int kLinesMax = 10;
   for (const AddressSpace::Code& code : owner.code) {
-    // A library may have been unloaded.
+    // msync() fails for unmapped memory, so this skips a library that has been unloaded.
     if (::msync(code.bytes.data(), code.bytes.size(), MS_ASYNC) == 0) tell_unwinder(code);
   }
   const tools::Stack stack = tools::this_stack();

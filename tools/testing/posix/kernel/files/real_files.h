@@ -23,11 +23,11 @@ class RealFiles {
 
   RealFiles(Simulator& simulator, std::map<std::string, std::string> shown);
 
-  // `path` is absolute, without "." and "..".  Returns true if it is shown, or lies below a shown
-  // folder.
+  // Returns true if `path` is one of the real files that executables may read, or lies below such a
+  // folder.  `path` must be absolute, without "." and "..".
   bool covers(const std::string& path) const { return real_path_of(path).has_value(); }
 
-  // Returns true for a folder above a shown path.
+  // Returns true if `path` is a folder above one of the readable real paths.
   bool leads_to_shown(const std::string& path) const;
 
   // Follows symbolic links.  Only regular files and directories are found.
