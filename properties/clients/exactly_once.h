@@ -27,8 +27,9 @@ inline constexpr PropertyInfo kExactlyOnce{
 // This judge cannot tell which of two calls with the same bytes and key produced an entry.  The
 // judge in once_per_key.h checks that such calls produce only one entry.
 //
-// A truncation may be chosen any number of times, unless all calls of it have failed.  A truncation
-// that retention may have made counts as a call that has not failed.
+// A truncation is allowed to be chosen any number of times, unless every call that asked for it has
+// failed.  Retention (automatic truncation) makes no call, so a truncation that it could have made
+// is treated like a call that has not failed.
 class ExactlyOnce : public Judge {
  public:
   explicit ExactlyOnce(const JudgeContext& context);

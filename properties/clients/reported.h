@@ -7,8 +7,9 @@
 
 namespace holdfast::properties {
 
-// Simulated clients send such requests natively and by gRPC (scenarios/cluster/bad_requests.cc).
-// TLS is replaced by a number that names the client's certificate.
+// To test this property, simulated clients send forbidden and invalid requests, both in holdfast's
+// own protocol and by gRPC (scenarios/cluster/bad_requests.cc).  The simulation has no TLS, so a
+// number stands for the client's certificate.
 inline constexpr PropertyInfo kAccess{
     .name = "access",
     .statement =
@@ -17,7 +18,7 @@ inline constexpr PropertyInfo kAccess{
     .reference = "docs/operate/access.md, Roles; docs/program/grpc.md, Failures",
 };
 
-// The status and the report on retention are compared only once all faults have ended
+// The status and the report on retention are compared with the log only once all faults have ended
 // (scenarios/cluster/last_commands.cc).  The judge `no_holes` checks the entries of each page.
 inline constexpr PropertyInfo kReports{
     .name = "reports",
@@ -38,8 +39,9 @@ inline constexpr PropertyInfo kBackups{
     .reference = "docs/operate/disasters.md, Restoring a backup and A majority is lost",
 };
 
-// Every start compares its summary with all records.  The other checks are made on copies of the
-// disks (scenarios/backups/directory_audit.h).
+// A summary is a stored record that lets a member start without reading all other records.  In the
+// simulation, every start reads them anyway, and compares the two results.  The other checks of
+// this property are made on copies of the disks (scenarios/backups/directory_audit.h).
 inline constexpr PropertyInfo kStored{
     .name = "stored",
     .statement =
@@ -68,7 +70,8 @@ inline constexpr PropertyInfo kMigrated{
     .reference = "docs/internals/upgrades.md",
 };
 
-// Applies once no fault has begun or ended for a while (scenarios/cluster/conditions.h).
+// This property is checked only once no fault has begun or ended for a while
+// (scenarios/cluster/conditions.h).
 inline constexpr PropertyInfo kFresh{
     .name = "fresh",
     .statement =

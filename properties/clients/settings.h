@@ -70,7 +70,8 @@ class SettingsJudge : public Judge {
  private:
   struct Command {
     Values wanted;
-    // The command must find its values in this version of the settings, or in a later one.
+    // If the command succeeds, this version of the settings or a later one must have the values in
+    // `wanted`.
     std::uint64_t version_min = 0;
   };
 
@@ -88,10 +89,12 @@ class SettingsJudge : public Judge {
   std::map<std::uint64_t, Command> commands_;
   std::map<std::uint64_t, Values> versions_;
   MemberList latest_;
-  // The highest version in which a successful command has found its values.
+  // The highest version of the settings that a successful command has shown to be in force.  A
+  // command that begins later must not rely on an older version.
   std::uint64_t version_confirmed_ = 0;
   std::vector<Change> changes_;
-  // The holds of the latest list that a command has confirmed.
+  // The holds in `latest_` that a successful command has set or seen.  The log must not be
+  // truncated past any of them.
   std::vector<Retention::Hold> confirmed_;
   Position begin_;
 };

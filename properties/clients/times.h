@@ -49,7 +49,8 @@ class Times : public Judge {
   // Deactivates the judge for the rest of the run.
   void stop_watching();
 
-  // The time of the entry at `p` may be unsure.
+  // Allows the entry at `p` to say that its time is unsure.  For any other entry that is a
+  // violation.
   void allow_doubt(Position p) { doubtful_.insert(p); }
 
   // These two tell the judge that a member has received a client's request to limit the age of
@@ -57,8 +58,8 @@ class Times : public Judge {
   void asked_for_age(std::int64_t age_ns);
   void asked_to_truncate(Position to);
 
-  // Reports that `coordinator` has had a truncation to `to` chosen, while the log has no size limit
-  // and this age limit, or 0 for none.
+  // Reports that a truncation to `to`, which `coordinator` proposed, was chosen while the log had
+  // no size limit.  `age_ns` is the log's age limit at that moment, or 0 if it had none.
   void truncates(NodeId coordinator, Position to, std::int64_t age_ns, std::int64_t now_ns);
 
   // An entry that was read, with its timestamp converted to the simulator's time.

@@ -188,8 +188,9 @@ void Facts::apply_list(const Event& e, ReplicaView& view) {
   }
   list.quorum = count / 2 + 1;
   view.version = e.word(0);
-  // No event may have said that this list is stored: the disk may be a copy, or the member was
-  // killed just after the sync.
+  // A list that a node reports at the moment when it reads its disk comes from that disk, so it
+  // counts as stored.  There need not have been an event that said so: the disk could be a copy, or
+  // the member could have been killed just after the sync.
   if (std::exchange(view.restored_at_ns, std::nullopt) == e.time_ns)
     view.stored_version = view.version;
   maybe(chosen_.add_list(view.version, list));

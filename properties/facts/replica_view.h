@@ -93,7 +93,8 @@ struct ReplicaView {
   EventKind last_kind{};
   std::uint64_t last_seq = 0;
   std::int64_t last_time_ns = 0;
-  // When the node read its disk.  The first list that it reports at this time is from the disk.
+  // The time at which the node read its disk at boot.  If the node's first member list is reported
+  // at that same time, the list came from the disk.
   std::optional<std::int64_t> restored_at_ns{};
 
   void boot();

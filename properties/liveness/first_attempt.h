@@ -1,7 +1,9 @@
 #pragma once
 
-// This judge checks calls that are not repeated.  The calls and their limits are in
-// scenarios/cluster/first_attempts.cc.  They are made only in runs without clients.
+// This judge checks that calls in a healthy cluster succeed at the first attempt.  All other calls
+// of a simulated run are retried, which would hide a needless failure.  The calls and their time
+// limits are in scenarios/cluster/first_attempts.cc.  They are made only in runs without simulated
+// clients.
 
 #include "properties/facts/judge.h"
 

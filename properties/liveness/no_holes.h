@@ -36,20 +36,22 @@ class NoHoles : public Judge {
   void on_crash(NodeId node) override;
   void forget_below(Position p) override;
 
-  // Shows the entry of the next event kReadEntry, so that a report can say which field is wrong.
+  // Gives the judge the entry that the next kReadEntry event is about.  The event has only a
+  // digest, so without the entry a violation could not say which field is wrong.
   void show_entry(const Value& entry) { shown_ = {entry.bytes, entry.key}; }
 
  private:
   struct Entry {
     Position position;
     std::uint64_t digest = 0;
-    // Its bytes are null if the entry was not shown.
+    // The entry as given to show_entry().  Its bytes are null if show_entry() was not called for
+    // it.
     KeyedEntry fields;
   };
 
   struct Read {
     std::uint64_t op = 0;
-    // Such as "read 637 (holdfast backup)".
+    // How the message of a violation names this read, such as "read 637 (holdfast backup)".
     std::string name;
     NodeId node;
     Interval range;

@@ -36,9 +36,10 @@ class Durability : public Judge {
   void forget_below(Position p) override;
   void finish() override;
 
-  // Call before on_wipe(), if damage has cost `node` its state.  The member keeps its damaged files
-  // for a rescue, so their entries count as copies until it votes again.  The judge `backups`
-  // checks that a rescue finds those entries, or says that some may be missing.
+  // Call this before on_wipe() if `node` gives up its stored state because its files are damaged.
+  // The member keeps its damaged files for a rescue, so their entries count as copies until it
+  // votes again.  The judge `backups` checks that a rescue finds those entries, or says that some
+  // may be missing.
   void on_files_set_aside(NodeId node);
 
  private:

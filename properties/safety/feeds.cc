@@ -42,7 +42,9 @@ void Feeds::learned(const Event& e) {
   floor = std::max(floor, view.begin);
   if (learning.value.type() == ValueType::kTruncate) floor = std::max(floor, learning.truncate_to);
   if (learning.value.tombstone()) floor = std::max(floor, learning.position);
-  // A listener that skips a truncated prefix reports that only when its disk has stored it.
+  // A listener is allowed to skip the truncated start of the log.  It reports the skip only once
+  // its disk has stored it, so `floor` can lag behind.  Every position to which the log was
+  // truncated (`beginnings_`) is therefore accepted as a starting point too.
   if (learning.position <= floor || beginnings_.contains(learning.position)) return;
   const Position before = learning.position.previous();
   if (view.learned.contains(before)) return;

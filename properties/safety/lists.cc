@@ -82,7 +82,9 @@ void Lists::changed(const Event& e) {
   in_force_.try_emplace(version, e.seq);
   const auto& lists = facts().chosen().lists();
   const Electorate& list = lists.at(version);
-  // The founders have the lowest ids, which are in the first word of the event's set.
+  // The event gives the members as a bit set by id, and `lists` as a bit set by index.  The
+  // founders have the lowest ids, from 1 on, so shifting their indexes by one gives the first word
+  // of the event's set.
   const std::uint64_t founders = lists.begin()->second.members.words[0] << 1;
   const bool may_differ = may_first_lists_differ_ && version == 1 && e.word(2) == founders;
   if (list.digest != e.word(1) && !may_differ) {

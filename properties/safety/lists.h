@@ -32,8 +32,9 @@ class Lists : public Judge {
  public:
   explicit Lists(const JudgeContext& context);
 
-  // Call if the founders begin in different formats.  Each then has its own first list, or takes
-  // part in writing one.  These lists all name the founders, so their quorums agree.
+  // Call this if the founders (the log's initial members) begin with different storage formats.
+  // They can then have different first member lists, which would otherwise be a violation.  That is
+  // safe, because all these lists name the same members, and so have the same quorums.
   void allow_first_lists_to_differ() { may_first_lists_differ_ = true; }
 
   void on_event(const Event& e) override;

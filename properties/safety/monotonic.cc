@@ -79,7 +79,8 @@ void Monotonic::on_event(const Event& e) {
   } else if (e.kind == EventKind::kRestored) {
     restored(e, d);
   } else if (e.kind == EventKind::kRestoredLearned || e.kind == EventKind::kRestoredLost) {
-    // A lost position is as final as a learned one.
+    // A lost position is a chosen one whose record damage has destroyed.  The member still knows
+    // that it is chosen, so it counts as learned here.
     d.found_learned.add({e.word(0)}, {e.word(1)});
   } else if (e.kind == EventKind::kKnown && d.restoring) {
     d.found_known.raise(known_of(e));

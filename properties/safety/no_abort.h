@@ -17,8 +17,8 @@ inline constexpr PropertyInfo kNoAbort{
     .reference = "docs/internals/proofs.md 1, I8",
 };
 
-// After a node's first storage fault, this judge accepts any stop of that node, even after
-// restarts.  It therefore cannot detect an unjustified stop of such a node.
+// Once a node has had a storage fault, this judge accepts any stop of that node until its next
+// boot.  It therefore cannot detect an unjustified stop in that time.
 class NoAbort : public Judge {
  public:
   explicit NoAbort(const JudgeContext& context);

@@ -1,8 +1,8 @@
 #pragma once
 
-// The property `repaired`.  Trace events do not show it, so it is checked on the disks
-// (scenarios/cluster/cluster_damage.cc), and on copies of them
-// (scenarios/backups/directory_audit.h).
+// The property `repaired` says that a member deals correctly with damage in its files.  Trace
+// events do not show that, so it is checked on the disks (scenarios/cluster/cluster_damage.cc), and
+// on copies of them (scenarios/backups/directory_audit.h).
 
 #include "properties/facts/judge.h"
 

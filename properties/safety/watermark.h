@@ -19,9 +19,10 @@ inline constexpr PropertyInfo kWatermark{
     .reference = "docs/internals/protocol.md 9.2",
 };
 
-// The simulator puts an older copy of a disk back only if another member remembers a watermark that
-// is ahead of the copy.  A watermark that is too low would therefore spare the cluster the very
-// fault that exposes it.
+// A watermark summarises what a member has made durable.  The other members remember it, so that
+// they notice if the member comes back with an older copy of its disk.  The simulator injects that
+// fault only if a remembered watermark is ahead of the copy.  A bug that keeps watermarks too low
+// would thus prevent the fault that exposes it, so this judge checks them directly.
 //
 // Events do not show watermarks, so the code that runs the simulation passes them in.  That the
 // other members remember a watermark is checked only at the end of a run (scenarios/run.cc).

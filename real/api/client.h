@@ -21,7 +21,8 @@ using real::AppendStream;
 using real::Client;
 using real::ClientOptions;
 using real::ClientResult;
-// Reads the file or folder of a client or a member, for example for an AppendStream.
+// Reads a client's or a member's configuration, from a file or a folder, and returns the options
+// that are needed to construct, for example, an AppendStream.
 using real::load_client_options;
 // Picks a random machine to read from, so that the load of many reading clients is spread over all
 // machines that have a copy of the log.

@@ -17,8 +17,9 @@ namespace holdfast {
 // that code instead, and runs no destructors.
 int serve(int argc, char** argv, const ServiceType& type, const ServiceOptions& options = {});
 
-// Returns the table [settings] of the file that --config names, with each NAME=VALUE that follows
-// the argument `--` in its place.  Pass what the class needs to serve().
+// Returns the table [settings] of the configuration file that --config names.  Each NAME=VALUE
+// after the argument `--` overrides the setting of that name.  Pass the settings that your class
+// needs to serve(), as arguments for its constructor.
 std::map<std::string, std::string> service_settings(int argc, char** argv);
 
 // The same as the first serve() for the class T, whose objects are constructed as T(arguments...).

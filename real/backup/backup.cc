@@ -21,15 +21,20 @@ namespace holdfast::real {
 namespace {
 
 constexpr std::string_view kMagic = "holdfast backup 2\n";
-// Release 0.4.0 refuses this magic, because it would fill the gaps position by position.
+// A backup of a log with gaps (positions that a restore has skipped) begins with this line.
+// Release 0.4.0 does not know the line, and so refuses the backup instead of filling the gaps
+// position by position.
 constexpr std::string_view kMagicWithGaps = "holdfast backup 3\n";
-// Such a backup is only read.  It has one record for each entry, instead of runs.
+// Backups that begin with this line can be read, but are never written.  They have one record for
+// each entry, instead of one for each run (batch) of entries.
 constexpr std::string_view kMagicWithoutRuns = "holdfast backup 1\n";
 constexpr std::size_t kRunBytes = 128 << 10;
-// The id of a restored cluster has the moment of the restore in its low bits, and a hash above.
+// The id of a restored cluster has the time of the restore in its lowest kTickBits bits, and a hash
+// of that time and of the backup in the kHashBits bits above them.
 constexpr unsigned kTickBits = 39;
 constexpr unsigned kHashBits = 24;
-// Above this position, a restored log would have no room to go on.
+// A restored log continues above the end of its backup, so an end above this position would leave
+// too few positions for new entries.
 constexpr Position kEndMax{(std::uint64_t{1} << 63) - 1};
 
 // Returns true if a replicated service wrote the entry `bytes`.  A log whose first entry is of that
@@ -56,8 +61,9 @@ std::uint64_t ticks_now() {
   return ticks_in(std::chrono::duration_cast<Ticks>(now).count());
 }
 
-// The command of release 0.4.0 can back up a restored log, but does not know its gaps.  They are
-// then found between the entries, because each ends just below a multiple of the same number.
+// Finds the gaps (positions that a restore has skipped) in a backup that does not list them, such
+// as one that `holdfast backup` of release 0.4.0 took of a restored log.  A gap shows as a long
+// jump between two entries, and always ends just below a multiple of kPositionsPerRestoreTick.
 class GapFinder {
  public:
   explicit GapFinder(const BackupHead& head)
@@ -322,7 +328,9 @@ Access admitting_only(Access access, std::set<std::string> administrators) {
 
 namespace {
 
-// A client may have lost a role since the backup was taken.
+// Returns the roles and revocations with which the restored cluster begins.  The backup's roles are
+// used only if they were chosen for this restore, because a client could have lost a role since the
+// backup was taken.  Otherwise no client is admitted or, without TLS, the roles are dropped.
 Access restored_access(const BackupHead& head, const Config& config) {
   if (head.has_checked_roles || head.access.roles.empty()) return head.access;
   return config.tls ? admitting_only(head.access, {}) : Access{.revoked = head.access.revoked};

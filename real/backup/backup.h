@@ -33,11 +33,12 @@ struct BackupHead {
   // automatic deletion of entries at or above that position.
   std::optional<Retention> retention{};
   Access access{};
-  // The format of the log (MemberList::format).  A reader reports at least format 4.
+  // The format of the log (MemberList::format).  BackupReader reports any older format as 4.
   std::uint32_t format = kFormat4;
   // The positions that earlier restores have left out.
   RestoreGaps gaps{};
-  // True in a copy whose roles were chosen for one restore.  Other roles may be out of date.
+  // True if this backup is a copy that was made for one restore, with roles that were chosen for
+  // it.  The roles in any other backup could be out of date, so a restore does not trust them.
   bool has_checked_roles = false;
 
   bool operator==(const BackupHead&) const = default;
@@ -73,7 +74,8 @@ class BackupWriter {
 
   std::unique_ptr<RecordFileWriter> out_;
   std::uint64_t entries_ = 0;
-  // The entries that are not in the file yet.  Each run gets a new writer.
+  // Entries are written in batches, called runs.  `run_` has the encoded entries that are not in
+  // the file yet.  `run_writer_` encodes them, and is replaced for each run.
   std::string run_;
   std::optional<protocol_client::PageRunWriter> run_writer_;
 };
@@ -115,8 +117,9 @@ struct BackupSurvey {
   BackupHead head;
   std::uint64_t entries = 0;
   // An id for a cluster that is restored from this backup now.  It consists of the present time,
-  // which decides where the log goes on, and of a hash of that time and `digest`.  So members with
-  // one id have the same log, and every survey gives another id.
+  // and of a hash of that time and `digest`.  The time decides at which position the restored log
+  // continues, and the hash ties the id to this backup.  So members that are restored under the
+  // same id have the same log.  Each call of survey_backup() gives another id.
   std::uint64_t restored_cluster = 0;
   // True if the log holds the state of a service.
   bool is_of_service = false;
@@ -128,7 +131,8 @@ struct BackupSurvey {
 // restored from the backup with this header.
 Position resume_position(const BackupHead& head, std::uint64_t cluster);
 
-// Says where the backup ends and where that log goes on, for the operator of a restore.
+// Returns a text for the operator of a restore, which says where the backup ends and at which
+// position the restored log continues.
 std::string resume_text(const BackupHead& head, std::uint64_t cluster);
 
 // Reads and verifies the whole backup, calling `at` for each entry.  Errors are those of
@@ -144,15 +148,16 @@ Retention restored_retention(const BackupHead& head);
 Access admitting_only(Access access, std::set<std::string> administrators);
 
 // Checks that `config` has a cluster id that belongs to this backup (BackupSurvey).  If not, fails
-// with StoreError::Kind::kForeign and a text that gives one.  Reads the whole backup and changes
-// nothing.
+// with StoreError::Kind::kForeign and a text that suggests a suitable id.  Reads the whole backup
+// and changes nothing.
 StoreResult<void> check_restored_cluster(const std::string& file, const Config& config);
 StoreResult<void> check_restored_cluster(const std::string& file,
                                          const Config& config,
                                          const BackupProgress& at);
 
 // Fills the empty data directory of the member in `config` with the backup's entries, at their
-// original positions.  Roles that are not checked admit no client, or are dropped without TLS.
+// original positions.  If the backup has roles that were not chosen for this restore
+// (BackupHead::has_checked_roles), the new cluster admits no client or, without TLS, has no roles.
 // Fails with kForeign, and changes nothing, if the directory is not empty or
 // check_restored_cluster() rejects the cluster id.  After any other error the directory must be
 // removed.  Requires: config.self is set, and this member has never voted in the new cluster,

@@ -10,8 +10,9 @@ namespace {
 
 using protocol_service::ServiceRecord;
 
-// Finds the first position at which the log of a service has a whole state: its first entry if the
-// log was never truncated, and otherwise the end of its first snapshot.
+// Finds the first position up to which a service's log holds enough to rebuild the service's state.
+// That is the log's first entry if it was never truncated, and otherwise the end of its first
+// complete snapshot.
 class FirstState {
  public:
   explicit FirstState(Position begin) : begin_(begin) {}
@@ -83,7 +84,8 @@ BackupResult<void> copy_backup(const std::string& file,
     if (!next) return tl::unexpected(next.error());
     if (!*next) return (*writer)->finish();
     ReadEntry& entry = **next;
-    // The rest is read too, because only the end of the file has its checksum.
+    // The entries beyond the end of the copy are still read, because the checksum of the backup
+    // comes only at the end of its file.
     if (entry.position > head.end) continue;
     if (auto added = (*writer)->add(entry); !added) return added;
   }

@@ -25,7 +25,8 @@ struct BackupCut {
   std::optional<ReadEntry> last{};
   std::optional<ReadEntry> next{};
   std::uint64_t left_out = 0;
-  // For a service: the lowest end with which the copy has a whole state.
+  // For the log of a service: the lowest `end` with which the service's state can still be rebuilt
+  // from the copy.
   std::optional<Position> end_min{};
 };
 
@@ -34,11 +35,13 @@ BackupResult<BackupCut> find_cut(const std::string& file, const BackupLimit& lim
 
 struct BackupChanges {
   std::optional<Position> end{};
-  // Replaces the roles and revocations of the backup, which then count as checked.
+  // Replaces the roles and revocations of the backup, and sets BackupHead::has_checked_roles, so
+  // that a restore trusts them.
   std::optional<Access> access{};
 };
 
-// `copy` must not exist.  Requires: `changes.end` is within the backup.
+// Writes the backup `file`, with `changes` applied, to the file `copy`, which must not exist yet.
+// Requires: `changes.end` is within the backup.
 BackupResult<void> copy_backup(const std::string& file,
                                const std::string& copy,
                                const BackupChanges& changes);

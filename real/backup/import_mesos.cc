@@ -60,7 +60,7 @@ StoreResult<void> check_source(const std::string& source) {
   return {};
 }
 
-// Closes a copy to other users, and makes its contents durable.
+// Makes a copied file inaccessible to other users, and makes its contents durable.
 std::error_code finish_copy(const std::string& path) {
   maybe(::chmod(path.c_str(), 0600) == 0);
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -74,7 +74,7 @@ std::error_code finish_copy(const std::string& path) {
 // database open.
 StoreResult<void> copy_files(const std::string& source, const std::string& target) {
   std::error_code error;
-  // If the folder cannot be made, the first copy fails.
+  // An error is ignored here, because copying the first file then fails and reports it.
   maybe(machine_files().make_directory(target) == 0);
   for (fs::directory_iterator at(source, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();

@@ -55,12 +55,14 @@ BackupResult<std::FILE*> open_part(const std::string& file) {
   const int out = ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (out < 0) return tl::unexpected(part + ": cannot be created: " + system_text(errno));
   const bool is_locked = ::flock(out, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  // The other command may have renamed or removed the file just before it gave up the lock.
+  // Getting the lock is not enough: another command with the same output could have renamed or
+  // removed FILE.part after it was opened here, and then given up its lock.
   struct stat opened = {};
   const bool is_taken =
       is_locked || fs::exists(file, error) || (::fstat(out, &opened) == 0 && opened.st_nlink == 0);
   if (!is_taken && ::ftruncate(out, 0) == 0) {
-    // The file may be left from an earlier command.  Some file systems have no modes.
+    // A file left by an earlier command could have another mode, so the mode is set again.  An
+    // error is ignored, because some file systems have no modes.
     maybe(::fchmod(out, 0600) == 0);
     if (std::FILE* const stream = ::fdopen(out, "wb")) return stream;
   }

@@ -25,12 +25,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The backup is written into the first of these folders.  That gets the second name once the
-// earlier contents are out of the way, and its files then move up.  The file `identity` always
-// moves last, so it says to whom the directory belongs.
+// A replacement has four steps.  The backup is restored into the subfolder kRestoring.  The earlier
+// contents of the data directory move into old.N.  kRestoring is renamed to kRestored.  Its files
+// then move up into the data directory.  The file `identity` moves after the data, so after an
+// interruption it still says to which cluster the directory belongs.
 constexpr const char* kRestoring = "restoring";
 constexpr const char* kRestored = "restored";
-// An empty folder of this name in kRestoring says that the whole backup is there.
+// An empty folder of this name inside kRestoring marks that the whole backup has been written.
 constexpr const char* kStaged = "staged";
 
 StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
@@ -89,8 +90,9 @@ StoreResult<std::vector<std::string>> contents_of(const fs::path& folder) {
         !name.starts_with("old."))
       names.push_back(name);
   }
-  // While `filling` is there, the file `identity` does not count.  The folder `log` moves first,
-  // so that nothing has moved if the file system cannot rename a folder.
+  // The file `filling` marks an unfinished directory, whose `identity` must not be trusted, so it
+  // moves even after `identity`.  The folder `log` moves first, so that nothing has moved yet if
+  // the file system turns out to be unable to rename a folder.
   std::ranges::sort(names, {}, [](const std::string& name) {
     return std::tuple(name == "filling", name == "identity", name != "log", name);
   });
@@ -124,8 +126,9 @@ std::uint64_t last_old_number(const fs::path& directory) {
   return last;
 }
 
-// Returns the folder that has the earlier contents now, or "" if there were none.  An attempt that
-// was broken off has left a folder without these names, which is used again.
+// Moves the contents of `directory` into a folder old.N, and returns that folder, or "" if there
+// was nothing to move.  If the last old.N has neither `identity` nor any of the names to move, an
+// interrupted attempt has left it, and it is used again.
 StoreResult<std::string> set_aside(const fs::path& directory) {
   const auto names = contents_of(directory);
   if (!names) return tl::unexpected(names.error());
@@ -170,7 +173,8 @@ StoreResult<void> write_backup(const std::string& file,
   return written;
 }
 
-// The member that still runs in the directory must not run out of space, nor the restored one.
+// Fails unless the disk has room for the restored backup, and also for the free space that a member
+// needs to work.  Both the old member, which may still run, and the restored one need that space.
 StoreResult<void> check_room(const std::string& file, const Config& config) {
   constexpr std::uint64_t kBytesPerPosition = 80;
   const auto survey = survey_backup(file);
@@ -232,7 +236,8 @@ StoreResult<Replacement> replace_locked(const std::string& file,
 
 }  // namespace
 
-// The member that runs has the file `lock`, so two of these calls lock the directory itself.
+// The old member may still be running and holding the file `lock`.  So concurrent calls of this
+// function exclude each other by locking the directory itself.
 StoreResult<void> stage_directory(const std::string& file,
                                   const Config& config,
                                   const BackupProgress& at) {

@@ -24,12 +24,12 @@ StoreResult<void> stage_directory(const std::string& file,
                                   const Config& config,
                                   const BackupProgress& at);
 
-// Moves all that is of another cluster into a folder old.N of the data directory.  A member of
-// `config.members` then has the backup `file`, like after restore(); any other machine has nothing.
-// `file` may be empty after stage_directory().
-// The earlier contents are not touched until the backup is written.  Waits up to `patience` for
-// another process to release the directory.  Requires: config.self is set, and the machine has
-// never voted in the restored cluster, unless its directory shows that.
+// Moves any data of another cluster into a folder old.N of the data directory.  If this machine is
+// in `config.members`, its directory then holds the backup `file`, as after restore().  Any other
+// machine is left without data.  After stage_directory(), `file` can be an empty string.  The
+// earlier contents are not touched until the backup is written.  Waits up to `patience` for another
+// process to unlock the directory.  Requires: config.self is set, and the machine has never voted
+// in the restored cluster, unless its directory already belongs to that cluster.
 StoreResult<Replacement> replace_directory(const std::string& file,
                                            const Config& config,
                                            Duration patience,

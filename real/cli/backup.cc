@@ -83,7 +83,8 @@ constexpr const char* kCheckFooter =
 struct BackupArguments : CommonArguments {
   std::string output;
   std::string at;
-  // A backup to copy in the place of the log, and where the copy ends.
+  // With --input, the command shortens this existing backup instead of backing up the running log.
+  // `limit` says where the shortened copy ends.
   std::string input;
   LimitArguments limit;
 
@@ -316,7 +317,8 @@ void report_roles(const real::BackupHead& head, const real::Config& config) {
 int replace_directory(const RestoreArguments& arguments, Duration patience) {
   const auto file = real::member_configuration_at(arguments.config);
   if (!file) return complain_of_file(file.error());
-  // The directory is of another cluster, so nothing is taken from it.
+  // The data directory still belongs to the old cluster, so the configuration is loaded as it is,
+  // without the member id and the founders that with_given_id() would take from the directory.
   const auto config = real::load_config(*file);
   if (!config) return complain_of_file(config.error().front().to_text());
   if (!config->self)

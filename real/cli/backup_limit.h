@@ -29,7 +29,8 @@ struct ChosenEnd {
   std::string text;
 };
 
-// Fails if nothing of the backup would be left, or no whole state of its service.
+// Finds where the restore ends under `limit`.  Fails if nothing of the backup would be left or, for
+// the log of a service, too little to rebuild the service's state.
 SetupResult<ChosenEnd> choose_end(const std::string& backup, const LimitArguments& limit);
 
 }  // namespace holdfast::tools

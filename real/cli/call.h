@@ -51,8 +51,8 @@ bool is_confirmed(const std::string& consequence);
 std::optional<Duration> patience_or_complain(const CommonArguments& common);
 std::optional<Call> prepare(const CommonArguments& common);
 
-// Returns how long a page may take while its bytes keep arriving.  Only a --deadline that the user
-// has given to `command` limits that.
+// Returns the time limit for receiving one page of entries whose bytes keep arriving.  This is
+// --deadline only if the user has given that flag to `command`, and otherwise Client::kWhileMoving.
 Duration page_time_max(const CLI::App& command, const Call& call);
 
 // Asks the cluster for its current members.  If a member answers, the members that it lists replace

@@ -86,7 +86,8 @@ int catch_up(const Reading& arguments, const CLI::App& command) {
   std::optional<Address> at;
   if (!find_wanted(arguments, command, *call, at)) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
-  // Scripts that give no --deadline expect a member that is down to fail at once.
+  // An unreachable member is tried again only if --deadline was given, because scripts without that
+  // flag expect the command to fail at once.
   const Instant end =
       client.dialer().now() + (command.count("--deadline") != 0 ? call->patience : Duration());
   const auto print = [](const std::string& name, const std::optional<Position>& upto) {

@@ -18,7 +18,8 @@ std::optional<real::Config> load_or_complain(const std::string& place);
 // /etc/holdfast.
 std::optional<std::string> default_config_or_complain();
 
-// Loads the file of a member that has an id.  A folder must have only one file with [member].
+// Like load_or_complain(), but accepts only the configuration of a member that has an id.  If
+// `place` is a folder, exactly one file in it must have a [member] table.
 std::optional<real::Config> load_member_or_complain(const std::string& place);
 
 }  // namespace holdfast::tools

@@ -36,8 +36,8 @@ const char* severity_name(Severity level) {
   return kLevelNames[static_cast<std::size_t>(level)];
 }
 
-// Returns the only configuration of the other kind (a member's or a client's) for this cluster in
-// the same folder.
+// Given a member's file, finds the client's file beside it, and the reverse.  Returns nullopt
+// unless exactly one belongs to this cluster.
 std::optional<real::Config> companion_of(const real::Config& config) {
   std::vector<real::Config> found;
   for (const std::string& file :

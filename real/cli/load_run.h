@@ -121,7 +121,8 @@ class LoadRun {
   Instant look_at_;
   std::uint64_t client_ = 0;
   std::uint64_t sequence_ = 0;
-  // A service takes one command of a client at a time.  These clients have none in flight.
+  // A service takes only one command per client at a time, so each command in flight needs its own
+  // client number.  These numbers have no command in flight, and can be used again.
   std::vector<std::uint64_t> idle_clients_;
   Instant from_;
   Instant to_;

@@ -13,12 +13,13 @@
 
 namespace holdfast::tools {
 
-// The flags --key and --after.  Lines count from 0.
+// The idempotency keys of the input lines, as the flags --key and --after determine them.  Lines
+// count from 0.
 struct LineKeys {
   static constexpr int kInFlightMax = 1024;
 
   IdempotencyKey first;
-  // True if the user has given the key, which an earlier command may then have sent.
+  // True if the user has given --key, so that an earlier command could have sent the same keys.
   bool is_given = false;
   std::optional<Position> after{};
 
@@ -28,10 +29,11 @@ struct LineKeys {
   // have sent later ones.
   bool may_be_repeat(std::size_t line) const { return is_given && (!after || line < kInFlightMax); }
 
-  // After an error with is_too_old, prints how to write a line that is not in the log.
+  // Call this after an error with Failed::is_too_old, which means that the cluster has forgotten
+  // old keys.  Prints the flags with which the user can write the line, if it was never written.
   void advise_on_old(std::size_t line, const real::Failed& failed) const;
 
-  // Returns the flags with which another command goes on at `line`.
+  // Returns the flags --key and --after with which a later command can resume at `line`.
   std::string flags_from(std::size_t line, std::optional<Position> below) const;
 };
 

@@ -132,7 +132,8 @@ std::optional<std::vector<NodeId>> ids_of(const std::vector<unsigned>& numbers) 
 }
 
 int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpose) {
-  // A member ends the connection at a longer list, which would leave the outcome unknown.
+  // A request with more than 255 members is refused here, because the member that received it would
+  // close the connection, and the user would only learn that the outcome is unknown.
   if (std::max(arguments.add.size(), arguments.remove.size()) > 255)
     return complain("a cluster has at most 255 members; name fewer", ExitCode::kUsage);
   const auto call = prepare(arguments);
@@ -150,7 +151,7 @@ int change(const MemberArguments& arguments, ChangeMembersRequest::Purpose purpo
   return revokes ? remove_and_revoke(*call, *remove, run) : run();
 }
 
-// Removes members.  It takes a confirmation to leave only one.
+// Removes members.  If only one would be left, the user must confirm that.
 int remove_members(const MemberArguments& arguments) {
   if (!arguments.yes) {
     const auto call = prepare(arguments);
@@ -301,7 +302,8 @@ int show_list(const MemberArguments& arguments) {
 SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
   auto members = members_in(list, config.members);
   if (!members) return tl::unexpected(members.error());
-  // A machine's own file decides where it serves HTTP and gRPC, and whether it does.
+  // This machine keeps the HTTP and gRPC addresses from its own file, whatever the member list
+  // says, because that file decides whether and where it serves them.
   for (real::Config::Member& member : *members) {
     if (!config.self || member.address != config.self->reached.address) continue;
     member.http_address = config.self->reached.http_address;
@@ -328,8 +330,9 @@ SetupResult<File> with_present_members(const real::Config& config, const ListOfM
   return text.as_file(config.file);
 }
 
-// Returns a phrase for each address of the file that the list would replace.  It may be outdated,
-// or somebody may have edited it.
+// Returns a phrase for each member's address in the configuration file that differs from the one in
+// `list`, and so would be overwritten.  The file could be outdated, or somebody could have edited
+// it.
 std::string replaced_addresses(const real::Config& config, const ListOfMembers& list) {
   std::string text;
   for (const real::Config::Member& member : config.members) {
@@ -351,7 +354,8 @@ std::string replaced_addresses(const real::Config& config, const ListOfMembers& 
 }
 
 int write_config(const MemberArguments& arguments, const Call& call, const ListOfMembers& list) {
-  // A machine without a list only repeats the members of its own file.
+  // Version 0 means that the answering machine has no member list from the log, and has only
+  // repeated its own configuration file.  That answer must not be written into other files.
   if (list.version == 0)
     return complain("the machine that answered has no list of the members yet; repeat the command",
                     ExitCode::kNoAnswer);

@@ -60,7 +60,9 @@ int prepare_restore(const ClusterFolder& folder,
       }));
 }
 
-// Certificates are valid from a day before they are signed, which covers a smaller difference.
+// Fails if this machine's clock is so far ahead of the members' that they could refuse certificates
+// signed here as not yet valid.  A smaller difference does no harm, because certificates are valid
+// from a day before they are signed.
 SetupResult<void> check_clock(const ClusterFolder& folder) {
   constexpr std::uint64_t kHourMs = 3'600'000;
   constexpr std::uint64_t kAheadMaxMs = 12 * kHourMs;
@@ -91,7 +93,8 @@ CLI::App* add_folder_command(CLI::App& app,
   command->callback([=] {
     const auto patience = patience_or_complain(*common);
     if (!patience) return done(static_cast<int>(real::ExitCode::kUsage));
-    // Two commands at once would give out one number twice, or mix their keys and certificates.
+    // The folder is locked, because two commands at once could give out the same number twice, or
+    // mix up their keys and certificates.
     const FolderLock lock(common->config, FolderLock::kWait);
     const auto folder = ClusterFolder::open(common->config, *patience);
     const auto code = folder.and_then(check_clock).map([&] { return run(*folder); });

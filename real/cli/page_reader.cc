@@ -10,12 +10,13 @@
 namespace holdfast::tools {
 namespace {
 
-// Two parts take about as much of the machine's memory as one full page.
+// A part is the range that one request asks for.  It has about half the size of a full page, so
+// that the two parts in flight take no more of the serving machine's memory than one page.
 constexpr std::uint64_t kPartBytes = 500 << 10;
 // A machine puts at most this many positions into a page.
 constexpr std::uint64_t kPartPositionsMax = 4096;
 
-// Estimates the positions of a part from the sizes of the entries in `page`.
+// Estimates how many positions make up kPartBytes, from the sizes of the entries in `page`.
 std::uint64_t part_positions_after(const real::Entries& page) {
   std::uint64_t bytes = 0;
   for (const real::ReadEntry& entry : page.entries)
@@ -50,7 +51,8 @@ bool PageReader::ask_after(const real::Entries& page) {
   const auto idle = [this]() -> real::Client& {
     return !asked_.empty() && asked_.back().client == &second_ ? first_ : second_;
   };
-  // If a part did not fit into one page, its rest comes before the part that is already asked for.
+  // If the last part did not fit into one page, its rest is requested now.  That request goes to
+  // the front of the queue, because it precedes any part that has been requested already.
   if (const auto later = asked_.empty() ? page.next : asked_.front().range.from; page.next < later)
     asked_.push_front(ask(idle(), {.from = page.next, .to = later->previous()}));
   const std::uint64_t positions = part_positions_after(page);
@@ -77,8 +79,9 @@ real::ClientResult<real::Entries> PageReader::next() {
   const Instant now = real::monotonic_now();
   const bool ends_in_gap = page.error().kind == real::ErrorKind::kBadRange || page.error().gap;
   if ((client == &first_ && !ends_in_gap) || now >= deadline) return page;
-  // The machine may have no place for another reader, or the part may end among the positions that
-  // a restore has left out.  So the first connection goes on alone, without parts.
+  // The failure could come from the splitting itself: the machine may have refused the second
+  // connection, or the part may end among the positions that a restore has skipped.  So the first
+  // connection goes on alone, without parts.
   splits_ = false;
   asked_.clear();
   return first_.read_while_moving(at_,

@@ -52,7 +52,8 @@ class PageReader {
   const Duration timeout_;
   const Duration page_time_max_;
   bool splits_;
-  // This is 1 until the second connection has answered, because the machine may refuse it.
+  // How many parts are requested at a time.  It is 1 until the second connection has answered,
+  // because the machine could refuse that connection, and 2 from then on.
   std::size_t parts_max_ = 1;
   std::deque<Part> asked_;
 };

@@ -273,7 +273,8 @@ int run_read(const ReadArguments& arguments, const CLI::App& command, Output& ou
     end = *upto;
   }
   if (range.from > end) {
-    // With --local, the read goes on without a quorum.
+    // Checking the start needs a quorum, which --local must not depend on.  So with --local, only
+    // the answer that the start is beyond the end of the log stops the read.
     const auto checked = check_start(*range.from, client, *at);
     if (!checked && (!arguments.local || checked.error().kind == ErrorKind::kPastEnd))
       return complain(checked.error());
@@ -336,7 +337,8 @@ class Tail {
       } else if (worked.error().kind == ErrorKind::kTruncated) {
         if (!printer_.since_ms || !next_) return complain_of_truncation(worked.error());
         // The entries to be read were truncated before any was printed.  So the search for the
-        // first entry at or after --since is repeated, and fails if they may have been wanted.
+        // first entry at or after --since is repeated, and fails if the truncated entries could
+        // have been from that time or later.
         next_.reset();
       } else {
         if ((awaits_quorum_ || source_.has_moved()) && !options_.has_deadline) answered = now;

@@ -29,12 +29,12 @@ struct SeenReader {
 struct SeenReaders {
   std::vector<SeenReader> all;
   std::uint64_t count = 0;
-  // The positions that the log has are from `begin` to below `next`.
+  // The log has the positions from `begin` up to, but not including, `next`.
   Position begin;
   Position next;
   RestoreGaps gaps;
   bool has_answer = false;
-  // The machines that did not tell, and why.
+  // One error for each machine that did not report its readers.
   std::vector<real::Failed> failures;
 
   std::uint64_t behind(const SeenReader& seen) const {
@@ -116,13 +116,15 @@ int show_readers(const Call& call, bool json, Output& output) {
 }
 
 real::ClientResult<void> check_start(Position from, real::Client& client, const real::Address& at) {
-  // The status costs no round among the members, and settles the usual case.
+  // The machine's own status is tried first, because it needs no messages between the members, and
+  // usually shows already that `from` is within the log.
   const auto before = client.status(at, kEndTime);
   if (!before) return tl::unexpected(before.error());
   if (from <= before->learned.value_or(Position{}).next()) return {};
   const auto upto = client.catchup(at, kEndTime);
   if (!upto) return tl::unexpected(upto.error());
-  // A machine that has just joined knows the gaps only after the catch-up.
+  // The status is fetched again, because a machine that has just joined knows the log's gaps
+  // (positions that a restore has skipped) only after the catch-up.
   const auto after = client.status(at, kEndTime);
   if (!after) return tl::unexpected(after.error());
   const Position end = upto->value_or(Position{});

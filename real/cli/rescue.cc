@@ -221,7 +221,8 @@ std::string why_uncertain(Certainty why, bool is_complete) {
   return is_complete ? "empty: nothing was acknowledged" : "nothing is left";
 }
 
-// A rescue merges slots (protocol/model/restore_gaps.h), and its user knows positions.
+// Converts the report from slots, the numbers under which members store entries, to the positions
+// that users know.  The two differ after a restore (protocol/model/restore_gaps.h).
 RescueReport in_positions(RescueReport report, const RestoreGaps& gaps) {
   if (report.certain_upto) report.certain_upto = gaps.position_of(*report.certain_upto);
   for (storage::UncertainRange& range : report.uncertain)

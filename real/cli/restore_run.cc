@@ -41,8 +41,9 @@ bool is_set_by_restore(const std::string& key) {
          key == "member.id" || (key.starts_with("member.") && key.ends_with("address"));
 }
 
-// Adds to the machine's file in the folder the keys that only `on_machine` has, so that the restore
-// does not undo an edit that was made there.  Fails if a key has two values.
+// `on_machine` is the text of the configuration that the machine uses now.  Keys that only this
+// text has are added to the machine's file in the cluster's folder, so that the restore does not
+// undo an edit made on the machine.  Fails if the two give a key different values.
 SetupResult<void> keep_edits(const Holder& machine, const std::string& on_machine) {
   const auto in_folder = real::values_by_key(machine.config.text);
   ConfigText text(machine.config);
@@ -102,7 +103,8 @@ class RestoreRun {
     if (const auto checked = check_backup(machines); !checked)
       return complain(checked.error().text, checked.error().code);
     if (const int code = stage_all(machines); code != 0) return code;
-    // After a failure no further machine is stopped, because the rest may be the old majority.
+    // After a failure no further machine is stopped, because the remaining ones could still be a
+    // working majority of the old cluster.
     for (const Holder* const machine : machines) {
       const auto done = prepare(*machine).and_then([&] { return start(*machine); });
       if (done) continue;
@@ -146,8 +148,9 @@ class RestoreRun {
         is_ours ? static_cast<ExitCode>(code) : ExitCode::kNoAnswer});
   }
 
-  // Stages the backup at `chosen`.  Before the first machine is stopped, it does so at all others
-  // too, and demands that the new cluster gets a majority.  Returns the exit code.
+  // Writes the backup beside the present data of each machine in `chosen`, without stopping it.  If
+  // the restore has not begun yet, this is done on all other machines too, and must succeed on a
+  // majority of the new cluster's members.  Returns the exit code.
   int stage_all(const std::vector<const Holder*>& chosen) const {
     std::size_t ready = 0;
     int code = 0;
@@ -189,7 +192,9 @@ class RestoreRun {
         });
   }
 
-  // The mark changes before the first start, so a machine with the old mark has never voted.
+  // Replaces the machine's data directory, and then renames its marker file from kToPrepare to
+  // kPrepared.  That happens before the machine is started, so a machine that still has kToPrepare
+  // has never voted in the restored cluster, and its directory can safely be replaced.
   SetupResult<void> prepare(const Holder& machine) const {
     if (!machine.has_mark(kToPrepare)) return {};
     return in_shell(machine.steps_with_key().replace_directory(replaced_, holdfast_), "the restore")
@@ -272,7 +277,8 @@ class RestoreRun {
   const ClusterFolder folder_;
   RestorePlan plan_;
   std::string holdfast_;
-  // Unset if the directories of any cluster may be set aside.
+  // The id of the cluster whose data directories the restore is allowed to move aside.  Unset if
+  // that is allowed for any cluster.
   std::optional<std::uint64_t> replaced_;
   std::optional<real::BackupHead> head_;
 };

@@ -12,11 +12,12 @@ namespace holdfast::tools {
 struct RestoreRunArguments {
   // The cluster's folder, or that of one machine in it.
   std::string folder;
-  // The backup, if it is no longer where it was.
+  // The path of the backup, if the file has moved since `holdfast prepare-restore`.
   std::string input;
-  // What runs a machine on loopback.
+  // The program to start for machines that have a loopback address, such as holdfastd.
   std::string program;
-  // Also replace the directories of other clusters than the expected one.
+  // If true, a data directory is replaced even if it belongs to another cluster than the one that
+  // this restore is meant to replace.
   bool replaces_any = false;
   Duration patience;
 };

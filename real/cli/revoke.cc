@@ -43,7 +43,8 @@ struct RevokeArguments : CommonArguments {
   bool undo = false;
 };
 
-// The folders of machines among the arguments, by their addresses for clients.
+// For each command-line argument that names a machine's configuration, maps that machine's client
+// address to the argument.
 using Machines = std::map<std::string, std::string>;
 
 // Prints an error, and returns nullopt, if `given` names no certificate of `cluster`.  Adds the
@@ -88,8 +89,9 @@ std::optional<real::Peer> certificate_or_complain(const std::string& given,
   return peer;
 }
 
-// Returns a member that runs with one of these keys.  The coordinator checks only its own.
-// Warns if one of `machines` has the address of a member that does not tell its key.
+// Returns a member that runs with one of these keys.  Every member is asked here, because the
+// coordinator compares the keys to revoke only with its own.  Warns if one of `machines` has the
+// address of a member that does not answer.
 std::optional<NodeId> member_with(const KeyNames& keys, const Machines& machines, Call call) {
   learn_members(call);
   real::Client client(call.client);
@@ -127,7 +129,8 @@ void print_revoked(const Access& access, bool as_json) {
       as_json ? json.dump(2, ' ', true, nlohmann::json::error_handler_t::replace) + "\n" : text);
 }
 
-// Returns the exit code.
+// Records the revoked keys in the cluster folders of these configuration files.  Returns the exit
+// code.
 int remember_in_folders(const std::vector<std::string>& files, const KeyNames& keys) {
   for (const std::string& file : files) {
     if (const auto done = remember_revoked(file, keys); !done) {
@@ -217,7 +220,8 @@ std::multiset<std::string> keys_of_others(const Call& call,
   return keys;
 }
 
-// The error is the reason to refuse the change.
+// Returns the keys to revoke: those of the `leaving` members that no remaining member uses.  The
+// error says why the change of members must be refused.
 tl::expected<KeyNames, std::string> keys_of_leaving(const Call& call,
                                                     real::Client& client,
                                                     const real::ListOfMembers& list,
@@ -274,7 +278,8 @@ int remove_and_revoke(const Call& call,
   const int code = change();
   if (code == static_cast<int>(real::ExitCode::kUnknown)) name_revocation(*keys);
   if (code != 0 || keys->empty()) return code;
-  // A new member may have been given the files of the one that it replaces.
+  // A new member could have been given the certificate of the one that it replaces.  So the members
+  // are asked again, and a key that is still in use is not revoked.
   const auto revoked = await_list(client, call.patience).and_then([&](const auto& after) {
     for (const std::string& key : keys_of_others(call, client, after, {}))
       keys->erase(key);

@@ -63,8 +63,8 @@ int show_roles(const RolesArguments& arguments, const Call& call) {
   return 0;
 }
 
-// Returns true if `table` lets the client do what needs `role`.  A machine in clear text lets all
-// clients do everything while the log has no roles.
+// Returns true if `table` lets the client do what needs `role`.  An empty table allows everything,
+// because a machine without TLS lets every client do everything while the log has no roles.
 bool allows(const RoleTable& table, std::size_t role, const std::string& name) {
   return table.empty() || real::has_role(table, static_cast<real::Role>(role), name);
 }

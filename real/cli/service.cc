@@ -32,7 +32,8 @@ int write_snapshot(const SnapshotArguments& arguments, const CLI::App& command) 
   const auto member = accepts ? find_member(*call, arguments.accepted, "--accept") : std::nullopt;
   if (accepts && !member) return static_cast<int>(real::ExitCode::kUsage);
   real::ClientOptions options = call->client;
-  // Each member gets a third of this time for its first answer.
+  // write_service_snapshot() waits a third of `silence` for each member's status, so this gives
+  // each member kFirstAnswerTime.
   options.silence = kFirstAnswerTime * 3;
   real::Client client(options);
   std::optional<Position> discards_from;

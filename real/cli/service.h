@@ -23,9 +23,10 @@ struct ServiceUpgrade {
   // log.
   std::uint32_t present = 0;
   std::uint32_t possible = 0;
-  // A line for each machine that keeps the log from a version which another machine supports.
+  // A line for each machine that prevents the upgrade to a version which another machine supports.
   std::vector<std::string> obstacles = {};
-  // A line about members that run different services, which blocks a finish, or "".
+  // A message if the machines run services with different names, or else "".  Such a difference
+  // prevents finishing the upgrade.
   std::string other_names = {};
 };
 

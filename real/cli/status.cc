@@ -130,7 +130,8 @@ std::string service_of(const Row& row) {
   return unapplied == 0 ? "ready" : fmt::format("{} behind", unapplied);
 }
 
-// Returns "" if the machine's service has only one version.
+// Describes which versions of its service the machine supports, and which one it uses.  Returns ""
+// if it runs no service, or if the service has only one version.
 std::string program_of(const Row& row) {
   if (!runs_service(row) || row.status->service->newest == 1) return "";
   const real::ServiceStatus& service = *row.status->service;

@@ -44,13 +44,15 @@ constexpr std::string_view kPreviousRelease = "0.4.0";
 
 struct UpgradePlan {
   bool has_newest_format = false;
-  // A line for each member that reads the newest format, and for each machine that keeps the log
-  // from it.  Both are empty if the log has that format.
+  // `ready` has a line for each member that can read the newest format, and `obstacles` one for
+  // each machine that prevents the switch to it.  Both are empty if the log has that format
+  // already.
   std::vector<std::string> ready = {};
   std::vector<std::string> obstacles = {};
   ServiceUpgrade service = {};
 
-  // Says nothing if only the service's version has still to rise, because that would mislead.
+  // Prints that the upgrade is finished.  Prints nothing if the log had the newest format already
+  // and the service's version has yet to rise, because "finished" would then mislead.
   void say_finished() const {
     if (has_newest_format && (service.possible > service.present || !service.obstacles.empty()))
       return;
@@ -81,7 +83,8 @@ UpgradePlan plan_upgrade(const Call& call) {
     (why.empty() ? plan.ready : plan.obstacles)
         .push_back(fmt::format("member {}: {}", row.member.id.value, why.empty() ? "ready" : why));
   }
-  // After the finish, a listener that cannot read the format would get no more entries.
+  // Listeners are checked too, because one that cannot read the newest format would get no more
+  // entries once the upgrade is finished.
   for (const real::Survey::Listener& listener : found.listeners) {
     const std::string why = lack_in(listener.branch);
     if (why.empty()) continue;
@@ -128,8 +131,10 @@ int check_upgrade(const Call& call) {
 int finish_upgrade(const Call& call) {
   UpgradePlan plan;
   const int code = run_visibly(call, [&](Client& client, ListOfMembers seen, const auto& control) {
-    // The first request waits for a coordinator, and for the migration of an older log.  A cluster
-    // of 0.4.0 does not migrate by itself, and takes it as the finish of its own last upgrade.
+    // The first request asks only for format 4.  It waits until there is a coordinator, and until a
+    // log with an older format has been migrated to format 4.  A cluster that runs release 0.4.0
+    // does not migrate by itself, and takes this request as the command to finish its previous
+    // upgrade.
     ChangeMembersRequest request{.purpose = ChangeMembersRequest::Purpose::kFinishUpgrade,
                                  .format = kFormat4};
     auto list = real::change_and_wait(client, request, std::move(seen), control);

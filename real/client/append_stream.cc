@@ -82,7 +82,8 @@ Instant AppendStream::wake_at() const {
 
 void AppendStream::progress() {
   if (is_inherited()) {
-    // The parent may still send the appends that were queued at the fork.
+    // This process is the child of a fork().  The parent could still send the appends that were
+    // queued at the fork, so their outcome is unknown here.
     queue_.fail_all({.kind = ErrorKind::kUnknown,
                      .text = "this stream was in use before a fork(), and belongs to the parent, "
                              "which may write the entries that were queued then; make a new "

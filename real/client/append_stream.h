@@ -15,7 +15,7 @@
 //
 // The log keeps the order of the calls.  Rarely, a coordinator dies in such a way that the log
 // lacks an entry but has later ones; that entry then fails.  The stream notices this only among
-// keys of one client with consecutive sequence numbers, such as those that it draws.
+// keys of one client with consecutive sequence numbers, such as the keys that it generates itself.
 //
 // A stream belongs to the process that gave it its first entry.  In the child of a later fork(),
 // all its appends fail, because their keys and their results are the parent's.
@@ -49,7 +49,8 @@ class AppendStream {
   AppendStream& operator=(const AppendStream&) = delete;
 
   // Queues an entry; wait() and progress() send it.  They also call `done`, which may call
-  // append().  The stream draws the entry's key, or takes a `key` that is used for the first time.
+  // append().  The first overload generates the entry's idempotency key.  The second takes a `key`,
+  // which must never have been used before.
   void append(std::string entry, Done done) { append(std::move(entry), {}, std::move(done)); }
 
   void append(std::string entry, IdempotencyKey key, Done done);
@@ -85,7 +86,8 @@ class AppendStream {
   void progress();
 
  private:
-  // Makes a stream that has had no entries belong to this process.
+  // Records this process as the stream's owner, unless it has one, so that is_inherited() can
+  // recognise the child of a later fork().
   void claim();
   bool is_inherited() const;
   void connect();

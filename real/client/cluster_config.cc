@@ -84,7 +84,8 @@ std::vector<std::string> configurations_in(const std::string& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     const fs::path& path = at->path();
-    // A copy from a Mac leaves a file ._NAME beside each file.
+    // Copying a folder from a Mac leaves a metadata file ._NAME beside each file, so those are
+    // skipped.
     const bool is_from_mac = path.filename().string().starts_with("._");
     if (path.extension() == ".toml" && path.filename() != "example.toml" && !is_from_mac)
       files.push_back(path);

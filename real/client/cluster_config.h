@@ -86,8 +86,9 @@ tl::expected<ClusterConfig, ConfigErrors> load_cluster_config(const std::string&
 // package installs.
 std::vector<std::string> configurations_in(const std::string& folder);
 
-// Returns `place` if it is no folder, and else the configuration in it.  Of several files for one
-// cluster it prefers a client's.  The error names the folder and the files that it has.
+// If `place` is a folder, returns the configuration file in it, and otherwise `place` itself.  If
+// the folder has several files for one cluster, a client's file is preferred.  The error names the
+// folder and its files.
 tl::expected<std::string, std::string> client_configuration_at(const std::string& place);
 
 }  // namespace holdfast::real

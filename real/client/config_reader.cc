@@ -24,7 +24,8 @@ std::size_t end_of_quoted(std::string_view text, std::size_t at) {
   const std::string_view end = std::string_view(three).substr(0, has_lines ? 3 : 1);
   for (at += end.size(); at < text.size() && !text.substr(at).starts_with(end); ++at)
     if (mark == '"' && text[at] == '\\') ++at;
-  // Quotes directly before the closing three belong to the string.
+  // A multi-line string ends with three quotes.  Any further quotes directly before those belong to
+  // the string, so all of them are skipped.
   return std::min(has_lines ? text.find_first_not_of(mark, at) : at + 1, text.size());
 }
 

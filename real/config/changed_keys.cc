@@ -19,7 +19,9 @@ void add_values(const toml::table& table,
       add_values(*inner, name + ".", values);
       continue;
     }
-    // JSON has one spelling for each value, and TOML reads it for texts, numbers and their lists.
+    // Values are formatted as JSON, because it has only one spelling for each value, so equal
+    // values give equal texts.  For strings, numbers and lists of them, the result is valid TOML
+    // too.
     std::ostringstream text;
     text << toml::json_formatter(value, toml::format_flags::allow_unicode_strings);
     values[name] = text.str();

@@ -39,7 +39,8 @@ std::string decimal_at(std::string_view text, toml::source_position place) {
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   for (toml::source_index line = 1; line < place.line; ++line)
     text.remove_prefix(text.find('\n') + 1);
-  // A column is a character of UTF-8, whose further bytes begin with the bits 10.
+  // Columns count UTF-8 characters, not bytes, so continuation bytes (which begin with the bits 10)
+  // are not counted.
   for (toml::source_index column = 1; column < place.column;) {
     text.remove_prefix(1);
     if ((static_cast<unsigned char>(text.front()) & 0xC0U) != 0x80U) ++column;
@@ -533,8 +534,9 @@ void Config::give_id(NodeId id) {
 }
 
 NodeOptions Config::member_options() const {
-  // A program may have set these two fields after it has loaded the file.  Like the file's keys,
-  // they then no longer follow the links.
+  // By default, `window` and `resend_min` adapt to the measured links between the members.  If a
+  // program has changed one of them after loading the file, its value stays fixed instead, just as
+  // if the file had set it.
   const NodeOptions unset = Setting::defaults(Setting::Place::kConfiguration);
   NodeOptions options = node.as_deployed();
   if (node.window != unset.window) options.window_max = 0;

@@ -52,7 +52,8 @@ struct Config {
 
     Listen listen{};
 
-    // The file has no member.id, and `id` is that of the [[members]] table with member.address.
+    // True if the file has no member.id, so that `id` was taken from the [[members]] table whose
+    // address is member.address.
     bool has_id_by_address = false;
 
     // Returns the addresses to listen at: those of `listen` where they are set, else those of
@@ -89,7 +90,8 @@ struct Config {
 
   // The memory for entries that wait to be sent to readers.  Unset: the default of PageBudget.
   std::optional<std::size_t> read_memory_bytes = {};
-  // While this machine has no vote, it passes no writes on.
+  // If true, this machine refuses clients' writes while it has no vote, instead of forwarding them
+  // to the coordinator.
   bool listener_refuses_writes = false;
   // The origins of the web pages that may read the HTTP port's answers, or "*" for all.
   std::vector<std::string> http_origins = {};
@@ -97,11 +99,12 @@ struct Config {
   std::map<std::string, std::string> service_settings = {};
   // False if store.on_damage is "stop".
   bool repairs_damage = true;
-  // Set by `holdfastd --repair`: this start repairs damage, also after many findings.
+  // Set by `holdfastd --repair`: this start repairs damage, even if damage has been found too often
+  // for an automatic repair.
   bool repairs_at_start = false;
   // True if tls.mode is "off".  Otherwise a machine without `tls` listens only on loopback.
   bool accepts_clear_text = false;
-  // The key store.in_memory: the data directory may be on a tmpfs or a ramfs.
+  // The key store.in_memory: if true, the data directory is allowed to be on a tmpfs or a ramfs.
   bool may_be_in_memory = false;
 
   // Returns the member with this id.  Requires: `id` is in `members`.
@@ -119,9 +122,10 @@ struct Config {
   // set.
   void give_id(NodeId id);
 
-  // Returns the options that the member runs with.  They equal `node`, except that `key_positions`
-  // (for how many positions idempotency keys are remembered) is always at its maximum, because it
-  // must be the same on all members.
+  // Returns the options that the member runs with.  They equal `node`, with two exceptions.
+  // `key_positions` (for how many positions idempotency keys are remembered) is always at its
+  // maximum, because it must be the same on all members.  And `window` and `resend_min` adapt to
+  // the links between the members only if they have their default values.
   NodeOptions member_options() const;
 
   // Returns how many bytes may be queued for sending to one member.  This is the maximum number of

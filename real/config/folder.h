@@ -8,7 +8,8 @@
 
 namespace holdfast::real {
 
-// Returns `place` if it is no folder, and else the only file in it that is not a client's.
+// If `place` is a folder, returns the member's configuration file in it, and otherwise `place`
+// itself.  Fails unless the folder has exactly one configuration that is not a client's.
 tl::expected<std::string, std::string> member_configuration_at(const std::string& place);
 
 }  // namespace holdfast::real

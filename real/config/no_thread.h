@@ -10,8 +10,9 @@
 
 namespace holdfast::real {
 
-// Call this in a handler of `error`.  If that is how std::thread reports a limit, it logs
-// `cannot_start_thread` and returns the exit code.  It throws any other error again.
+// Call this in the catch block for `error`.  If the error means that a limit kept std::thread from
+// starting a thread, this logs `cannot_start_thread` and returns the exit code.  Any other error is
+// thrown again.
 ExitCode say_no_thread(const std::system_error& error, Journal& journal);
 
 // The same for a program that has no journal; it writes to standard error.

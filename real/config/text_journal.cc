@@ -68,7 +68,8 @@ std::string in_quotes(std::string_view value) {
       out.push_back(c);
     }
   }
-  // That leaves bytes that are no UTF-8, and the control characters above ASCII.
+  // terminal_text() escapes what the loop has not: invalid UTF-8, and control characters above
+  // ASCII.
   return protocol_text::terminal_text(out) + '"';
 }
 

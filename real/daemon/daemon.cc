@@ -98,7 +98,8 @@ bool is_of_roles(const std::string& key) {
   return key.starts_with("roles.");
 }
 
-// Returns false for a key whose change needs a restart.  A restart does not apply [roles] either.
+// Returns false for a key whose change needs a restart.  The keys of [roles] return true although
+// SIGHUP does not apply them, because a restart would not apply them either.
 bool is_reloaded(const std::string& key) {
   return key == "log.level" || is_of_roles(key);
 }
@@ -196,7 +197,9 @@ class Daemon final : public MemberPorts {
 
   bool end_for_restart(Config& config) override {
     config.repairs_at_start = false;
-    // The text must go on to differ from the file while another key waits for a real restart.
+    // This restart within the process does not load the file again.  So the text that SIGHUP has
+    // read replaces the old one only if none of its changes needs a restart of the process.
+    // Otherwise the old text is kept, so that those changes are still reported as pending.
     if (std::ranges::all_of(changed_keys(config.text, reloaded_text_), is_reloaded))
       config.text = reloaded_text_;
     if (member_.end() != ExitCode::kDone) return member_.needs_repair() && !signal_;
@@ -229,8 +232,9 @@ class Daemon final : public MemberPorts {
 
  private:
   void catch_signals() {
-    // The loop of the previous start may have ended before it handled a SIGHUP.  This is asked
-    // first, because the question would also hand that signal to a loop that catches it already.
+    // The event loop of the previous start could have ended before it handled a SIGHUP, so such a
+    // signal is raised again below.  take_hangup() is called before the new loop catches signals,
+    // because otherwise that call would also pass the old signal to the new loop.
     const bool was_missed = take_hangup();
     member_.loop().catch_signals(Signals::kNumbers, [this](int number) {
       if (number != SIGHUP) {
@@ -455,7 +459,8 @@ class Daemon final : public MemberPorts {
       journal_.say(Level::kWarning,
                    "configuration_warning",
                    {{"why", config_.file + ": only a restart applies the changes of " + pending}});
-      // A directory or an address may be ready by the restart, so the rest of the file applies.
+      // A problem is only logged, and the rest of the file is still applied, because a missing
+      // directory or address could be available by the time of the restart.
       if (const auto why = why_restart_fails(config_, *config, options_.extras); !why.empty())
         journal_.say(Level::kError, "restart_would_fail", {{"why", no_start + why}});
     }
@@ -524,7 +529,8 @@ std::optional<ExitCode> run_member(Config& config,
                                    const DaemonOptions& options) {
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return member.error();
-  // Another process may have joined with this directory while this one was starting.
+  // Another process could have joined the cluster with this data directory while this one was
+  // starting.  The directory then has a member id that `config` lacks, so it is read again.
   if ((*member)->node().options().self != config.self->id) config = with_given_id(config);
   if (options.trace_file.empty()) {
     (*member)->machine().tracer().shorten_runs();

@@ -103,7 +103,8 @@ void add_network_counters(prometheus::Registry& scrape,
   count("former_incarnation", now.refused_frames.former_incarnation);
 }
 
-// The library does not escape this text, in which Prometheus takes a backslash for an escape.
+// Escapes the help text of a metric.  Prometheus treats a backslash there as an escape character,
+// and prometheus-cpp does not escape the text itself.
 std::string help_text(std::string_view given) {
   std::string text;
   for (const char c : terminal_text(given))
@@ -273,7 +274,8 @@ void add_retention(prometheus::Registry& scrape,
         "1 while this member coordinates, and a reader's hold keeps entries that retention would "
         "delete",
         now.kept && !now.kept->held_by.empty() ? 1 : 0);
-  // The names of holds need the role `read`, which the HTTP port cannot ask for.
+  // The metric leaves out the name of the hold, because seeing names needs the role `read`, and the
+  // HTTP port does not authenticate its callers.
   if (const Retention::Hold* const hold = now.retention.lowest_hold()) {
     gauge("holdfast_hold_position",
           "The lowest position that a reader holds; absent without holds",

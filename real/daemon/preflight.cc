@@ -96,7 +96,8 @@ std::array<std::optional<Address>, 4> addresses_of(const Config::Member& own) {
   return {own.address, own.client_address, own.http_address, own.grpc_address};
 }
 
-// Returns only a warning, because the machine may get its address before the member starts.
+// Returns a warning if one of the member's addresses does not belong to this machine, or else "".
+// That is no error, because the machine could get the address before the member starts.
 std::string look_at_addresses(const Config::Member& own) {
   for (const std::optional<Address>& address : addresses_of(own)) {
     if (!address || error_of_bind({address->host, 0}) != EADDRNOTAVAIL) continue;
@@ -107,7 +108,8 @@ std::string look_at_addresses(const Config::Member& own) {
   return "";
 }
 
-// Ports that the running member holds are not tried, because they are free when it restarts.
+// Returns why the member could not listen at the `changed` addresses, or "".  Ports that the
+// running member holds are not tried, because they will be free when it restarts.
 std::string why_cannot_listen(const Config::Member& running, const Config::Member& changed) {
   const auto held = addresses_of(running);
   for (const std::optional<Address>& address : addresses_of(changed)) {

@@ -32,18 +32,18 @@ bool is_of_another_user(const std::string& path);
 // set.
 tl::expected<std::string, Obstacle> check_before_start(const Config& config);
 
-// Returns why `changed` is no configuration of the member that runs with `running` in this process,
-// or an empty string.  Requires: running.self is set.
+// `running` is the configuration of the member in this process.  Returns why `changed` does not
+// describe that same member, or an empty string if it does.  Requires: running.self is set.
 std::string why_foreign(const Config& running, const Config& changed);
 
-// Returns why that member could not start again with `changed` now, or an empty string.  Requires:
-// why_foreign() has no objection.
+// Returns why the running member could not restart with `changed` now, or an empty string if it
+// could.  Requires: why_foreign() returns an empty string.
 std::string why_restart_fails(const Config& running,
                               const Config& changed,
                               const MemberExtras& extras);
 
-// Returns a warning if the folder `log` is no plain folder of the data directory, or an empty
-// string. Requires: config.self is set.
+// Returns a warning if the folder `log` in the data directory is a symbolic link or a mount point,
+// or else an empty string.  Requires: config.self is set.
 std::string why_log_is_apart(const Config& config);
 
 // Returns the warnings that the member would log at its start, about its configuration and its

@@ -19,7 +19,8 @@ class ReportFailureFile {
   // Returns why report() has failed in this program, or an empty string.
   std::string read() const;
 
-  // If the file cannot be written, the next start only calls report() again.
+  // Records why report() has failed.  A write error is ignored, because its only effect is that the
+  // next start calls report() again.
   void write(const std::string& why) const;
 
  private:

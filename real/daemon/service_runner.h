@@ -73,7 +73,8 @@ class ServiceRunner final : private Disk {
   std::mutex mutex_;
   std::condition_variable changed_;
   Member* member_ = nullptr;
-  // Rises at each detach(), so that a late job completes nothing of the next member.
+  // Rises at each detach(), so that a job which finishes after its member was detached does not run
+  // a callback of the next member.
   std::uint64_t generation_ = 0;
   std::deque<Job> jobs_;
   // The number of finished jobs whose callbacks are still in `dones_`.

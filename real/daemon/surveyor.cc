@@ -36,8 +36,9 @@ tl::expected<ClientOptions, std::string> options_of(Config config, const TlsPtr&
   return options;
 }
 
-// The survey was made with this member's certificate, but its pages are open to anybody.  So it
-// loses the names that need the role `read`.
+// Removes the roles and the names of holds, which only clients with the role `read` are allowed to
+// see.  The survey has them because it was made with this member's certificate, but it is shown on
+// HTTP pages that are open to anybody.
 Survey without_names(Survey found) {
   if (!found.retention) return found;
   found.retention->access = {};

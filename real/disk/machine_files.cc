@@ -36,7 +36,8 @@ int result(int done) {
   return done == 0 ? 0 : errno;
 }
 
-// Like result(), for a call that some file systems do not have, and then do not need.
+// Like result(), but "not supported" counts as success, because a file system that lacks the call
+// does not need it.
 int result_if_supported(int done) {
   const int error = result(done);
   return error == EINVAL || error == ENOSYS || error == EOPNOTSUPP ? 0 : error;
@@ -46,7 +47,7 @@ Worker& background() {
   // The worker is never destroyed, because a database may still be open at exit.
   static Worker* const worker = [] {
     auto* const made = new Worker("hf-tables");
-    // A failure only costs speed.
+    // A failure to lower the thread's priority is ignored, because it only costs speed.
     made->add([] { (void)::setpriority(PRIO_PROCESS, 0, kBackgroundNice); });
     return made;
   }();
@@ -256,7 +257,8 @@ class MachineFiles final : public Files {
     try {
       background().add([work, argument] { work(argument); });
     } catch (const std::system_error& error) {
-      // LevelDB holds its mutex here, and would wait for the work for ever.
+      // The background thread could not be started.  The process exits, because LevelDB holds its
+      // mutex during this call, and would wait for ever for work that never runs.
       std::_Exit(static_cast<int>(say_no_thread(error)));
     }
   }

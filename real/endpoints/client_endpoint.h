@@ -33,11 +33,13 @@ class ClientEndpoint {
   virtual void close() = 0;
 
   // Sets the certificates for new connections; the member has already validated them.  It is called
-  // before the first connection, and after each renewal.  The context of the first call knows the
-  // revoked keys.
+  // before the first connection, and after each renewal.  The TLS context of the first call is the
+  // one that the member keeps informed of revoked keys, so the endpoint should keep it to look them
+  // up.
   virtual void use_certificates(TlsPtr checked) = 0;
 
-  // Gives the endpoint the budget that the pages of all ports share, before the first connection.
+  // Gives the endpoint the memory budget, shared by all ports, for entries that wait to be sent to
+  // readers.  It is called before the first connection.
   virtual void share(const std::shared_ptr<PageBudget>&) {}
 
   // Sets the answer to health checks.  Until the first call, the endpoint reports that the member

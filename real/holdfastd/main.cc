@@ -12,7 +12,8 @@ const char* const kAllocatorSettings = "narenas:1,thp:always";
 
 int main(int argc, char** argv) {
   // Some distributions build Abseil, whose mutexes gRPC uses, with a detection of deadlocks that
-  // costs 6 % of a call.  The setting holds for the whole process, so the library leaves it alone.
+  // costs 6 % of a call.  It is turned off here and not in holdfast's library, because the setting
+  // affects the whole process, which could be a user's program.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   return holdfast::tools::daemon_main(argc, argv, "holdfastd", nullptr);
 }

@@ -66,7 +66,8 @@ class BackupReplay {
     if (record.is_first) is_searching_ = false;
     const bool is_command = record.kind == Kind::kCommand || record.kind == Kind::kTick;
     is_searching_ |= (is_command || record.kind == Kind::kMark) && context_.version < info_.oldest;
-    // Only the next snapshot says which state follows a skipped command.
+    // The state after a command that --skip names cannot be computed, so the replay looks for the
+    // next snapshot and continues from there.
     is_searching_ |=
         is_command &&
         std::ranges::count(skips_, origin, &protocol_service::CommandSkip::position) != 0;
@@ -87,7 +88,8 @@ class BackupReplay {
     if (is_command)
       apply({origin, entry.bytes, value_of(state_.apply(record, origin, entry.time_ms))});
     if (record.kind == Kind::kCheck) {
-      // A check records the digests at the check before it.
+      // A check is an entry at which the machines compare digests of their answers.  It holds the
+      // digests as of the previous check, so it confirms only the answers up to that one.
       const protocol_service::ServiceVote own = answers_.check();
       if (record.mark != Position{} && record.mark == own.at && record.history == own.history)
         confirm(digested_at_check_);
@@ -116,7 +118,8 @@ class BackupReplay {
     ++digested_;
   }
 
-  // Counts the first `digested` answers as compared, as far as they were not dealt with before.
+  // Counts the first `digested` answers as compared, except those that were counted already or that
+  // were passed over when a snapshot was restored.
   void confirm(std::uint64_t digested) {
     if (digested > settled_) compared_ += digested - std::exchange(settled_, digested);
   }
@@ -189,14 +192,16 @@ class BackupReplay {
   // True while the state is unknown, so that only a snapshot is of use.
   bool is_searching_ = false;
   Position from_;
-  // The last mark, the digests there, and the pieces after it.
+  // A snapshot in the log is a mark, followed by pieces and an end.  These fields hold the position
+  // of the last mark, this replay's digests at that mark, and the pieces read since.
   Position mark_;
   protocol_service::ServiceVote at_mark_;
   Spool pieces_;
   std::uint64_t commands_ = 0;
   std::uint64_t compared_ = 0;
-  // The number of answers that have gone into the digests: in all, up to the last check and the
-  // last mark, and up to the last one that was compared or that a restore has passed over.
+  // `digested_` counts the answers that have gone into the digests.  The next two fields are its
+  // values at the last check and at the last mark.  `settled_` counts those of the answers that
+  // have been compared, or were passed over when a snapshot was restored.
   std::uint64_t digested_ = 0;
   std::uint64_t digested_at_check_ = 0;
   std::uint64_t digested_at_mark_ = 0;

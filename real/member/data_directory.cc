@@ -72,7 +72,8 @@ bool is_ours(const std::string& name) {
          name.starts_with("old.");
 }
 
-// The advice is not to remove the whole directory, which may be a mount point or hold old contents.
+// Tells the operator what to do after an unfinished restore or import.  The text does not suggest
+// removing the whole directory, which could be a mount point or hold data that was set aside.
 std::string refill_advice(const std::string& path) {
   return "remove `log` and `filling` from " + path + ", and repeat the restore or import";
 }
@@ -112,8 +113,9 @@ StoreResult<void> make_directory(const std::string& path) {
   return {};
 }
 
-// An operator may have made the folder.  One that belongs to another user, such as the root of a
-// volume, stays as it is; the member's own files in it are closed anyway.
+// Takes all permissions on `folder` from the group and from others, in case an operator created it
+// with a wider mode.  That fails if the folder belongs to another user, as the root of a volume
+// can.  The failure is ignored, because only the member's user can access the files in it anyway.
 void close_to_others(const std::string& folder) {
   struct stat found {};
 
@@ -311,12 +313,14 @@ StoreResult<void> compare_identity(const std::string& path, From from) {
   const std::lock_guard lock(known.mutex);
   const std::optional<std::string>& expected = known.by_directory[path];
   auto found = read_file(path + "/identity", from);
-  // A process that is short of descriptors has no damage.
+  // A failed read from the cache is not reported as damage, because the process could merely be
+  // short of file descriptors.
   if (!found && from == From::kCache) return {};
   if (!found) found = read_file(path + "/identity", from);
   if (!found) return tl::unexpected(found.error());
   if (!expected || *found == expected) return {};
-  // The next start could not tell the member's id or the format of the log without the file.
+  // A missing file is written again, because without it the next start would know neither the
+  // member's id nor the format of the log.
   if (!*found)
     maybe(write_identity_file(path, *expected) == 0 && machine_files().sync_directory(path) == 0);
   return fail(StoreError::Kind::kCorrupt,
@@ -364,8 +368,9 @@ class DirectoryStore final : public ReplicaStore {
         repairs_(config.repairs_damage),
         synced_(path_ + "/log/" + storage::kSyncedName, Duration::seconds(1)) {}
 
-  // The version rises first, because an opening may rebuild the log.  A missing file `identity` is
-  // not written yet, because the log may belong to another member.
+  // The version in the file `identity` is raised before the store opens, because opening can
+  // rebuild the log in a later format.  If that file is missing, it is not written yet, because the
+  // log could turn out to belong to another member.
   StoreResult<Restored> open() override {
     if (std::error_code error; fs::exists(path_ + "/identity", error) || error) {
       if (auto raised = raise_version(kFormat4); !raised) return tl::unexpected(raised.error());
@@ -421,7 +426,8 @@ class DirectoryStore final : public ReplicaStore {
 
   StoreResult<void> look_at_files() const {
     auto sound = store_->look_at_files();
-    // Without the folder there is nothing to repair, and no place to note the damage.
+    // A missing folder `log` is reported as an I/O error and not as damage, because there is
+    // nothing to repair, and no place to note the damage.
     if (std::error_code error; !sound && !fs::exists(path_ + "/log", error) && !error)
       return fail(ENOENT, path_ + "/log: was deleted or moved while the member ran");
     return sound.and_then([this] { return look_at_identity(From::kCache); });
@@ -441,7 +447,7 @@ class DirectoryStore final : public ReplicaStore {
   const bool repairs_;
   // The file `identity` is known to name at least this version.
   std::uint32_t version_ = 0;
-  // The format in the last metadata.
+  // The format of the log, according to the metadata that was last read or written.
   std::uint32_t stored_format_ = 0;
   PeriodicSync synced_;
 };
@@ -476,7 +482,8 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
 StoreResult<void> check_on_disk(const Config& config) {
   if (config.may_be_in_memory) return {};
   const fs::path path = config.self->data_directory;
-  // The first of these folders that exists gets the entries.
+  // The log's folder, and even the data directory, may not exist yet.  So the file system of the
+  // first existing folder is checked, because the entries will be stored there.
   for (const fs::path& folder : {path / "log", path, path.parent_path()}) {
     struct statfs disk {};
 
@@ -601,10 +608,10 @@ std::optional<NodeId> given_id(const Config& config) {
 // Returns `config` with the member's id and the founders (the log's initial members) that the file
 // `identity` in the data directory records.
 //
-// No edit of the configuration can change a quorum.  A member counts votes by the member list in
-// its log if there is one, and otherwise by `node.membership`.  For a founder, that is taken from
-// `identity`.  The store also compares its own digest of the founders.  Any other machine has no
-// vote until the log gives it a list.
+// This ensures that no edit of the configuration can change a quorum.  A member counts votes by the
+// member list in its log if there is one, and otherwise by `node.membership`.  For a founder, this
+// function takes `node.membership` from `identity`, and the store also checks it against its own
+// digest of the founders.  Any other machine has no vote until the log gives it a member list.
 Config with_given_id(Config config) {
   if (!config.self) return config;
   const std::string path = config.self->data_directory;

@@ -89,7 +89,7 @@ std::optional<NodeId> given_id(const Config& config);
 // Returns `config`, corrected from its directory: the id, if the configuration names none, and the
 // founders (docs/reference/configuration.md, The file and the directory).  Settings that contradict
 // the directory stay, so that DataDirectory::take() refuses them.  If check_founders() fails for
-// the result, it does not initialise automatically.  Idempotent.
+// the result, automatic initialisation is turned off in it.  Idempotent.
 Config with_given_id(Config config);
 
 // Fails with kForeign unless [[members]] lists the founders.  Only then may the member found a log.
@@ -114,7 +114,7 @@ storage::RepairingStore& log_store_of(const ReplicaStore& store);
 // reads.  Requires: `store` is from make_store(), and open.
 StoreResult<void> look_at_files(const ReplicaStore& store);
 
-// Does the same for the file `identity` alone, which is not part of log_store_of().
+// Like look_at_files(), but checks only the file `identity`, which log_store_of() does not cover.
 StoreResult<void> look_at_identity(const ReplicaStore& store);
 
 // Returns metadata with the cluster, log and member that a file `identity` names, and nothing else.

@@ -1,14 +1,16 @@
 #pragma once
 
-// Lets an operator allow the first start (docs/internals/protocol.md, 9.3) at a daemon that already
-// runs.  `holdfast init --running` creates a file in the data directory; the daemon deletes it, and
-// runs as with cluster.initialise = "auto" until its process ends.
+// Lets an operator allow the first start of a new log (docs/internals/protocol.md, 9.3) on a daemon
+// that is already running.  `holdfast init --running` creates a file, called the permit, in the
+// data directory.  The daemon deletes the permit, and then runs as with cluster.initialise = "auto"
+// until its process ends.
 //
-// The first start has one hazard: it takes the loss of all directories for a new cluster.  Here a
-// founder leaves EMPTY that way only with a permit, and none votes before all have left EMPTY.  A
-// permit lasts for one process, which has one directory.  So after such a loss no log begins until
-// an operator has run the command again at every founder.  While a founder has the log, a permit
-// does nothing, because the member hears of that log or misses an answer.
+// An automatic first start has one hazard: if all members lose their directories, they look like a
+// new cluster, and begin an empty log.  Permits avoid that.  A founder needs a permit to leave the
+// status EMPTY for a first start, and no founder votes before all have left EMPTY.  A permit lasts
+// for one process, which has one directory.  So after such a loss, no log begins until an operator
+// has run the command again on every founder.  While any founder still has the log, a permit does
+// nothing, because the member either hears of that log or gets no answer from that founder.
 
 #include <string>
 

@@ -2,8 +2,10 @@
 
 // Finds out who founded the log, for a member whose directory is empty.
 //
-// Such a member takes the members in its file for the founders.  If the members have changed since,
-// the others refuse it.  So it also asks them as a guest, and starts again if it was wrong.
+// Such a member assumes that the members in its configuration file are the founders.  If the
+// members have changed since the log began, that guess is wrong, and the others refuse its
+// connections.  So it also asks them over the kind of connection that non-voting machines use, and
+// restarts if it was wrong.
 //
 // That is safe because the directory has neither voted nor learned: to start again is the same as
 // to start with a new directory and the right founders.  The member then recovers as after any
@@ -25,7 +27,8 @@ namespace holdfast::real {
 // Returns true if the node's directory is EMPTY, and has neither a record nor a list of members.
 bool has_empty_directory(const Node& node);
 
-// Asks once a second, until a member agrees or the node knows something.
+// Asks the other machines once a second, until one of them names the founders or this member's
+// directory is no longer empty.
 class FoundersInquiry {
  public:
   // All of these outlive the inquiry.
@@ -38,9 +41,10 @@ class FoundersInquiry {
     Dial dial;
   };
 
-  // Called outside the node's steps, with the founders to start again with.  Members name only a
-  // digest.  If no list with that digest is found, the argument is a list without this member, so
-  // that it starts as a newcomer, which takes the digest from the others.
+  // Called if this member's guess was wrong, with the founders with which it has to restart.  The
+  // call is made outside the node's event handlers.  The other machines send only a digest of the
+  // founders.  If no list with that digest is found, the argument is a list without this member, so
+  // that it restarts as a newcomer, which adopts the digest from the others.
   using Differs = std::function<void(const Membership&)>;
 
   FoundersInquiry(Host host, Differs differs);

@@ -40,7 +40,8 @@ tl::expected<void, ExitCode> HostedMemberBase::boot() {
     const std::lock_guard lock(mutex_);
     member_ = std::move(*opened);
   }
-  // Another process may have joined with this directory while this one was starting.
+  // Another process could have joined the cluster with this data directory while this one was
+  // starting.  The directory then has a member id that `config_` lacks, so it is read again.
   if (member_->node().options().self != config_.self->id) config_ = with_given_id(config_);
   host_.emplace(member_->node(), machine_files(), state_folder(config_), make_);
   Member::Callbacks callbacks;
@@ -84,7 +85,8 @@ ExitCode HostedMemberBase::run() {
       end();
       return booted.error();
     }
-    // The new loop runs this task when it catches signals itself.
+    // A stop signal that arrived during the restart is raised again.  That is done in a posted
+    // task, because the new event loop runs it only once it catches signals itself.
     member_->loop().post([signals] {
       if (const auto number = signals->arrived()) ::kill(::getpid(), *number);
     });

@@ -39,11 +39,11 @@ class HostedMemberBase {
 
   // Runs the member until SIGTERM or SIGINT arrives or Member::run_until() returns, and then calls
   // end().  A member with the operator's ports behaves like holdfastd: it hands over before it
-  // ends, reloads at SIGHUP, and starts again when it joins the cluster.  That replaces member()
-  // and the state machine, and ends the calls of call() that have begun.
+  // ends, reloads at SIGHUP, and starts again when it joins the cluster.  Such a restart replaces
+  // member() and the state machine, and ends any call() that has begun.
   ExitCode run();
 
-  // Stops the member like Member::end(), and also releases the threads that are waiting in call().
+  // Stops the member like Member::end(), and also wakes the threads that are waiting in call().
   ExitCode end();
 
   // Returns the member, for programs that run their own loop instead of run().  Member::boot() has

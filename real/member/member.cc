@@ -46,7 +46,8 @@ NodeOptions node_options(const Config& config, const MemberExtras& extras) {
   return options;
 }
 
-// Any other name may lead to another address tomorrow, so it is not looked up.
+// Returns true for a loopback address and for "localhost".  Other names are not looked up, because
+// a name that resolves to loopback now could resolve to another address later.
 bool is_loopback_host(const std::string& host) {
   in_addr v4{};
   in6_addr v6{};
@@ -55,7 +56,9 @@ bool is_loopback_host(const std::string& host) {
   return host == "localhost";
 }
 
-// Requires: the configuration has no certificates.
+// Returns an error text if the member would listen beyond loopback without TLS, and the
+// configuration does not accept that.  Otherwise returns "".  Requires: the configuration has no
+// certificates.
 std::string why_open_to_strangers(const Config& config) {
   if (!config.self || config.accepts_clear_text) return "";
   const Config::Member at = config.self->listens();
@@ -223,7 +226,8 @@ MachineOptions Member::machine_options(ClockRate clock_rate) {
   MachineOptions options;
   options.clock_rate = clock_rate;
   options.network.hello = {
-      // follow_members() lowers this once the open store shows that it is safe.
+      // At first, only peers with the newest wire version are accepted.  follow_members() lowers
+      // this minimum once the store is open and shows that older peers are safe.
       .version_min = kWireVersion,
       .cluster = config_.cluster,
       .log = config_.log,

@@ -128,12 +128,12 @@ class Member {
   // Idempotent.  Must not be called inside a step.
   ExitCode end();
 
-  // After end(): true if the member has stopped for damage, which a new Member with the same
-  // configuration repairs (store.on_damage).
+  // After end(): returns true if the member has stopped because its files are damaged, and opening
+  // a new Member with the same configuration will repair them (store.on_damage).
   bool needs_repair() const { return needs_repair_; }
 
   struct Damage {
-    // The Unix time of the last finding in milliseconds, or 0.
+    // When damage was last found, in Unix milliseconds, or 0 if it never was.
     std::uint64_t found_ms = 0;
     bool is_repairing = false;
   };

@@ -24,17 +24,16 @@ class MemberPorts {
   // Returns the callbacks for Member::boot().
   virtual Member::Callbacks callbacks() = 0;
 
-  // Is called before run().  `signals` outlives run(), and has the signals that the ports of an
-  // earlier start in this process have missed.
+  // Called before run().  `signals` holds any signal that arrived while the member was restarting
+  // within this process, so that run() can still handle it.  `signals` must outlive run().
   virtual void use(StopSignals& /*signals*/) {}
 
   // Runs the member until it fails, has to start again, or has handed over after SIGTERM or SIGINT.
-  // SIGHUP reloads certificates and roles.
+  // SIGHUP reloads the certificates.
   virtual void run() = 0;
 
   // Ends the member.  Returns true if it has to be opened again, with `config` as this call has
-  // changed it: after an invitation, or after `holdfast init --running`.  `config` keeps the roles
-  // that SIGHUP has loaded.
+  // changed it: after an invitation, or after `holdfast init --running`.
   virtual bool end_for_restart(Config& config) = 0;
 };
 

@@ -16,7 +16,8 @@ std::optional<std::string> damage_noted_in(const std::string& directory) {
 std::optional<std::string> last_finding_in(const std::string& directory, std::uint64_t since_ms) {
   storage::FileEnv files(machine_files());
   const auto findings = storage::read_findings(files, directory + "/log");
-  // The time of a finding in the future is unknown until the member's next start corrects it.
+  // Damage that is dated in the future is not reported, because its true time is unknown.  The
+  // member's next start corrects the date.
   if (findings.empty() || findings.back().at_ms < since_ms ||
       findings.back().at_ms > wall_clock_ms())
     return std::nullopt;

@@ -26,7 +26,8 @@ void RepairLog::on_failed_opening() {
   if (store_.opening().is_new) on_damage(store_.opening().finding, "the member cannot start");
 }
 
-// Every finding is older than the opening, whatever the clock said at that time.
+// All recorded damage was found before the store opened.  So the result is capped at the time of
+// the opening, in case the clock was ahead when the damage was recorded.
 std::uint64_t RepairLog::found_ms() const {
   if (store_.findings().empty()) return 0;
   const auto open_ms = static_cast<std::uint64_t>((loop_.now() - opened_at_).ns() / 1'000'000);

@@ -23,11 +23,12 @@ class RepairLog {
   void on_opened();
   void on_failed_opening();
 
-  // The running member has found damage.
+  // Call this when the running member has found damage.
   void on_damage(const std::string& finding, const std::string& next);
 
-  // Returns the Unix time of the last finding in milliseconds, or 0.  If the clock has been set
-  // back since, so is this time.  Requires: on_opened() has been called.
+  // Returns when damage was last found, in Unix milliseconds, or 0 if it never was.  The result is
+  // never later than the opening of the store, even if the clock has been set back since.
+  // Requires: on_opened() has been called.
   std::uint64_t found_ms() const;
 
  private:

@@ -11,10 +11,11 @@ namespace holdfast::real {
 
 inline constexpr const char* kServiceMark = "service";
 
-// The file is not synced, because every start of the service makes it again.
+// Creates the file `service`.  It is not synced, because every start of the service creates it
+// again.
 void mark_as_service(const std::string& directory);
 
-// Fails with StoreError::Kind::kForeign if the directory has the mark.
+// Fails with StoreError::Kind::kForeign if the directory has the file `service`.
 StoreResult<void> check_no_service(const std::string& directory);
 
 }  // namespace holdfast::real

@@ -39,8 +39,9 @@ class StopSignals {
   }
 
  private:
-  // A deferred task runs after the callbacks that are ready, but only in a turn that a callback has
-  // begun.
+  // Runs the callbacks of all signals that have arrived, without waiting.  A deferred task ends the
+  // run, because it comes after all callbacks that are ready.  It is deferred from a posted
+  // callback, because the loop runs deferred tasks only in a turn that a callback has begun.
   void poll() {
     do {
       bool is_over = false;

@@ -179,7 +179,8 @@ void FlightRecord::begin(TraceHead head, Journal& journal) {
 // loop shows the original cause, and the last one the current state, so both are kept.
 std::string FlightRecord::keep_crashed(std::error_code& error) const {
   const std::string folder = path_ + ".crashed";
-  // A file under the folder's name would keep every record out, so it is removed first.
+  // A regular file with the folder's name would keep the folder from being created, so it is
+  // removed first.
   if (fs::is_regular_file(folder, error)) fs::remove(folder, error);
   // A missing or already existing folder is not an error.  Real errors show up in the rename below.
   error.clear();

@@ -245,8 +245,9 @@ class RecordedWorld final : public Clock,
     wake_at_.reset();
   }
 
-  // A node that asks for more views than were recorded gets an unmeasured link.  If that matters,
-  // its outputs differ.
+  // Returns the next recorded state of a link.  If the node asks more often than it did in the
+  // recording, it gets the state of a link without measurements.  That is not reported here,
+  // because if it matters, the node's outputs will differ.
   LinkView next_view() {
     if (viewed_ == links_->size()) return {};
     const recording::Link& link = links_->Get(viewed_++);

@@ -125,7 +125,7 @@ std::vector<TraceFile::Part> TraceFile::update_copy(std::string& copy) {
   const std::size_t ring_bytes = size_.windows * size_.window_bytes;
   const std::uint64_t end = (windows_opened_ - 1) * size_.window_bytes + at_;
   const std::uint64_t from = std::exchange(copied_, end);
-  // The size field of 0 after the last record has changed too.
+  // The changed bytes include the size field of 0 that follows the last record and marks the end.
   const std::size_t bytes = end - from + sizeof(std::uint32_t);
   if (copy.empty() || bytes >= ring_bytes) {
     copy = ring();

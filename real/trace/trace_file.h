@@ -86,7 +86,7 @@ class TraceFile {
   };
 
   // Makes `copy` equal to ring(), and returns the parts that may have changed, oldest first.
-  // Requires: it is empty, or as the last call has left it.
+  // Requires: `copy` is empty, or unchanged since the last call.
   std::vector<Part> update_copy(std::string& copy);
 
   // Writes `ring`, the result of ring() or a copy of it, to the file.  Write errors are ignored.

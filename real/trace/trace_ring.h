@@ -40,12 +40,13 @@ class TraceRing final : public Tracer {
     run_kind_.reset();
   }
 
-  // From now on, only the first event is recorded for a run of appends.
+  // From now on, if one step emits events of the same kind for appends at consecutive positions,
+  // only the first is recorded, and the others are counted.
   void shorten_runs() { left_out_.resize(kKindsMax); }
 
   bool extends_run(EventKind kind, std::uint64_t position) override;
 
-  // How many events were not recorded for that reason, by kind.
+  // Returns how many events of each kind were left out because of shorten_runs().
   const std::vector<std::uint64_t>& left_out() const { return left_out_; }
 
   void record(EventKind kind,

@@ -26,10 +26,12 @@ namespace holdfast::real {
 // Returns the first common name of the certificate's subject, or an empty string if it has none.
 std::string common_name_of(const x509_st* certificate);
 
-// Returns the fingerprint of the certificate's public key, as in Peer::key.  A renewal keeps it.
+// Returns the fingerprint of the certificate's public key, as in Peer::key.  It stays the same when
+// the certificate is renewed.
 std::string key_fingerprint_of(const x509_st* certificate);
 
-// Returns the name and the key of the first certificate in the PEM text, or nullopt if it has none.
+// Returns the common name and the key's fingerprint of the first certificate in the PEM text, or
+// nullopt if the text has no certificate.
 std::optional<Peer> peer_in(std::string_view pem);
 
 // Immutable, so it may be used on any thread.

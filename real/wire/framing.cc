@@ -37,7 +37,8 @@ Frame FrameDecoder::next(std::string_view& bytes) {
     body_->reserve(std::min<std::size_t>(length_, 32 << 10));
   }
   const std::size_t taken = std::min(bytes.size(), length_ - body_->size());
-  // The room grows to eight times what has arrived, because doubling copies a long frame twice.
+  // The buffer grows to eight times what has arrived, because with the usual doubling a long frame
+  // would be copied more often.
   if (const std::size_t size = body_->size() + taken; size > body_->capacity())
     body_->reserve(std::min(length_, 8 * size));
   body_->append(bytes.substr(0, taken));

@@ -52,7 +52,8 @@ FoundAddresses with_port(FoundAddresses found, std::uint16_t port) {
   return found;
 }
 
-// A lookup that takes this long may outlast its caller's patience.
+// A lookup that takes this long counts as slow, because its caller could have given up by then.
+// Its answer is remembered for up to kSlowAnswerAgeMax.
 constexpr Duration kSlowLookup = Duration::seconds(1);
 constexpr Duration kSlowAnswerAgeMax = Duration::seconds(60);
 
@@ -71,9 +72,10 @@ struct NameLookup::Shared {
   }
 };
 
-// With a dead first name server, each lookup takes 5 s, which is longer than an attempt to connect
-// waits.  So an answer also serves the other lookups of its name that are open, and a slow answer
-// serves the next ones at once.  These still ask, so that a changed address is noticed.
+// Shares answers between lookups of the same name.  If the first name server is dead, each lookup
+// takes 5 s, which is longer than an attempt to connect waits.  So an answer goes to all lookups of
+// that name that are in progress.  A slow answer is also remembered, and given to later lookups at
+// once.  Those still ask the name server, so that a changed address is noticed.
 class NameLookup::Names {
  public:
   // The object is never destroyed, because a lookup may end after main().
@@ -82,7 +84,8 @@ class NameLookup::Names {
     return *names;
   }
 
-  // Returns the last answer if it was slow.
+  // Registers `lookup` as in progress.  Returns the last answer for `host`, if that was slow and is
+  // recent.
   std::optional<FoundAddresses> begin(const std::string& host, std::shared_ptr<Shared> lookup) {
     const std::lock_guard lock(mutex_);
     std::erase_if(slow_, [now = monotonic_now()](const auto& each) {
@@ -93,7 +96,8 @@ class NameLookup::Names {
     return found == slow_.end() ? std::nullopt : std::optional(found->second.second);
   }
 
-  // Returns the lookups that get this answer.  A failure is only for `own`.
+  // Returns the lookups that get this answer: all lookups of `host` on success, and only `own`
+  // after a failure.
   std::vector<std::shared_ptr<Shared>> end(const std::string& host,
                                            const std::shared_ptr<Shared>& own,
                                            const FoundAddresses& found,
@@ -113,7 +117,7 @@ class NameLookup::Names {
  private:
   std::mutex mutex_;
   std::multimap<std::string, std::shared_ptr<Shared>> open_;
-  // Each answer with the time of its arrival.
+  // The last slow answer for each host, with the time of its arrival.
   std::map<std::string, std::pair<Instant, FoundAddresses>> slow_;
 };
 

@@ -111,7 +111,8 @@ Finding examine_version(const std::string& theirs) {
           "Upgrade the older side; until then some commands may be refused."};
 }
 
-// Compares this machine's clock with that of a member.
+// Compares this machine's clock with that of `middle`, the member whose clock shows the median
+// time.
 Finding examine_own_clock(const Survey::Row& middle) {
   using std::chrono::milliseconds;
   const auto shown = std::chrono::system_clock::now().time_since_epoch() / milliseconds(1);

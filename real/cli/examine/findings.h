@@ -36,8 +36,8 @@ using Findings = std::vector<Finding>;
 Findings examine_machine(const real::Config& config);
 
 // Checks that the members' host names resolve, and examines the status that the members report,
-// including their versions, clocks and certificates.
-// `machine` is the file of this machine, which is examined too if it is a listener.
+// including their versions, clocks and certificates.  `machine` is this machine's own
+// configuration.  If this machine is a listener, it is examined too.
 Findings examine_cluster(const real::Config& config,
                          const real::Config& machine,
                          Duration patience);

@@ -19,7 +19,7 @@ namespace {
 using enum Finding::Level;
 
 // Returns true for the keys that `member config --write` sets.  A running machine needs no restart
-// for them, because the log has its members.
+// when they change, because it takes the member list from the log.
 bool follows_from_list(const std::string& key) {
   return key == "members" || key == "member.id";
 }
@@ -81,8 +81,10 @@ class Comparison {
         "  holdfast {} --config {}\n", words, for_shell(folder_.model().config.file));
   }
 
-  // The marks also stay as they are if the machines were restored by hand.  So a restore counts as
-  // unfinished only if `holdfast restore` has changed a mark, or if the old cluster still answers.
+  // `holdfast restore` renames a marker file in each machine's folder from kToPrepare to kPrepared.
+  // A remaining kToPrepare alone proves nothing, because it also stays if the machines were
+  // restored by hand.  So a restore counts as unfinished only if some other marker has been
+  // renamed, or if the old cluster still answers.
   bool has_unfinished_restore() const {
     const auto has = [this](const char* mark) {
       return std::ranges::any_of(folder_.holders,

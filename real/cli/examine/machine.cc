@@ -194,7 +194,8 @@ Finding examine_room(const real::Config& config, const struct statfs& disk) {
       "{} are free, and the log takes {}", real::size_text(free), real::size_text(used));
   const char* const step =
       "Add space or, unless a service owns the log, run `holdfast truncate --to POSITION`.";
-  // A file system that has no fixed number of inodes reports 0 for both.
+  // A file system without a fixed number of inodes reports 0 for both the total and the free ones,
+  // so it is not checked.
   if (constexpr std::uint64_t kInodesMin = 100; disk.f_files != 0 && disk.f_ffree < kInodesMin) {
     return {kProblem,
             "room",

@@ -94,8 +94,8 @@ Manual manual() {
       }};
 }
 
-// An unset variable in a script must not select a default.  Only what goes into the log, or to its
-// service, may be empty.
+// Makes every text option refuse an empty value, so that an unset variable in a script does not
+// silently select the default.  Entries, and the commands and queries of a service, are exempt.
 void refuse_empty_values(CLI::App& app) {
   for (CLI::Option* const option : app.get_options()) {
     const std::string name = option->get_name();

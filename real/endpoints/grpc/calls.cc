@@ -184,8 +184,9 @@ void AppendStreamCall::write(const std::vector<std::vector<RpcAppended>>& respon
   write_next();
 }
 
-// With the hint, gRPC keeps a response until the last one, and sends all in one system call.  The
-// first write of a call also carries the headers, and would never complete with the hint.
+// While more responses are queued, a write gets gRPC's buffer hint, which makes gRPC hold it back
+// and send all of them in one system call.  The first write of a call never gets the hint, because
+// it also carries the headers, and would then never complete.
 void AppendStreamCall::write_next() {
   grpc::WriteOptions options;
   if (std::exchange(has_written_, true) && outgoing_.size() > 1) options.set_buffer_hint();

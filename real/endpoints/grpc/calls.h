@@ -100,7 +100,8 @@ class ReactorCall : public Reactor, public Decisions {
  protected:
   const Config& config() const { return calls_.config(); }
 
-  // A stream asks it again before each message, since it may outlast the certificate.
+  // Returns the client that made the call.  A stream checks the client's certificate again before
+  // each message, because the certificate can expire while the stream is open.
   const GrpcCaller& caller() const { return caller_; }
 
   void finish(const RpcEnd& how) override { this->Finish(final_status(how, context_, config())); }
@@ -211,7 +212,7 @@ class AppendStreamCall final
   // The requests that the loop has not taken yet, and their size.
   std::vector<RpcAppends> arrived_;
   RpcStreamLoad arrived_load_;
-  // The size of the unfinished requests that the loop has taken, or more.
+  // An upper bound on the size of the unfinished requests that the loop has taken.
   RpcStreamLoad taken_load_;
   // The responses to send.  The first one is being written.
   std::deque<grpc::ByteBuffer> outgoing_;

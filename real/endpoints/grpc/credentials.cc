@@ -98,7 +98,8 @@ class HealthGuard final : public grpc::experimental::Interceptor {
     const std::string why =
         sends_message || sends_status ? credentials_.why_shut_out(context_) : "";
     if (!why.empty()) {
-      // A cancellation does not hold back this batch, so its message is emptied too.
+      // Cancelling the call does not stop gRPC from sending the answer that is in this batch, so
+      // the answer is replaced with an empty message.
       const grpc::Slice nothing;
       if (auto* const message = sends_message ? batch->GetSerializedSendMessage() : nullptr)
         *message = grpc::ByteBuffer(&nothing, 1);

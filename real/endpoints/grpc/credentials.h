@@ -50,8 +50,9 @@ class Credentials {
   // May be called on any thread.
   GrpcCaller caller_of(const grpc::ServerContextBase& context) const;
 
-  // gRPC answers health checks without the member.  The result of this function refuses those
-  // whose certificate has expired or is revoked.  This object must outlive the server.
+  // gRPC answers health checks itself, so they bypass the member's checks of the caller.  This
+  // function returns an interceptor that refuses a health check if the caller's certificate has
+  // expired or is revoked.  This object must outlive the server.
   std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> health_guard() const;
 
   // Returns why the caller's certificate is no longer accepted, or an empty string.

@@ -125,8 +125,9 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
-    // On a slow link the member's ping waits behind megabytes of a page, for longer than gRPC's
-    // default of 20 seconds.  The kernel notices a dead machine much sooner (real/ports/silence.h).
+    // The timeout for the answer to a keepalive ping is long, because on a slow link the member's
+    // ping waits behind megabytes of a page, for longer than gRPC's default of 20 seconds.  The
+    // kernel notices a dead machine much sooner (real/ports/silence.h).
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 300'000);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
     grpc::ResourceQuota quota("holdfast");

@@ -18,8 +18,8 @@
 namespace holdfast::real::grpc_api {
 
 // Configures the server to pass requests on without decompressing them.  The exception is gRPC's
-// built-in health service, which still receives its requests decompressed.  This sets all
-// interceptors of the server, so it takes the `other` one.
+// built-in health service, which still receives its requests decompressed.  gRPC takes all
+// interceptors of a server in one call, so pass any further interceptor as `other`.
 void receive_payloads(grpc::ServerBuilder& builder,
                       const Config& config,
                       std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface> other);
